@@ -1,0 +1,116 @@
+# shellcheck shell=bash disable=SC2034,SC2154  # scripts/crash-test.sh shares variables with these files
+# What all rounds of scripts/crash-test.sh share: the cluster, its job, and the checks at the end.
+# A round is a function round_NAME. It runs in a subshell, with a directory $work of its own.
+
+texts=("$data/kjv/04-job.txt" "$data/kjv/06-proverbs-to-songs.txt" "$data/kjv/12-acts.txt" "$data/kjv/14-revelation.txt")
+reducers=5
+names=(a b c)
+
+# These functions set variables, because in $(…) bash uses another random sequence.
+pick() { picked=$((RANDOM % $1)); }
+pick_victim() {
+  pick 3
+  victim=${names[$picked]}
+}
+nap_up_to_ms() {
+  pick "$1"
+  sleep "$(printf '%d.%03d' $((picked / 1000)) $((picked % 1000)))"
+}
+
+# ---- the cluster of a round ----------------------------------------------------------------------
+
+cluster() {
+  local name
+  if ((coordinators > 1)); then
+    start_group "$coordinators" --worker-timeout 2s
+  else
+    start_coordinator --worker-timeout 2s
+  fi
+  for name in "$@"; do start_worker "$name" "${sandbox[@]}" --map-memory "${map_memory:-25%}"; done
+  mkdir -p "$work/gates"
+}
+pid_of() {
+  local variable=worker_$1
+  echo "${!variable}"
+}
+descendants() {
+  local child
+  for child in $(pgrep -P "$1" || true); do
+    descendants "$child"
+    echo "$child"
+  done
+}
+# Signals a whole worker: mrworker and its descendants.
+signal_worker() {
+  local pid process
+  pid=$(pid_of "$2")
+  for process in $pid $(descendants "$pid"); do kill "-$1" "$process" 2>/dev/null || true; done
+}
+kill_worker() {
+  local pid
+  pid=$(pid_of "$1")
+  kill -KILL "$pid"
+  wait_gone "$pid" 10
+}
+
+# submit GATES [OUTPUT]: submits a gated word count over the texts; sets $job.
+submit() {
+  expect 0 mr run --detach "$gated" "${texts[@]}" -o "${2:-$work/out}" -r "$reducers" \
+    -P "gates=$1" --job-dir "$work/gates" --split-size 64Ki --max-attempts 4
+  job=$(cat "$work/out.txt")
+}
+open() { touch "$work/gates/open-$1"; }
+announced() { find "$work/gates" -name "$1-*" -printf '%f\n' | sort; }
+# at_least N PHASE: at least N attempts wait at the gate.
+at_least() { (($(announced "$2" | wc -l) >= $1)); }
+# task_of PHASE WORKER: prints the task that the worker announced first, for instance "map-3".
+# taken_over TASK WORKER: whether another worker has announced the same task.
+task_of() { announced "$1" | sed -n "s/^\($1-[0-9]*\)\..*@$2\$/\1/p" | head -1; }
+taken_over() { find "$work/gates" -name "$1.*" ! -name "*@$2" | grep -q .; }
+
+verify() {
+  expect 0 mr wait --timeout 60s "$job"
+  # The job is neither lost nor duplicated.
+  expect 0 mr ls
+  [[ $(grep -c '^j[0-9]' "$work/out.txt") == "${jobs:-1}" ]] || fail "not ${jobs:-1} jobs: $(cat "$work/out.txt")"
+  sorted_parts "$work/out" >"$work/result"
+  same "$work/result" "$oracle"
+  clean_output "$work/out"
+  [[ $(find "$work/out" -name 'part-r-*' | wc -l) == "$reducers" ]] || fail "not $reducers parts: $(ls "$work/out")"
+  # The receipt names each part exactly once.
+  local part
+  while read -r part; do
+    [[ $(grep -o "\"${part##*/}\"" "$work/out/_SUCCESS" | wc -l) == 1 ]] || fail "the receipt does not name ${part##*/} exactly once"
+  done < <(find "$work/out" -name 'part-r-*')
+}
+finish() {
+  local name pid rest living=("$@")
+  for name in "${names[@]}"; do
+    pid=worker_$name
+    [[ -z ${!pid:-} ]] || gone "${!pid}" || living+=("$name")
+  done
+  verify
+  stop_cluster
+  # A worker that ends normally removes its map outputs. Those of a killed worker are removed by the
+  # next worker that gets its directory.
+  ((${#living[@]} > 0)) || fail "no worker is left whose scratch directory could be looked at"
+  for name in "${living[@]}"; do
+    rest=$(find "$work/scratch-$name" -type f ! -name '*.so' ! -name lock ! -name MR-SCRATCH 2>/dev/null | head -5)
+    [[ -z $rest ]] || fail "worker $name left in its scratch directory: $rest"
+  done
+}
+
+# Takes 1 ms per line and per word, so that the job lasts some seconds and kills hit it anywhere.
+submit_slow() {
+  expect 0 mr run --detach "$slow" "${texts[@]}" -o "$work/out" -r "$reducers" --split-size 64Ki \
+    -P map_ms=1 -P reduce_ms=1
+  job=$(cat "$work/out.txt")
+}
+
+net_of() { readlink "/proc/$1/ns/net"; }
+apart() { [[ $(net_of $$) != "$(net_of "$1")" && $(net_of $$) != "$(net_of "$2")" && $(net_of "$1") != "$(net_of "$2")" ]]; }
+root_only() {
+  ((EUID == 0)) && return 0
+  echo "skipped: this kind of round $1, which needs root"
+  exit "$skip"
+}
