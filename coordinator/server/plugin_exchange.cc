@@ -1,5 +1,6 @@
 #include "coordinator/server/plugin_exchange.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/logging.h"
@@ -9,6 +10,10 @@ namespace mr::coordinator {
 namespace {
 
 constexpr Duration kSayAgain = std::chrono::milliseconds(300);
+
+// How long to wait for a part. Each request is answered with a copy of it. At a fixed pace, the
+// copies would fill a slow link, and delay each part more than the one before.
+Duration PatienceAfter(uint32_t retries) { return kSayAgain * (1 << std::min(retries, 4u)); }
 
 }  // namespace
 
@@ -88,8 +93,9 @@ void PluginExchange::Tick(Time now) {
     links_.Broadcast(PluginOffer{sha256, false});
   }
   for (auto& [sha256, wanted] : wanted_) {
-    if (now - wanted.asked_at >= kSayAgain)
-      Ask(sha256, wanted, NextSource(sha256, wanted.from), now);
+    if (now - wanted.asked_at < PatienceAfter(wanted.retries)) continue;
+    if (wanted.from.value != 0) ++wanted.retries;
+    Ask(sha256, wanted, NextSource(sha256, wanted.from), now);
   }
 }
 

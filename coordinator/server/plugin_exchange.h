@@ -43,6 +43,7 @@ class PluginExchange {
     uint64_t offset = 0;
     raft::NodeId from;  // the member asked last; 0: none yet
     Time asked_at{};
+    uint32_t retries = 0;  // of all parts so far; each one doubles the time until the next
   };
   void Ask(const std::string& sha256, Wanted& wanted, raft::NodeId from, Time now);
   raft::NodeId NextSource(const std::string& sha256, raft::NodeId after) const;

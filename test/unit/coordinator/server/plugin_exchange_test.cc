@@ -74,6 +74,27 @@ TEST_F(PluginExchangeTest, RemovedPlugin_GoesWhenNobodyAsks) {
   EXPECT_FALSE(exchange_.HeldByMajority(sha256_));
 }
 
+// Each request is answered with up to 1 MiB. On a slow link, copies would delay the next part.
+TEST_F(PluginExchangeTest, SlowLink_RequestsBackOff) {
+  const std::string sha256 = Sha256Hex("abc");
+  exchange_.On({2}, PluginOffer{sha256, false}, now_);
+  const auto requests_within = [&](int tenths) {
+    sent_.messages.clear();
+    for (int i = 0; i < tenths; ++i) Pass(std::chrono::milliseconds(100));
+    return sent_.messages.size();
+  };
+
+  EXPECT_EQ(requests_within(3), 1u);
+  EXPECT_EQ(requests_within(27), 2u);
+
+  // The next part gets as much time as this one needed.
+  exchange_.On({2}, PluginPart{sha256, 3, 0, "a"}, now_);
+  EXPECT_EQ(requests_within(20), 0u);
+
+  // A lost request is still repeated.
+  EXPECT_GE(requests_within(600), 12u);
+}
+
 // Large messages must not delay heartbeats.
 TEST(PeerLanes, HeartbeatsTravelApartFromWhateverIsLarge) {
   const auto lane = [](auto body) { return LaneOf(raft::Message{{1}, {2}, {1}, std::move(body)}); };
