@@ -20,7 +20,10 @@ else()
 endif()
 set_tests_properties(simulation simulation_members PROPERTIES LABELS "scenario" TIMEOUT 600 COST 600)
 
-mr_room(mr_test_linearizability SOURCES linearizability.cc)
+mr_room(mr_test_linearizability SOURCES linearizability.cc history_file.cc DEPS mr_common_base)
+add_executable(mr_check check_main.cc)
+set_target_properties(mr_check PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+target_link_libraries(mr_check PRIVATE mr_flags mr_test_linearizability)
 mr_test(unit_linearizability SOURCES linearizability_test.cc DEPS mr_test_linearizability mr_common_base)
 
 add_subdirectory(raft)

@@ -23,6 +23,7 @@ class ClientHistory {
 
   // Explains which answers contradict each other; empty if none do.
   std::string FindContradiction() const;
+  const std::vector<test::Operation>& operations() const { return operations_; }
 
  private:
   std::vector<test::Operation> operations_;

@@ -73,8 +73,15 @@ Verdict Cluster::Run() {
   }
   go_until(world_.elapsed() + kTidyTime, [] { return false; });
   if (world_.problems().empty()) CheckEnds();
-  return {world_.problems(), world_.events(), world_.trace_hash(),     world_.elapsed(),
-          backups_,          backups_won_,    output_files_.refused(), output_files_.replaced()};
+  return {world_.problems(),
+          world_.events(),
+          world_.trace_hash(),
+          world_.elapsed(),
+          backups_,
+          backups_won_,
+          output_files_.refused(),
+          output_files_.replaced(),
+          history_.operations()};
 }
 
 Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,

@@ -30,6 +30,7 @@ struct Verdict {
   uint64_t backups_won = 0;
   uint64_t outputs_refused = 0;  // attempts that found another job's claim or output
   uint64_t outputs_replaced = 0;
+  std::vector<test::Operation> history;  // of the clients
 };
 
 // Clients and operators resend a request after this time without an answer.

@@ -189,10 +189,10 @@ class Search {
 }  // namespace
 
 std::string ToString(const Operation& op) {
-  static const char* const kNames[] = {"submit", "kill", "commit", "status", "follow", "swap"};
   std::ostringstream text;
   text << op.called_at << ".." << (op.returned_at == kNever ? "?" : std::to_string(op.returned_at))
-       << " " << kNames[static_cast<int>(op.kind)] << " " << op.key << " " << op.argument << " = ";
+       << " " << kOpNames[static_cast<int>(op.kind)] << " " << op.key << " " << op.argument
+       << " = ";
   text << (op.result ? std::to_string(*op.result) : "?");
   return text.str();
 }

@@ -8,6 +8,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace mr::test {
@@ -22,6 +23,8 @@ enum class OpKind : uint8_t {
   kFollow,
   kSwap,  // sets register `key` to `argument`; returns the old value
 };
+inline constexpr std::string_view kOpNames[] = {"submit", "kill",   "commit",
+                                                "status", "follow", "swap"};
 
 inline constexpr uint64_t kNever = std::numeric_limits<uint64_t>::max();
 inline constexpr uint64_t kKilledBit = uint64_t{1} << 63;

@@ -6,11 +6,13 @@
 #include <csignal>
 #include <cstdio>
 #include <ctime>
+#include <fstream>
 #include <string>
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "test/sim/cluster.h"
+#include "test/sim/history_file.h"
 
 namespace mr::sim {
 namespace {
@@ -26,6 +28,7 @@ struct Arguments {
   uint32_t members = 1;
   bool trace = false;
   bool twice = false;
+  std::string history;  // a file for mr_check; empty: none
 
   // What to type to see a seed again.
   std::string Again(uint64_t seed) const {
@@ -71,6 +74,10 @@ bool RunSeed(const Arguments& arguments, uint64_t seed, Totals& totals) {
   totals.backups_won += verdict.backups_won;
   totals.outputs_refused += verdict.outputs_refused;
   totals.outputs_replaced += verdict.outputs_replaced;
+  if (!arguments.history.empty()) {
+    std::ofstream(arguments.history, std::ios::app)
+        << ToString(test::NamedHistory{StrCat("seed ", seed), verdict.history});
+  }
   // Run every 100th seed twice: both runs must be identical. Not with a trace: it changes the hash.
   if (!arguments.trace && (arguments.twice || seed % 100 == 0) &&
       Cluster(options, false).Run().trace_hash != verdict.trace_hash)
@@ -84,6 +91,10 @@ bool RunSeed(const Arguments& arguments, uint64_t seed, Totals& totals) {
 }
 
 int RunSeeds(const Arguments& arguments) {
+  if (!arguments.history.empty() && !std::ofstream(arguments.history)) {
+    std::printf("cannot write %s\n", arguments.history.c_str());
+    return 2;
+  }
   std::signal(SIGABRT, OnAbort);
   Totals totals;
   uint64_t failed = 0, ran = 0;
@@ -138,6 +149,8 @@ int main(int argc, char** argv) {
       "only this one");
   app.add_option("--members", arguments.members, "how many coordinators share the log (1)")
       ->check(CLI::IsMember({1, 3}));
+  app.add_option("--history", arguments.history,
+                 "write the clients' calls to this file, for mr_check");
   app.add_flag("--trace", arguments.trace, "print everything that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   CLI11_PARSE(app, argc, argv);
