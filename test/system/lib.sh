@@ -85,7 +85,7 @@ in_other_network() { [[ $(readlink "/proc/$1/ns/net") != "$(readlink /proc/self/
 # mount_small DIR SIZE: mounts a file system of that size until the case ends. Only for root.
 mount_small() {
   mkdir -p "$1"
-  mount -t tmpfs -o "size=$2" mr-test "$1"
+  mount -t tmpfs -o "size=$2" mr-test "$1" || return
   mounts+=("$1")
 }
 
@@ -169,20 +169,23 @@ start_group() {
   wait_for 20 'a member leads' leader_is_known
 }
 # peer_address NODE: prints the address of a member for the other members. With peer_scheme=tcp,
-# this is an address on loopback that no other test uses.
+# this is an address on loopback that no other test uses. Otherwise, it is a socket in $peer_dir.
 peer_address() {
   if [[ ${peer_scheme:-ipc} == tcp ]]; then
     echo "127.$(($$ >> 16 & 127 | 64)).$(($$ >> 8 & 255)).$(($$ & 255)):$((4620 + $1))"
   else
-    echo "$work/peer-$1.sock"
+    echo "${peer_dir:-$work}/peer-$1.sock"
   fi
 }
 
 # start_member NODE [OPTION…]: starts a member, of $member_program if that is set. After a restart, it
-# keeps its address for clients.
+# keeps its address for clients. If $before_member is set, that function gets NODE first, and may
+# extend $within for this member.
 start_member() {
   local node=$1 listen=${member_listen:-tcp://127.0.0.1:0} file=$work/cluster-$1.json http=(--http off)
+  local within=("${within[@]}")
   shift
+  "${before_member:-true}" "$node"
   [[ " ${group_options[*]} $* " != *' --http '* ]] || http=()
   # A killed member leaves its file behind.
   if [[ -s $file ]]; then
