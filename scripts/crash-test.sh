@@ -6,7 +6,8 @@ set -euo pipefail
 
 usage() {
   cat <<'TEXT'
-usage: scripts/crash-test.sh [--rounds N | --soak] [--coordinators 3] [--seed S] [--only NAME] [--build DIR] [--older DIR] [--verbose]
+usage: scripts/crash-test.sh [--rounds N | --soak] [--coordinators 3] [--seed S] [--only NAME] [--build DIR] [--older DIR]
+                             [--history FILE] [--verbose]
 
 Each of N passes (1 by default, about three minutes) runs every kind of round:
   crash-plugin     user code that exits or sleeps at random, while workers are killed and restarted
@@ -42,26 +43,38 @@ With --coordinators 3 the coordinator has three members, and the kinds are:
   cut-leader       the leader is cut off in its own network namespace, then reconnected (needs root)
   wipe-member      a member's disk is lost; the state is exported from another and restored on all, as documented
   hand-over        SIGTERM of the leader under load while the member that is to follow it is stopped, three times
-  upgrade          all members are replaced by those of the next version, one at a time
+  end-all-members  SIGTERM of all three at once under load, twice
+  upgrade          the next version replaces all members, one at a time, and then the workers
+  mixed            the same with the workers first; one member is rolled back in between
+  big-submission   a job with 400,000 inputs is submitted while another one runs
+  hung-disk        a follower's disk stops answering, then the leader's
+  full-disk-at-a-member  the leader's state directory (a small tmpfs) fills up (needs root)
+  slow-link        a plugin and the heartbeats share slow links between the members
+  one-way-cut      links lose one direction: to a follower, then to the leader, then from the leader
+  junk             malformed and oversized messages arrive at all ports of all members
+  clock-step       the members' clocks jump by hours, in both directions (needs faketime)
 After each round: the output equals the oracle's, the receipt names every part once, no temporary file and no
-process is left. The last line is "N passed, N failed" (and ", N skipped"); the exit code is 0 if nothing failed.
+process is left. With three members also: the calls of concurrent clients are linearizable, the term has grown
+only as the faults explain, and each member has caught up, stayed within its memory bound and leaked no descriptor.
+The last line is "N passed, N failed" (and ", N skipped"); the exit code is 0 if nothing failed.
   --soak        100 rounds, of all kinds in turn (about fifteen minutes)
   --seed S      repeat a run
   --only NAME   only rounds of that kind
   --build DIR   the build to test (default: build/release, which is built if it is missing)
-  --older DIR   programs of the version before, for upgrade (default: DIR/test/next has the next version)
+  --older DIR   programs of the version before, for upgrade and mixed (default: DIR/test/next has the next version)
+  --history FILE  with --coordinators 3: keep the clients' calls of all rounds, for DIR/test/mr_check FILE
   --verbose     show the programs' logs of failed rounds
 TEXT
 }
 
-passes=1 soak=0 coordinators=1 seed=$((RANDOM * 32768 + RANDOM)) only='' build='' older='' verbose=no
+passes=1 soak=0 coordinators=1 seed=$((RANDOM * 32768 + RANDOM)) only='' build='' older='' history='' verbose=no
 while (($#)); do
   case "$1" in
     -h | --help)
       usage
       exit 0
       ;;
-    --rounds | --seed | --only | --build | --older | --coordinators)
+    --rounds | --seed | --only | --build | --older | --history | --coordinators)
       (($# >= 2)) || { echo "crash-test: $1 needs a value" >&2; exit 2; }
       case "$1" in
         --rounds) passes=$2 ;;
@@ -70,6 +83,7 @@ while (($#)); do
         --only) only=$2 ;;
         --build) build=$2 ;;
         --older) older=$(cd "$2" && pwd) ;;
+        --history) history=$(realpath -m -- "$2") ;;
       esac
       shift
       ;;
@@ -85,6 +99,7 @@ done
 [[ $passes =~ ^[1-9][0-9]*$ && $seed =~ ^[0-9]+$ ]] || { echo "crash-test: --rounds and --seed need numbers" >&2; exit 2; }
 
 [[ $coordinators == [13] ]] || { echo "crash-test: --coordinators must be 1 or 3" >&2; exit 2; }
+[[ -z $history || $coordinators == 3 ]] || { echo "crash-test: --history needs --coordinators 3" >&2; exit 2; }
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 if [[ -z $build ]]; then
@@ -93,9 +108,17 @@ if [[ -z $build ]]; then
     echo "crash-test: building the preset release (some minutes, once)"
     (cd "$root" && cmake --preset release >/dev/null && cmake --build build/release --target programs)
   fi
+  if ((coordinators > 1)) && [[ ! -x $build/test/history_client ]]; then
+    echo "crash-test: building the test programs (some minutes, once)"
+    (cd "$root" && cmake --preset release >/dev/null && cmake --build build/release --target crash_test_programs)
+  fi
 fi
 [[ -x $build/bin/mrcoordinator && -e $build/plugins/wordcount.so ]] || {
   echo "crash-test: $build holds no mrcoordinator, or no plugins; give the folder of a build" >&2
+  exit 6
+}
+[[ $coordinators == 1 || (-x $build/test/history_client && -x $build/test/mr_check) ]] || {
+  echo "crash-test: --coordinators 3 needs test programs: cmake --build $build --target crash_test_programs" >&2
   exit 6
 }
 build=$(cd "$build" && pwd)
@@ -123,21 +146,28 @@ own_plugin crash apps/testing/crash.cc
 own_plugin slow apps/testing/slow.cc
 own_plugin poison test/system/plugins/poison.cc
 
+# shellcheck source=test/system/hostile_lib.sh
+source "$root/test/system/hostile_lib.sh"
 # shellcheck source=test/crash/lib.sh
 source "$root/test/crash/lib.sh"
+# shellcheck source=test/crash/group_checks.sh
+source "$root/test/crash/group_checks.sh"
 # shellcheck source=test/crash/worker_rounds.sh
 source "$root/test/crash/worker_rounds.sh"
 # shellcheck source=test/crash/coordinator_rounds.sh
 source "$root/test/crash/coordinator_rounds.sh"
 # shellcheck source=test/crash/member_rounds.sh
 source "$root/test/crash/member_rounds.sh"
+# shellcheck source=test/crash/stress_rounds.sh
+source "$root/test/crash/stress_rounds.sh"
 # shellcheck source=test/crash/store_rounds.sh
 source "$root/test/crash/store_rounds.sh"
 
 # ---- running the rounds --------------------------------------------------------------------------
 
 kinds=(crash-plugin kill-in-map kill-in-shuffle kill-in-reduce kill-anytime zombie-in-map zombie-in-reduce kill-task late-workers kill-coordinator kill-everything flip-byte full-scratch cut-network new-life new-port full-stdout foreign-scratch hung-input poison-task kill-in-upload kill-in-complete kill-in-abort)
-((coordinators == 1)) || kinds=(crash-plugin kill-anytime flip-byte kill-leader kill-member stop-leader kill-all-members cut-leader wipe-member hand-over upgrade)
+((coordinators == 1)) || kinds=(crash-plugin kill-anytime flip-byte kill-leader kill-member stop-leader kill-all-members cut-leader wipe-member hand-over
+  end-all-members upgrade mixed big-submission hung-disk full-disk-at-a-member slow-link one-way-cut junk clock-step)
 if [[ -n $only ]]; then
   printf '%s\n' "${kinds[@]}" | grep -qxF -- "$only" || { echo "crash-test: no kind of round is called '$only'; see --help" >&2; exit 2; }
   kinds=("$only")
@@ -155,9 +185,11 @@ trap 'rm -rf "$shared"' EXIT
 oracle=$shared/oracle
 wordcount_oracle "${texts[@]}" >"$oracle"
 
+[[ -z $history ]] || : >"$history"
+
 echo "crash-test: seed $seed, build $build"
 echo "Repeat it with: scripts/crash-test.sh $( ((soak)) && echo --soak || echo "--rounds $passes")$( ((coordinators > 1)) && echo " --coordinators $coordinators") --seed $seed${only:+ --only $only}"
-printf '%-5s %-18s %8s  %s\n' ROUND WHAT SECONDS RESULT
+printf '%-5s %-21s %8s  %s\n' ROUND WHAT SECONDS RESULT
 skip=77
 passed=0 failed=0 skipped=0 number=0
 for ((pass = 0; pass < passes; pass++)); do
@@ -186,7 +218,7 @@ for ((pass = 0; pass < passes; pass++)); do
     else
       failed=$((failed + 1)) result=FAILED
     fi
-    printf '%-5s %-18s %4d.%03d  %s\n' "$number" "$kind" $((spent / 1000)) $((spent % 1000)) "$result"
+    printf '%-5s %-21s %4d.%03d  %s\n' "$number" "$kind" $((spent / 1000)) $((spent % 1000)) "$result"
     ((status == 0 || status == skip)) || sed 's/^/      | /' "$shared/$number.log"
   done
 done

@@ -5,6 +5,7 @@
 texts=("$data/kjv/04-job.txt" "$data/kjv/06-proverbs-to-songs.txt" "$data/kjv/12-acts.txt" "$data/kjv/14-revelation.txt")
 reducers=5
 names=(a b c)
+member_options=(--history 1000 --max-jobs 1000)  # room for the jobs of history_client
 
 # These functions set variables, because in $(…) bash uses another random sequence.
 pick() { picked=$((RANDOM % $1)); }
@@ -22,7 +23,8 @@ nap_up_to_ms() {
 cluster() {
   local name
   if ((coordinators > 1)); then
-    start_group "$coordinators" --worker-timeout 2s
+    start_group "$coordinators" --worker-timeout 2s "${member_options[@]}"
+    observe_group
   else
     start_coordinator --worker-timeout 2s
   fi
@@ -71,8 +73,8 @@ taken_over() { find "$work/gates" -name "$1.*" ! -name "*@$2" | grep -q .; }
 verify() {
   expect 0 mr wait --timeout 60s "$job"
   # The job is neither lost nor duplicated.
-  expect 0 mr ls
-  [[ $(grep -c '^j[0-9]' "$work/out.txt") == "${jobs:-1}" ]] || fail "not ${jobs:-1} jobs: $(cat "$work/out.txt")"
+  expect 0 mr ls --limit 1000
+  [[ $(grep -v history-client "$work/out.txt" | grep -c '^j[0-9]') == "${jobs:-1}" ]] || fail "not ${jobs:-1} jobs: $(cat "$work/out.txt")"
   sorted_parts "$work/out" >"$work/result"
   same "$work/result" "$oracle"
   clean_output "$work/out"
@@ -90,6 +92,7 @@ finish() {
     [[ -z ${!pid:-} ]] || gone "${!pid}" || living+=("$name")
   done
   verify
+  ((coordinators == 1)) || check_group
   stop_cluster
   # A worker that ends normally removes its map outputs. Those of a killed worker are removed by the
   # next worker that gets its directory.

@@ -218,9 +218,3 @@ mr_script_test(system_deb_build deb_build_test.sh deb 7200)
 # With a kernel of its own, because most machines lack the groups that these cases need.
 mr_script_test(uml_cgroup ../uml/boot.sh uml 600 cgroup_test.sh)
 mr_script_test(uml_systemd ../uml/boot.sh uml 600 systemd_test.sh systemd.sh)
-
-add_test(NAME system_crash_test COMMAND ${CMAKE_SOURCE_DIR}/scripts/crash-test.sh --build ${CMAKE_BINARY_DIR} --seed 1)
-set_tests_properties(system_crash_test PROPERTIES LABELS system TIMEOUT 600 COST 600)
-add_test(NAME system_crash_test_of_a_group
-  COMMAND ${CMAKE_SOURCE_DIR}/scripts/crash-test.sh --coordinators 3 --build ${CMAKE_BINARY_DIR} --seed 1)
-set_tests_properties(system_crash_test_of_a_group PROPERTIES LABELS system TIMEOUT 600 COST 600)

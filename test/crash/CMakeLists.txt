@@ -1,0 +1,26 @@
+# The programs and tests of scripts/crash-test.sh.
+add_executable(history_client history_client.cc)
+target_link_libraries(history_client PRIVATE mr_flags mr_test_linearizability mr_common_net mr_common_wire Threads::Threads)
+
+add_executable(link_proxy link_proxy.cc)
+target_link_libraries(link_proxy PRIVATE mr_flags Threads::Threads)
+
+set_target_properties(history_client link_proxy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+
+# The worker of the next version.
+add_executable(next_mrworker $<TARGET_OBJECTS:mrworker>)
+set_target_properties(next_mrworker PROPERTIES LINKER_LANGUAGE CXX OUTPUT_NAME mrworker
+  RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test/next)
+target_link_libraries(next_mrworker PRIVATE mr_flags mr_test_other_version mr_worker_options mr_worker_sandbox
+  mr_worker_shuffle)
+
+# What --coordinators 3 needs besides the target "programs".
+add_custom_target(crash_test_programs)
+add_dependencies(crash_test_programs big_submission history_client link_proxy mr_check next_mrcoordinator
+  next_mrworker slow_disk)
+
+add_test(NAME system_crash_test COMMAND ${CMAKE_SOURCE_DIR}/scripts/crash-test.sh --build ${CMAKE_BINARY_DIR} --seed 1)
+set_tests_properties(system_crash_test PROPERTIES LABELS system TIMEOUT 600 COST 600)
+add_test(NAME system_crash_test_of_a_group
+  COMMAND ${CMAKE_SOURCE_DIR}/scripts/crash-test.sh --coordinators 3 --build ${CMAKE_BINARY_DIR} --seed 1)
+set_tests_properties(system_crash_test_of_a_group PROPERTIES LABELS system TIMEOUT 900 COST 900)
