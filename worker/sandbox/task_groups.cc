@@ -32,6 +32,22 @@ bool IsPopulated(const std::string& group) {
 
 Status Unsupported(std::string why) { return Fail(ErrorCode::kUnsupported, std::move(why)); }
 
+// The groups above this process that limit its memory, nearest first, with their limits in bytes.
+std::vector<std::pair<std::string, uint64_t>> MemoryLimits() {
+  std::vector<std::pair<std::string, uint64_t>> limits;
+  std::string group =
+      GroupDirectory(AskKernel("/proc/self/cgroup"), AskKernel("/proc/self/mountinfo"));
+  // The group of the whole system has no such file.
+  for (; !group.empty(); group = ParentPath(group)) {
+    const std::string text = AskKernel(JoinPath(group, "memory.max"));
+    if (text.empty()) break;
+    uint64_t bytes = 0;
+    const auto parsed = std::from_chars(text.data(), text.data() + text.size(), bytes);
+    if (parsed.ec == std::errc()) limits.emplace_back(group, bytes);  // not "max"
+  }
+  return limits;
+}
+
 std::vector<std::string> ControllersOf(const std::string& group) {
   std::vector<std::string> found;
   const std::string text = AskKernel(JoinPath(group, "cgroup.controllers"));
@@ -93,17 +109,14 @@ uint64_t CountNamed(std::string_view text, std::string_view name) {
 
 uint64_t GroupMemory() {
   uint64_t least = std::numeric_limits<uint64_t>::max();
-  std::string group =
-      GroupDirectory(AskKernel("/proc/self/cgroup"), AskKernel("/proc/self/mountinfo"));
-  // The group of the whole system has no such file.
-  for (; !group.empty(); group = ParentPath(group)) {
-    const std::string text = AskKernel(JoinPath(group, "memory.max"));
-    if (text.empty()) break;
-    uint64_t bytes = 0;
-    const auto parsed = std::from_chars(text.data(), text.data() + text.size(), bytes);
-    if (parsed.ec == std::errc()) least = std::min(least, bytes);  // not "max"
-  }
+  for (const auto& [group, bytes] : MemoryLimits()) least = std::min(least, bytes);
   return least;
+}
+
+std::string MemoryPressureFile() {
+  const auto limits = MemoryLimits();
+  return limits.empty() ? "/proc/pressure/memory"
+                        : JoinPath(limits.front().first, "memory.pressure");
 }
 
 Result<TaskGroups> TaskGroups::Divide(uint64_t processes_max) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
 #include <cstdlib>
 #include <utility>
 
@@ -11,12 +12,14 @@
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "worker/agent/shell/scratch.h"
+#include "worker/sandbox/task_groups.h"
 #include "worker/shuffle/run_files.h"
 
 namespace mr::worker {
 namespace {
 
-constexpr uint64_t kShortShare = 10;  // memory is short when less than 1/10 is available
+constexpr uint64_t kShortShare = 10;         // memory is short when less than 1/10 is available
+constexpr double kShortStalledPercent = 10;  // and when processes wait for it this much
 // Moved at each heartbeat while it is. Other work in the scratch directories waits meanwhile.
 constexpr uint64_t kMoveBytes = 256u << 20;
 constexpr size_t kCopyBytes = 1u << 20;
@@ -28,12 +31,12 @@ uint64_t KibibytesIn(std::string_view text, std::string_view name) {
   return std::strtoull(std::string(text.substr(at + name.size(), 32)).c_str(), nullptr, 10);
 }
 
-// /proc/meminfo has no size.
-HostMemory ReadMemoryInfo() {
+// Such files have no size. Empty if this kernel lacks it.
+std::string ReadKernelFile(const std::string& path) {
   std::string text(4096, '\0');
-  const auto file = PosixEnv().OpenForRead("/proc/meminfo");
+  const auto file = PosixEnv().OpenForRead(path);
   text.resize(file ? (*file)->ReadAt(0, text).value_or(0) : 0);
-  return ParseMemoryInfo(text);
+  return text;
 }
 
 Status Copy(const ReadableFile& from, WritableFile& to) {
@@ -47,11 +50,21 @@ Status Copy(const ReadableFile& from, WritableFile& to) {
 
 }  // namespace
 
-HostMemory ParseMemoryInfo(std::string_view text) {
-  return {KibibytesIn(text, "MemTotal:") * 1024, KibibytesIn(text, "MemAvailable:") * 1024};
+// "some avg10=0.62 avg60=0.22 avg300=0.10 total=1212874"; see Documentation/accounting/psi.rst in
+// the sources of Linux.
+HostMemory ParseMemoryInfo(std::string_view info, std::string_view pressure) {
+  HostMemory host{KibibytesIn(info, "MemTotal:") * 1024, KibibytesIn(info, "MemAvailable:") * 1024};
+  constexpr std::string_view kStalled = "some avg10=";
+  if (pressure.starts_with(kStalled)) {
+    std::from_chars(pressure.data() + kStalled.size(), pressure.data() + pressure.size(),
+                    host.stalled_percent);
+  }
+  return host;
 }
 
-bool HostMemory::is_short() const { return available_bytes < total_bytes / kShortShare; }
+bool HostMemory::is_short() const {
+  return available_bytes < total_bytes / kShortShare || stalled_percent >= kShortStalledPercent;
+}
 
 Status MoveToDisk(Env& env, const std::string& from, const std::string& to) {
   const std::string unfinished = to + ".moving", link = from + ".link";
@@ -81,12 +94,14 @@ OutputMemory::OutputMemory(const AgentLoop& loop, Env& env, Spawner& spawner,
       env_(env),
       spawner_(spawner),
       place_(std::move(place)),
-      disk_(std::move(disk)) {}
+      disk_(std::move(disk)),
+      pressure_file_(is_there() ? MemoryPressureFile() : "") {}
 
 void OutputMemory::Observe() {
   if (!is_there() || std::exchange(observes_, true)) return;
   chores_.Add([this]() -> Chores::Sequel {
-    const HostMemory host = ReadMemoryInfo();
+    const HostMemory host =
+        ParseMemoryInfo(ReadKernelFile("/proc/meminfo"), ReadKernelFile(pressure_file_));
     const SpaceInfo space = env_.Space(place_.here).value_or(SpaceInfo{});
     return [this, host, used = space.total_bytes - space.free_bytes] { OnObserved(host, used); };
   });
@@ -97,8 +112,9 @@ void OutputMemory::OnObserved(const HostMemory& host, uint64_t used_bytes) {
   used_bytes_ = used_bytes;
   const bool was_short = std::exchange(is_short_, host.is_short());
   if (is_short_ != was_short) {
-    LOG(INFO) << FormatSize(host.available_bytes) << " of memory are available: map outputs go to "
-              << (is_short_ ? "disk" : "memory again");
+    LOG(INFO) << FormatSize(host.available_bytes)
+              << " of memory are available, and processes wait for memory " << host.stalled_percent
+              << " % of the time: map outputs go to " << (is_short_ ? "disk" : "memory again");
   }
   if (was_short && !is_short_) spawner_.ResizeMemory(place_.path, place_.size_bytes);
   if (!is_short_) return;

@@ -21,13 +21,17 @@ struct OutputMemoryPlace {
   uint64_t size_bytes = 0;  // how much it may hold
 };
 
-// The memory that programs can still get without swapping, from the text of /proc/meminfo. Pure.
+// Whether memory is short, by the kernel's figures. Pure.
 struct HostMemory {
   uint64_t total_bytes = 0;
-  uint64_t available_bytes = 0;
+  uint64_t available_bytes = 0;  // that programs can still get without swapping
+  // Of the last ten seconds, in which some process waited for memory. It also rises at the limit of
+  // a control group, when the host has enough.
+  double stalled_percent = 0;
   bool is_short() const;
 };
-HostMemory ParseMemoryInfo(std::string_view text);
+// `info`: the text of /proc/meminfo. `pressure`: pressure stall information (PSI); may be empty.
+HostMemory ParseMemoryInfo(std::string_view info, std::string_view pressure);
 
 // Moves a map output to the new file `to`. `from` becomes a link to it, so that a reduce that knows
 // the old path, or reads the file already, is not disturbed. Errors: `from` stays as it is.
@@ -61,6 +65,7 @@ class OutputMemory {
   Spawner& spawner_;
   const OutputMemoryPlace place_;
   const std::string disk_;
+  const std::string pressure_file_;
   uint64_t used_bytes_ = 0;
   bool is_short_ = false;
   bool observes_ = false;  // the helper thread has not answered yet

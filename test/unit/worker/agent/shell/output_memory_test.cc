@@ -68,12 +68,25 @@ TEST(HostMemory, IsShortBelowATenth) {
   const auto parse = [](std::string_view available) {
     return ParseMemoryInfo(
         StrCat("MemTotal:       24681188 kB\nMemFree:        11 kB\nMemAvailable:   ", available,
-               " kB\nBuffers: 3 kB\n"));
+               " kB\nBuffers: 3 kB\n"),
+        "");
   };
   EXPECT_EQ(parse("2468119").total_bytes, 24681188u * uint64_t{1024});
   EXPECT_FALSE(parse("2468119").is_short());
   EXPECT_TRUE(parse("2468117").is_short());
-  EXPECT_FALSE(ParseMemoryInfo("").is_short()) << "unknown is not short";
+  EXPECT_FALSE(ParseMemoryInfo("", "").is_short()) << "unknown is not short";
+}
+
+TEST(HostMemory, IsShortWhileProcessesWaitForIt) {
+  const auto parse = [](std::string_view percent) {
+    return ParseMemoryInfo("MemTotal: 1000 kB\nMemAvailable: 900 kB\n",
+                           StrCat("some avg10=", percent,
+                                  " avg60=50.00 avg300=50.00 total=12\n"
+                                  "full avg10=0.00 avg60=0.00 avg300=0.00 total=3\n"));
+  };
+  EXPECT_FALSE(parse("9.99").is_short());
+  EXPECT_TRUE(parse("10.00").is_short());
+  EXPECT_FALSE(parse("junk").is_short());
 }
 
 }  // namespace
