@@ -120,7 +120,7 @@ std::optional<Result<wire::ResponseBody>> Client::TakeAnswer(uint64_t request_id
     const bool unread = response->request_id == 0 && refusal != nullptr;
     if (response->request_id != request_id && !unread) continue;
     if (const auto* other = std::get_if<wire::NotLeaderResponse>(&response->body)) {
-      leaderless_ = true;
+      leaderless_ = other->endpoint.empty();  // a leader that is named may just be slow
       finder_.OnNotLeader(other->endpoint, other->term, SteadyNow());
       return std::nullopt;
     }
