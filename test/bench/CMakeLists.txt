@@ -19,6 +19,8 @@ mr_bench_program(peer_word_count_tuned peers/word_count_tuned.cc)
 mr_bench_program(peer_record_sort peers/record_sort.cc Boost::headers)
 mr_bench_program(peer_socket_copy peers/socket_copy.cc)
 mr_bench_program(peer_read_files peers/read_files.cc)
+mr_bench_program(peer_echo_server peers/echo_server.cc)
+mr_bench_program(write_bench write_bench.cc)
 mr_bench_program(make_records peers/make_records.cc)
 mr_bench_program(s3_tool s3_tool.cc mr_common_store)  # for test/system, too
 # Load generators that need the engine's own protocols.
