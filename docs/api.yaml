@@ -1407,6 +1407,7 @@ x-mrsubmit:
         map_output_bytes: {type: integer}
         plugins: {type: integer}
         plugin_bytes: {type: integer}
+        jobs_forgotten: {type: integer, description: with --forget}
         workers_sweeping: {type: integer, description: workers that clean up their scratch now}
         directories:
           type: array

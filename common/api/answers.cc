@@ -14,8 +14,6 @@
 namespace mr::api {
 namespace {
 
-constexpr size_t kInputsMax = 1000;  // that an answer lists
-
 std::string AddressOf(JobId job) { return StrCat("/api/v1/jobs/", ToString(job)); }
 
 // ---- the list of jobs ---------------------------------------------------------------------------
@@ -154,16 +152,16 @@ Json FailuresAnswer(JobId job, const wire::ListFailuresResponse& failures) {
   return {{"job", ToString(job)}, {"failures", std::move(groups)}};
 }
 
-Json SpecAnswer(JobId job, const wire::JobSpec& spec) {
+Json SpecAnswer(JobId job, const wire::JobSpec& spec, size_t inputs_left) {
   wire::JobSpec shown;
   shown.config = spec.config;
-  shown.inputs.assign(
-      spec.inputs.begin(),
-      spec.inputs.begin() + static_cast<std::ptrdiff_t>(std::min(spec.inputs.size(), kInputsMax)));
+  shown.inputs.assign(spec.inputs.begin(),
+                      spec.inputs.begin() + static_cast<std::ptrdiff_t>(std::min<size_t>(
+                                                spec.inputs.size(), kShownInputs)));
   Json answer{{"job", ToString(job)}, {"command", SubmitCommand(job, spec)}};
   answer.update(ToJson(shown));
   for (Json& value : answer["environment"]) value = nullptr;
-  answer["input_files"] = spec.inputs.size();
+  answer["input_files"] = spec.inputs.size() + inputs_left;
   return answer;
 }
 

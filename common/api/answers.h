@@ -27,8 +27,9 @@ Json FindingsAnswer(const wire::JobView& job);
 Json CountersAnswer(const wire::JobView& job);
 Json FailuresAnswer(JobId job, const wire::ListFailuresResponse& failures);
 // Without the values of environment variables, and without the contents of side files. `command`
-// submits the same job again.
-Json SpecAnswer(JobId job, const wire::JobSpec& spec);
+// submits the same job again. `inputs_left`: how many more the job has than `spec`.
+inline constexpr uint32_t kShownInputs = 1000;
+Json SpecAnswer(JobId job, const wire::JobSpec& spec, size_t inputs_left = 0);
 // The parameter `after`: the seq of the last event that the client knows.
 Result<wire::EventNumber> EventAfter(const Query& query);
 // Parameters: after, limit.

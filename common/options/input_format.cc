@@ -132,12 +132,12 @@ Status CheckInputFormat(const wire::JobConfig& config) {
   return {};
 }
 
-bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file) {
-  if (!wire::IsCuttable(file.compression, config.input_format)) return false;
+bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin) {
+  if (!wire::IsCuttable(compression, config.input_format)) return false;
   // Only the task that reads the header would know where the data begins. But the first line of a
   // compressed file belongs to the first split, however small that is.
-  const bool is_one_line = config.skip_header == 1 && file.compression != wire::Compression::kNone;
-  if (config.skip_header > 0 && file.data_begin == 0 && !is_one_line) return false;
+  const bool is_one_line = config.skip_header == 1 && compression != wire::Compression::kNone;
+  if (config.skip_header > 0 && !has_data_begin && !is_one_line) return false;
   switch (config.input_format) {
     case InputFormat::kWhole:
     case InputFormat::kCsv:

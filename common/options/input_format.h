@@ -28,7 +28,11 @@ constexpr bool HasRecords(wire::InputFormat format) {
 // The largest header that --skip-header leaves out of a file that several tasks read.
 inline constexpr uint64_t kHeaderBytesMax = 1u << 20;
 
-// Whether several tasks may each read a part of the file.
-bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file);
+// Whether several tasks may each read a part of the file. `has_data_begin`: the end of its header
+// is known.
+bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin);
+inline bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file) {
+  return CanBeCut(config, file.compression, file.data_begin > 0);
+}
 
 }  // namespace mr

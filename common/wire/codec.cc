@@ -101,10 +101,10 @@ std::string EncodeAt(uint32_t minor, const M& message) {
 }
 
 template <class M>
-Result<M> Decode(std::string_view bytes) {
-  if (bytes.size() > kMaxBytes<M>) {
+Result<M> Decode(std::string_view bytes, uint64_t max_bytes) {
+  if (bytes.size() > max_bytes) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("malformed message: ", bytes.size(), " bytes; the limit is ", kMaxBytes<M>));
+                StrCat("malformed message: ", bytes.size(), " bytes; the limit is ", max_bytes));
   }
   try {
     Decoder decoder(bytes, MemoryFor<M>(bytes.size()));
@@ -126,11 +126,11 @@ std::string Describe(const M& message) {
   return out;
 }
 
-#define MR_WIRE_MESSAGE(Type)                                 \
-  template void EncodeTo<Type>(const Type&, std::string&);    \
-  template std::string Encode<Type>(const Type&);             \
-  template std::string EncodeAt<Type>(uint32_t, const Type&); \
-  template Result<Type> Decode<Type>(std::string_view);       \
+#define MR_WIRE_MESSAGE(Type)                                     \
+  template void EncodeTo<Type>(const Type&, std::string&);        \
+  template std::string Encode<Type>(const Type&);                 \
+  template std::string EncodeAt<Type>(uint32_t, const Type&);     \
+  template Result<Type> Decode<Type>(std::string_view, uint64_t); \
   template std::string Describe<Type>(const Type&)
 MR_WIRE_MESSAGE(Request);
 MR_WIRE_MESSAGE(RequestHead);

@@ -40,8 +40,9 @@ std::string EncodeAt(uint32_t minor, const M& message);
 // Appends the message to `out`.
 template <class M>
 void EncodeTo(const M& message, std::string& out);
+// `max_bytes` may be higher for a message that this program has saved in a file.
 template <class M>
-Result<M> Decode(std::string_view bytes);
+Result<M> Decode(std::string_view bytes, uint64_t max_bytes = kMaxBytes<M>);
 
 // A message as one line of text, for logs and golden files: Name{field=value …}. Long byte strings
 // are cut.

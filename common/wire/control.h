@@ -25,8 +25,9 @@
 
 namespace mr::wire {
 
-inline constexpr uint64_t kMaxMessageBytes = 64u << 20;  // a job with 100,000 input files fits
+inline constexpr uint64_t kMaxMessageBytes = 64u << 20;
 inline constexpr uint64_t kBlobChunkBytes = 1u << 20;
+inline constexpr uint32_t kMaxInputsPerAnswer = 10'000;
 
 // ---- requests from clients ----------------------------------------------------------------------
 
@@ -132,10 +133,13 @@ struct KillRequest {
   MR_FIELDS(KillRequest, job, task, reason)
 };
 
+// The job as it was submitted, with a range of its inputs.
 struct GetSpecRequest {
   static constexpr uint8_t kTag = 10;
   JobId job;
-  MR_FIELDS(GetSpecRequest, job)
+  uint32_t offset = 0;
+  uint32_t limit = kMaxInputsPerAnswer;
+  MR_FIELDS(GetSpecRequest, job, offset, limit)
 };
 
 // Why tasks of a job do not run.
@@ -178,7 +182,8 @@ struct GcRequest {
   static constexpr uint8_t kTag = 16;
   bool dry_run = false;       // count only
   std::vector<JobId> claims;  // jobs with temporary directories in the output (JobFileName)
-  MR_FIELDS(GcRequest, dry_run, claims)
+  bool forget = false;        // also forget the ended jobs, as if the history had no room for them
+  MR_FIELDS(GcRequest, dry_run, claims, forget)
 };
 
 // Asks for everything that is needed to run a task again (`mrsubmit replay`). Answered for every
@@ -246,7 +251,8 @@ struct WorkRequest {
   // How many assignments the worker's queue has room for, besides those that start at once in its
   // free slots. Only short tasks are queued.
   uint32_t queue_room = 0;
-  MR_FIELDS(WorkRequest, worker, free_slots, hold_ms, accepted, waiting, queue_room)
+  ConfigVersion known_config = {};  // the worker has it, so the response may leave it out
+  MR_FIELDS(WorkRequest, worker, free_slots, hold_ms, accepted, waiting, queue_room, known_config)
 };
 
 struct AttemptProgress {
@@ -419,7 +425,8 @@ struct KillResponse {
 struct GetSpecResponse {
   static constexpr uint8_t kTag = 11;
   JobSpec spec;
-  MR_FIELDS(GetSpecResponse, spec)
+  uint32_t inputs_left = 0;  // behind those in `spec`
+  MR_FIELDS(GetSpecResponse, spec, inputs_left)
 };
 
 struct ExplainResponse {
@@ -463,7 +470,8 @@ struct GcResponse {
   uint32_t plugins = 0;
   uint64_t plugin_bytes = 0;
   uint32_t workers = 0;  // number of workers that now sweep their scratch directories
-  MR_FIELDS(GcResponse, claims, map_outputs, map_output_bytes, plugins, plugin_bytes, workers)
+  uint32_t jobs = 0;     // forgotten
+  MR_FIELDS(GcResponse, claims, map_outputs, map_output_bytes, plugins, plugin_bytes, workers, jobs)
 };
 
 struct ListFailuresResponse {
@@ -548,7 +556,9 @@ struct WorkResponse {
   // the worker has no free slot go into its queue, in this order.
   std::vector<Assignment> assignments = {};
   std::vector<SourceUpdate> updates = {};  // for waiting reduces
-  MR_FIELDS(WorkResponse, verdict, assignments, updates)
+  // Of the assignments. If it is the request's `known_config`, the first one lacks `config` too.
+  ConfigVersion config_version = {};
+  MR_FIELDS(WorkResponse, verdict, assignments, updates, config_version)
 };
 
 struct ReportResponse {

@@ -123,7 +123,7 @@ struct PluginBuild {
   MR_FIELDS(PluginBuild, abi_major, abi_minor, build_id, file_unix_ms, contract, unoptimized)
 };
 
-// The facts about a job that its tasks need. Part of every assignment, so it must stay small.
+// The facts about a job that its tasks need. Workers get it with their assignments.
 struct JobConfig {
   std::string name;  // for display
   std::string user;
@@ -201,6 +201,14 @@ struct JobConfig {
             skip_bad_records, backup, backup_factor_percent, plugin_build, max_worker_deaths, audit,
             sandbox, umask, delimiter, skip_header, growing_inputs, splits_per_file, stores,
             output_mark)
+};
+
+// Identifies the contents of a job's configuration, which change while the job runs.
+struct ConfigVersion {
+  JobId job;  // 0 = none
+  uint64_t epoch = 0;
+  uint64_t number = 0;
+  MR_FIELDS(ConfigVersion, job, epoch, number)
 };
 
 // "5%", "0.5%": JobConfig::max_failed_permille as text.
@@ -338,17 +346,20 @@ struct GroupSummary {
   MR_FIELDS(GroupSummary, heavy, other_records_max, block_records, block_groups)
 };
 
+// With many partitions, a list may have one entry for each band of them (common/wire/bands.h).
 struct MapResult {
   static constexpr uint8_t kTag = 1;
   uint64_t output_bytes = 0;              // of the run file
   std::vector<uint64_t> partition_bytes;  // size of each reduce's segment
   std::vector<uint64_t> partition_records;
-  std::vector<uint64_t> partition_digests;  // order-independent digest per partition
+  std::vector<uint64_t> partition_digests;  // of the records in any order; one for each band
   std::vector<OutputFile> files;            // map-only jobs: the published files
   std::vector<BadRecord> skipped;           // records of Assignment::skip that it left out
   GroupSummary groups;                      // empty for map-only jobs
+  // The number of partitions, if bytes and records are summed up by band; otherwise 0.
+  uint32_t banded_partitions = 0;
   MR_FIELDS(MapResult, output_bytes, partition_bytes, partition_records, partition_digests, files,
-            skipped, groups)
+            skipped, groups, banded_partitions)
 };
 
 // A finished map task of an earlier job whose output equals this attempt's: only the plugin's bytes

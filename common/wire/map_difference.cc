@@ -1,21 +1,30 @@
 #include "common/wire/map_difference.h"
 
+#include <algorithm>
+
 #include "common/base/strings.h"
+#include "common/wire/bands.h"
 
 namespace mr::wire {
 
-std::vector<PartitionDifference> DifferentPartitions(const MapResult& before,
-                                                     const MapResult& now) {
-  const size_t count = before.partition_digests.size();
-  const bool comparable = now.partition_digests.size() == count &&
-                          before.partition_records.size() == count &&
-                          now.partition_records.size() == count && before.skipped == now.skipped;
+std::vector<PartitionDifference> DifferentPartitions(const MapResult& first,
+                                                     const MapResult& second) {
+  const MapResult before = Banded(first), now = Banded(second);
+  const size_t partitions = PartitionCount(before), width = BandWidth(partitions);
+  const auto has_all_bands = [partitions](const MapResult& result) {
+    return PartitionCount(result) == partitions &&
+           result.partition_records.size() == BandCount(partitions) &&
+           result.partition_digests.size() == BandCount(partitions);
+  };
+  if (!has_all_bands(before) || !has_all_bands(now) || before.skipped != now.skipped) return {};
   std::vector<PartitionDifference> differences;
-  for (size_t i = 0; comparable && i < count; ++i) {
+  for (size_t i = 0; i < BandCount(partitions); ++i) {
     const uint64_t records_before = before.partition_records[i];
     const uint64_t records_now = now.partition_records[i];
-    if (records_before != records_now || before.partition_digests[i] != now.partition_digests[i])
-      differences.push_back({static_cast<uint32_t>(i), records_before, records_now});
+    if (records_before == records_now && before.partition_digests[i] == now.partition_digests[i])
+      continue;
+    differences.push_back({static_cast<uint32_t>(i * width), records_before, records_now,
+                           static_cast<uint32_t>(std::min(width, partitions - i * width))});
   }
   return differences;
 }
@@ -24,10 +33,15 @@ std::string DescribeDifference(const std::vector<PartitionDifference>& differenc
   if (differences.empty()) return "no partition differs";
   const PartitionDifference& first = differences.front();
   const size_t others = differences.size() - 1;
-  return StrCat("partition ", first.partition, " differs (",
-                FormatCounted(first.records_before, "record"), " before, ",
-                FormatCount(first.records_now), " now)",
-                others > 0 ? StrCat(", and ", others, others == 1 ? " other" : " others") : "");
+  const bool is_range = first.partition_count > 1;
+  const std::string which = is_range
+                                ? StrCat("partitions ", first.partition, " to ",
+                                         first.partition + first.partition_count - 1, " differ")
+                                : StrCat("partition ", first.partition, " differs");
+  return StrCat(
+      which, " (", FormatCounted(first.records_before, "record"), " before, ",
+      FormatCount(first.records_now), " now)",
+      others > 0 ? StrCat(", and ", Counted(others, is_range ? "other range" : "other")) : "");
 }
 
 }  // namespace mr::wire

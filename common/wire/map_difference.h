@@ -12,19 +12,23 @@
 
 namespace mr::wire {
 
+// A band (common/wire/bands.h) in which at least one partition differs.
 struct PartitionDifference {
-  uint32_t partition = 0;
+  uint32_t partition = 0;  // its first one
   uint64_t records_before = 0;
   uint64_t records_now = 0;
+  uint32_t partition_count = 1;
   friend bool operator==(const PartitionDifference&, const PartitionDifference&) = default;
 };
 
-// The partitions with other records, in order. Neither the order of the records nor their
+// The bands with other records, in order. Neither the order of the records nor their
 // compression matters. Empty as well if the results cannot be compared: they have different numbers
 // of partitions, or the attempts skipped different bad records.
-std::vector<PartitionDifference> DifferentPartitions(const MapResult& before, const MapResult& now);
+std::vector<PartitionDifference> DifferentPartitions(const MapResult& first,
+                                                     const MapResult& second);
 
-// "partition 3 differs (1,204 records before, 1,205 now)", with the number of further ones.
+// "partition 3 differs (1,204 records before, 1,205 now)", or "partitions 8 to 11 differ (…)", with
+// the number of further ones.
 std::string DescribeDifference(const std::vector<PartitionDifference>& differences);
 
 // The first key for which two runs of a map wrote different values. All texts are ready to be
@@ -39,14 +43,15 @@ struct RecordDifference {
 
 // The coordinator knows only digests of the records. So it asks the worker that holds the newer
 // output to read both, and the worker asks a process of its own (worker/task/compare_maps.h).
-inline constexpr uint64_t kMaxComparedBytes = 64u << 20;  // of the partition: it is kept in memory
+inline constexpr uint64_t kMaxComparedBytes = 64u << 20;  // of the band
 struct MapComparison {
   static constexpr uint8_t kTag = 7;  // in ToTask
   MapOutput before;
   MapOutput now;
   uint32_t partition = 0;
-  KeyPair job_key;  // as in Assignment
-  MR_FIELDS(MapComparison, before, now, partition, job_key)
+  KeyPair job_key;               // as in Assignment
+  uint32_t partition_count = 1;  // from `partition` on; the first one that differs counts
+  MR_FIELDS(MapComparison, before, now, partition, job_key, partition_count)
 };
 struct ComparedMaps {
   static constexpr uint8_t kTag = 5;  // in FromTask

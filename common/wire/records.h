@@ -23,12 +23,39 @@
 
 namespace mr::wire {
 
+// The request that has caused a change (Request::client and request_id), so that its retry does not
+// repeat the change after a later one. Client 0: none.
+struct RequestKey {
+  uint64_t client = 0;
+  uint64_t request_id = 0;
+  MR_FIELDS(RequestKey, client, request_id)
+};
+
 struct PluginStored {
   static constexpr uint8_t kTag = 1;
   std::string sha256;
   uint64_t size_bytes = 0;
   std::string owner = {};  // who stored it (Principal::name)
   MR_FIELDS(PluginStored, sha256, size_bytes, owner)
+};
+
+// A page of a long list of inputs (InputPage), before the JobSubmitted that names it. What a plan
+// needs comes first, so that planning unpacks no names. Read it with coordinator/core/input_list.h.
+struct InputsStored {
+  static constexpr uint8_t kTag = 21;
+  std::string sha256;               // of the InputPage
+  std::vector<uint64_t> sizes;      // of the files, in bytes
+  std::string traits;               // one byte for each file
+  std::vector<std::string> blocks;  // all that is known about the files, compressed
+  uint64_t checksum = 0;            // of the blocks
+  MR_FIELDS(InputsStored, sha256, sizes, traits, blocks, checksum)
+};
+
+// No job was submitted with this page in time.
+struct InputsRemoved {
+  static constexpr uint8_t kTag = 22;
+  std::string sha256;
+  MR_FIELDS(InputsRemoved, sha256)
 };
 
 struct JobSubmitted {
@@ -41,7 +68,9 @@ struct JobSubmitted {
   EventNumber event = {};
   std::string owner = {};  // Principal::name; empty: only operators may control the job
   KeyPair job_key = {};    // as in Assignment
-  MR_FIELDS(JobSubmitted, job, client, request_id, unix_ms, spec, event, owner, job_key)
+  std::vector<std::string> input_pages = {};  // stored ones that continue spec.inputs, in order
+  MR_FIELDS(JobSubmitted, job, client, request_id, unix_ms, spec, event, owner, job_key,
+            input_pages)
 };
 
 struct MapCompleted {
@@ -54,6 +83,16 @@ struct MapCompleted {
   EventNumber event = {};
   std::string worker_name = {};
   MR_FIELDS(MapCompleted, attempt, worker, result, counters, times, event, worker_name)
+};
+
+// What all maps have written for each partition. Only in snapshots, where each MapCompleted has
+// sums for bands of partitions.
+struct PartitionsSummed {
+  static constexpr uint8_t kTag = 23;
+  JobId job;
+  std::vector<uint64_t> bytes;
+  std::vector<uint64_t> records;
+  MR_FIELDS(PartitionsSummed, job, bytes, records)
 };
 
 // A completed map's output can no longer be fetched, so the task runs again.
@@ -190,7 +229,9 @@ struct JobChanged {
   std::optional<uint32_t> max_running;
   PluginBuild plugin_build;  // with plugin_sha256
   std::optional<Priority> priority = {};
-  MR_FIELDS(JobChanged, job, plugin_sha256, plugin_name, max_running, plugin_build, priority)
+  RequestKey request = {};
+  MR_FIELDS(JobChanged, job, plugin_sha256, plugin_name, max_running, plugin_build, priority,
+            request)
 };
 
 // No job uses the plugin any more, and a user ran gc. Its bytes are removed once this record is
@@ -230,7 +271,15 @@ struct WorkerChanged {
   std::string reason;
   std::string by;  // who did that (Principal::name), and when
   int64_t unix_ms = 0;
-  MR_FIELDS(WorkerChanged, worker, key, drained, reason, by, unix_ms)
+  RequestKey request = {};
+  MR_FIELDS(WorkerChanged, worker, key, drained, reason, by, unix_ms, request)
+};
+
+// The requests of the latest JobChanged and WorkerChanged, oldest first. Only in snapshots.
+struct ChangesRemembered {
+  static constexpr uint8_t kTag = 24;
+  std::vector<RequestKey> requests;
+  MR_FIELDS(ChangesRemembered, requests)
 };
 
 // All members of the coordinator speak this protocol version (common/wire/protocol.h). Later
@@ -245,7 +294,8 @@ using RecordBody =
     std::variant<PluginStored, JobSubmitted, MapCompleted, MapOutputLost, CommitGrantedRecord,
                  CommitRevoked, ReduceCommitted, AttemptFailed, JobFinishing, JobEnded,
                  HistoryExpired, TaskGivenUp, JobPaused, JobChanged, PluginRemoved, WorkerDied,
-                 WorkerReturned, TasksForgotten, WorkerChanged, VersionRaised>;
+                 WorkerReturned, TasksForgotten, WorkerChanged, VersionRaised, InputsStored,
+                 InputsRemoved, PartitionsSummed, ChangesRemembered>;
 struct Record {
   RecordBody body;
   MR_FIELDS(Record, body)

@@ -10,11 +10,12 @@ namespace mr::wire {
 
 inline constexpr uint64_t kMaxRequestBytes = 4u << 20;  // encoded
 
-// All InputPages of one submission. Answers contain the whole job, and must remain below
-// kMaxMessageBytes.
-inline constexpr uint64_t kMaxInputPageBytes = kMaxMessageBytes - 2 * kMaxRequestBytes;
+// An InputPage has at most this many files, and at most kBlobChunkBytes.
+inline constexpr size_t kMaxInputsPerPage = 4096;
+inline constexpr size_t kMaxInputPages = 512;  // of one job
 
-// How many bytes the message takes in a request.
+// How many bytes the value takes in a request.
 uint64_t EncodedBytes(const AttemptOutcome& outcome);
+uint64_t EncodedBytes(const InputFile& input);
 
 }  // namespace mr::wire

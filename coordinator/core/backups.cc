@@ -34,22 +34,18 @@ struct Norm {
   double mean_bytes = 0;
 };
 
-std::optional<Norm> NormOf(const JobRun& run, Phase phase) {
+std::optional<Norm> NormOf(const JobEntry& job, const JobRun& run, Phase phase) {
   const DurationSample& durations = phase == Phase::kMap ? run.map_durations : run.reduce_durations;
   if (durations.values().empty()) return std::nullopt;
-  const uint64_t bytes = phase == Phase::kMap ? run.input_bytes : run.shuffle_bytes;
+  const uint64_t bytes = phase == Phase::kMap ? run.input_bytes : job.partitions.all_bytes;
   return Norm{static_cast<double>(durations.Median()),
               static_cast<double>(bytes) / static_cast<double>(run.pool.tasks(phase).size())};
 }
 
-uint64_t BytesOf(const JobEntry& job, const JobRun& run, const TaskId& task) {
-  return task.phase == Phase::kMap ? job.plan.BytesOf(task.index) : run.partition_bytes[task.index];
-}
-
-double ProgressOf(const JobRun& run, const Attempt& attempt) {
+double ProgressOf(const JobEntry& job, const Attempt& attempt) {
   const double own = Share(attempt.bytes_done, attempt.bytes_total);
   if (attempt.id.task.phase == Phase::kMap) return own;
-  const uint64_t bytes = run.partition_bytes[attempt.id.task.index];
+  const uint64_t bytes = job.InputBytesOf(attempt.id.task);
   return (own + (bytes == 0 ? 1.0 : Share(attempt.shuffle_bytes_done, bytes))) / 2;
 }
 
@@ -65,17 +61,17 @@ struct Straggler {
 };
 
 // Returns the attempt if it is a straggler: a backup that starts now would probably finish first.
-std::optional<Straggler> Judge(const JobEntry& job, const JobRun& run, const Norm& norm,
-                               const Attempt& attempt, Time now) {
+std::optional<Straggler> Judge(const JobEntry& job, const Norm& norm, const Attempt& attempt,
+                               Time now) {
   const TaskId& task = attempt.id.task;
   const double age_ms = Milliseconds(now - attempt.able_since);
   if (age_ms < kMinAgeMs || !attempt.begun || !attempt.acknowledged || attempt.cancelling)
     return std::nullopt;
   const double size =
-      norm.mean_bytes <= 0 ? 1 : static_cast<double>(BytesOf(job, run, task)) / norm.mean_bytes;
+      norm.mean_bytes <= 0 ? 1 : static_cast<double>(job.InputBytesOf(task)) / norm.mean_bytes;
   const double expected_ms = std::max(kMinExpectedMs, norm.median_ms) * std::max(1.0, size);
   const bool stalled = Milliseconds(now - attempt.advanced_at) > std::max(expected_ms, kMinAgeMs);
-  const double progress = stalled ? 0 : std::min(kMaxProgress, ProgressOf(run, attempt));
+  const double progress = stalled ? 0 : std::min(kMaxProgress, ProgressOf(job, attempt));
   const double left_ms =
       progress > 0 ? age_ms / progress - age_ms : std::numeric_limits<double>::infinity();
   // A stalled attempt is judged by its age alone.
@@ -93,12 +89,12 @@ bool IsNearItsEnd(const TaskPool& pool, Phase phase) {
 std::vector<Straggler> FindStragglers(const JobEntry& job, const JobRun& run, Time now) {
   std::vector<Straggler> found;
   for (const Phase phase : {Phase::kMap, Phase::kReduce}) {
-    const std::optional<Norm> norm = NormOf(run, phase);
+    const std::optional<Norm> norm = NormOf(job, run, phase);
     if (!norm || run.pool.running_count(phase) == 0 || !IsNearItsEnd(run.pool, phase)) continue;
     for (const TaskId& task : run.pool.running_tasks()) {
       if (task.phase != phase) continue;
       for (const Attempt* attempt : run.pool.At(task).Running()) {
-        if (const std::optional<Straggler> straggler = Judge(job, run, *norm, *attempt, now))
+        if (const std::optional<Straggler> straggler = Judge(job, *norm, *attempt, now))
           found.push_back(*straggler);
       }
     }

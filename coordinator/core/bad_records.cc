@@ -152,14 +152,18 @@ size_t CountPlaces(const std::vector<wire::BadRecord>& skipped) {
   return places.size();
 }
 
+std::string BadRecordText(const TaskId& task, const Completion& completion) {
+  std::string text;
+  for (const wire::BadRecord& record : SkippedBy(completion))
+    text += DumpJson(LineOf(task, record)) + "\n";
+  return text;
+}
+
 std::vector<wire::BadRecordFile> BadRecordFiles(const JobEntry& job) {
   std::vector<wire::BadRecordFile> files;
-  ForSkipped(job, [&files](const TaskId& task, const std::vector<wire::BadRecord>& records) {
-    wire::BadRecordFile file{
-        wire::OutputFileName("part", task, wire::Compression::kNone) + ".jsonl", {}};
-    for (const wire::BadRecord& record : records)
-      file.text += DumpJson(LineOf(task, record)) + "\n";
-    files.push_back(std::move(file));
+  ForSkipped(job, [&](const TaskId& task, const std::vector<wire::BadRecord>&) {
+    files.push_back({wire::OutputFileName("part", task, wire::Compression::kNone) + ".jsonl",
+                     BadRecordText(task, *job.At(task).completion)});
   });
   return files;
 }

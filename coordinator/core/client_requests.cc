@@ -100,9 +100,26 @@ void ClientRequests::Handle(const Asker& asker, const wire::ProbePathRequest& re
   core_.Answer(asker, core_.probes.Collect(request.probe.id, core_.workers));
 }
 
-void ClientRequests::Handle(const Asker& asker, const wire::PutBlobRequest&) {
-  core_.AnswerError(asker, {ErrorCode::kUnsupported,
-                            "plugins are stored by the coordinator's server, not by its core"});
+void ClientRequests::Handle(const Asker& asker, const wire::PutBlobRequest& request) {
+  if (!request.is_input_page) {
+    return core_.AnswerError(asker,
+                             {ErrorCode::kUnsupported,
+                              "plugins are stored by the coordinator's server, not by its core"});
+  }
+  if (!core_.state().input_pages.contains(request.sha256)) {
+    Result<wire::InputsStored> page = ReadInputPage(request);
+    if (!page) return core_.AnswerError(asker, page.error());
+    core_.Commit(std::move(*page));
+  }
+  if (core_.state().input_pages.at(request.sha256).uses == 0)
+    core_.uploads.Uploaded(request.sha256, core_.now.mono);
+  RemoveStaleUploads();
+  core_.Answer(asker, wire::PutBlobResponse{true, request.total_bytes});
+}
+
+void ClientRequests::RemoveStaleUploads() {
+  while (std::optional<std::string> page = core_.uploads.TakeStale(core_.now.mono))
+    core_.Commit(wire::InputsRemoved{std::move(*page)});
 }
 
 void ClientRequests::Handle(const Asker& asker, const wire::GetBlobRequest&) {
@@ -159,12 +176,11 @@ Status ClientRequests::CheckLimitsOfUser(const Asker& asker, const wire::JobConf
 
 // A job that alone needs more than the limit may still run, if no other does.
 Status ClientRequests::CheckMemory(uint64_t bytes) const {
-  const uint64_t active = core_.ActiveBytes();
+  const uint64_t active = core_.ActiveMemory().total();
   if (active == 0 || active + bytes <= core_.options.active_memory) return {};
   return Fail(ErrorCode::kUnavailable,
               StrCat("the job may need ", FormatSize(bytes),
-                     " of the coordinator's memory for its segments (maps times reducers), and the "
-                     "active jobs ",
+                     " of the coordinator's memory for its tasks and inputs, and the active jobs ",
                      FormatSize(active), "; together, they may need ",
                      FormatSize(core_.options.active_memory),
                      " (--active-memory). Submit again when a job has ended, or use larger splits "
@@ -186,13 +202,16 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
   if (Status allowed = CheckLimitsOfUser(asker, request.spec.config); !allowed)
     return core_.AnswerError(asker, allowed.error());
   const wire::JobConfig& config = request.spec.config;
-  const Result<uint64_t> maps = CountMaps(request.spec);
+  const Result<std::vector<StoredPage>> pages = core_.state().FindPages(request.input_pages);
+  if (!pages) return core_.AnswerError(asker, pages.error());
+  const InputList inputs(request.spec.inputs, *pages);
+  const Result<uint64_t> maps = CountMaps(config, inputs);
   if (!maps) return core_.AnswerError(asker, maps.error());
-  if (Status allowed = CheckMemory(ActiveJobBytes(*maps, config.reducers)); !allowed)
+  if (Status allowed = CheckMemory(ActiveJobMemory(config, inputs, *maps).total()); !allowed)
     return core_.AnswerError(asker, allowed.error());
   // The plan of a job with many inputs takes long, so others have it made only once, by the record.
   const bool needs_plan = request.dry_run || config.resume_from.value != 0;
-  const SplitPlan plan = needs_plan ? PlanSplits(request.spec).value() : SplitPlan();
+  const SplitPlan plan = needs_plan ? PlanSplits(request.spec, *pages).value() : SplitPlan();
   std::vector<WorkerId> usable;
   for (const Worker& worker : core_.workers.workers()) {
     if (IsUsable(core_, worker)) usable.push_back(worker.id);
@@ -387,7 +406,13 @@ void ClientRequests::KillTask(const TaskId& task, const std::string& reason) {
 void ClientRequests::Handle(const Asker& asker, const wire::GetSpecRequest& request) {
   const JobEntry* job = core_.state().Find(request.job);
   if (job == nullptr) return core_.AnswerError(asker, NoSuchJob(request.job));
-  core_.Answer(asker, wire::GetSpecResponse{job->WholeSpec()});
+  const InputList& inputs = job->plan.inputs();
+  const size_t offset = std::min<size_t>(request.offset, inputs.size());
+  wire::GetSpecResponse response{
+      {job->spec.config, inputs.Range(offset, std::min(request.limit, wire::kMaxInputsPerAnswer))}};
+  response.inputs_left =
+      static_cast<uint32_t>(inputs.size() - offset - response.spec.inputs.size());
+  core_.Answer(asker, std::move(response));
 }
 
 void ClientRequests::Handle(const Asker& asker, const wire::ExplainRequest& request) {

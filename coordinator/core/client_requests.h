@@ -44,6 +44,9 @@ class ClientRequests {
   wire::ClusterResponse ClusterView() const;
   std::vector<wire::JobView> JobViews(const wire::ListJobsRequest& request) const;
 
+  // Removes pages of inputs whose job has not come.
+  void RemoveStaleUploads();
+
   // ---- watched jobs
   // Call this at the end of each step.
   void AnswerWatches();
@@ -68,6 +71,7 @@ class ClientRequests {
   void KillTask(const TaskId& task, const std::string& reason);
   Status CheckChange(const wire::SetJobRequest& request, const JobEntry& job, bool same) const;
   bool IsResumed(JobId job) const;
+  uint32_t ForgetEndedJobs(bool dry_run);
 
   CoreContext& core_;
   MapOutputs& outputs_;

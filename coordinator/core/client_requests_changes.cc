@@ -42,6 +42,9 @@ void ClientRequests::Handle(const Asker& asker, const wire::DrainRequest& reques
         asker, {ErrorCode::kNotFound, StrCat("there is no worker ", Printable(request.worker, 80),
                                              "; see mrsubmit workers")});
   }
+  const wire::RequestKey key{asker.client, asker.request_id};
+  if (core_.state().HasChangeOf(key))  // a retry after a lost answer
+    return core_.Answer(asker, wire::DrainResponse{MakeWorkerView(core_, *worker)});
   const std::string reason = request.undo ? "" : Printable(request.reason, kMaxReasonBytes);
   wire::WorkerChanged mark = RecordOf(core_.state(), request.worker);
   if (mark.drained == request.undo || mark.reason != reason) {
@@ -49,6 +52,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::DrainRequest& reques
     mark.reason = reason;
     mark.by = asker.principal.name;
     mark.unix_ms = core_.now.unix_ms;
+    mark.request = key;
     core_.Commit(std::move(mark));
   }
   if (request.undo) {
@@ -93,20 +97,23 @@ void ClientRequests::Handle(const Asker& asker, const wire::SetJobRequest& reque
   if (job == nullptr) return core_.AnswerError(asker, NoSuchJob(request.job));
   JobRun& run = core_.RunOf(request.job);
   const wire::JobConfig& config = job->spec.config;
-  // If the job already has the requested settings, this may be a retry after a lost answer.
+  const wire::RequestKey key{asker.client, asker.request_id};
   const bool same_plugin =
       !request.plugin_sha256 || (*request.plugin_sha256 == config.plugin_sha256 && !job->paused());
-  const bool same = same_plugin &&
-                    (!request.max_running || *request.max_running == config.max_running) &&
-                    (!request.priority || *request.priority == config.priority);
-  if (Status allowed = CheckChange(request, *job, same); !allowed)
+  const bool is_retry = core_.state().HasChangeOf(key);  // after a lost answer
+  const bool same =
+      is_retry ||
+      (same_plugin && (!request.max_running || *request.max_running == config.max_running) &&
+       (!request.priority || *request.priority == config.priority));
+  if (Status allowed = is_retry ? Status() : CheckChange(request, *job, same); !allowed)
     return core_.AnswerError(asker, allowed.error());
   wire::SetJobResponse response;
   if (!same) {
     response.resumed = job->paused() && request.plugin_sha256.has_value();
     if (request.plugin_sha256) core_.plugins.Replaced(job->id, config.plugin_sha256);
     core_.Commit(wire::JobChanged{request.job, request.plugin_sha256, request.plugin_name,
-                                  request.max_running, request.plugin_build, request.priority});
+                                  request.max_running, request.plugin_build, request.priority,
+                                  key});
     if (request.plugin_sha256) {
       DCHECK(!job->paused()) << "a new plugin resumes " << ToString(job->id);
       core_.plugins.Submitted(*request.plugin_sha256);
@@ -132,6 +139,18 @@ bool ClientRequests::IsResumed(JobId job) const {
   return false;
 }
 
+// Returns how many they are.
+uint32_t ClientRequests::ForgetEndedJobs(bool dry_run) {
+  std::vector<JobId> ended;
+  for (const auto& [id, job] : core_.state().jobs) {
+    if (job.stage == JobStage::kEnded && !IsResumed(id)) ended.push_back(id);
+  }
+  for (const JobId id : ended) {
+    if (!dry_run) lifecycle_.Forget(id);
+  }
+  return static_cast<uint32_t>(ended.size());
+}
+
 void ClientRequests::Handle(const Asker& asker, const wire::GcRequest& request) {
   wire::GcResponse response;
   for (const JobId& claim : request.claims) {
@@ -154,6 +173,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::GcRequest& request) 
     for (const JobId job : jobs) outputs_.Drop(worker, job);
     if (worker.alive) worker.sweep.Add(true);
   }
+  if (request.forget) response.jobs = ForgetEndedJobs(request.dry_run);
   for (const std::string& sha256 : core_.plugins.FindUnused(core_.state(), core_.now.mono)) {
     ++response.plugins;
     response.plugin_bytes += core_.state().plugins.at(sha256).size_bytes;

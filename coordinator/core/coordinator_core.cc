@@ -133,6 +133,7 @@ void CoordinatorCore::On(const Tick&) {
   sessions_.WithdrawUnanswered();
   sessions_.ForgetLost();
   clients_.KillUntied();
+  clients_.RemoveStaleUploads();
   lifecycle_.EndRecovery();
   lifecycle_.EndComparisons(core_.comparisons.Overdue(core_.workers, core_.now.mono));
   lifecycle_.ReviewQuarantines();

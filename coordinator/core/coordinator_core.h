@@ -61,8 +61,8 @@ class CoordinatorCore {
   const Totals& totals() const { return core_.totals; }
   const AttemptLogs& logs() const { return core_.logs; }
   // Estimates; see job_memory.h.
-  uint64_t active_bytes() const { return core_.ActiveBytes(); }
-  uint64_t ended_bytes() const { return core_.history.ended_bytes(); }
+  JobMemory active_memory() const { return core_.ActiveMemory(); }
+  const JobMemory& ended_memory() const { return core_.history.memory(); }
   const CoreOptions& options() const { return core_.options; }
   size_t watch_count() const { return clients_.watch_count(); }
   // See Scheduler.

@@ -35,6 +35,9 @@ CoreContext::CoreContext(CoreOptions given, Now at, State recovered)
   suspects.Update(state_);
   for (const std::string& sha256 : plugins.FindUnused(state_, now.mono))
     plugins.Uploaded(sha256, now.mono);
+  for (const auto& [sha256, page] : state_.input_pages) {
+    if (page.uses == 0) uploads.Uploaded(sha256, now.mono);
+  }
   recovery.Begin(active, options, now.mono);
 }
 
@@ -50,7 +53,7 @@ void CoreContext::RecoverJob(const JobEntry& job) {
   if (job.stage == JobStage::kEnded) {
     job.PackTasks();
     run.pool.PackTasks();
-    return history.Ended(job.id, now.mono, EndedJobBytes(job));
+    return history.Ended(job.id, now.mono, EndedJobMemory(job));
   }
   active.insert(job.id);
   Note(job.id, LeaderChanged());
@@ -119,7 +122,10 @@ void CoreContext::Commit(wire::RecordBody body) {
                       std::holds_alternative<wire::WorkerReturned>(record.body);
   if (deaths || !suspects.empty()) suspects.Update(state_);
   // The job has a new limit or a new plugin.
-  if (std::holds_alternative<wire::JobChanged>(record.body)) ++supply;
+  if (const auto* changed = std::get_if<wire::JobChanged>(&record.body)) {
+    ++supply;
+    ++RunOf(changed->job).config_changes;
+  }
   if (const auto* changed = std::get_if<wire::WorkerChanged>(&record.body))
     ShowDrained(changed->worker);
   if (std::optional<wire::JobEvent> event = EventOf(state_, record)) {
@@ -164,10 +170,10 @@ void CoreContext::WarnOfQuarantine(const Worker& worker, const std::set<JobId>& 
   NoteWorker(worker, wire::EventKind::kQuarantined, reason, jobs);
 }
 
-uint64_t CoreContext::ActiveBytes() const {
-  uint64_t bytes = 0;
-  for (const JobId job : active) bytes += ActiveJobBytes(JobOf(job));
-  return bytes;
+JobMemory CoreContext::ActiveMemory() const {
+  JobMemory memory;
+  for (const JobId job : active) memory += ActiveJobMemory(JobOf(job));
+  return memory;
 }
 
 bool CoreContext::IsSilent(const Worker& worker) const {

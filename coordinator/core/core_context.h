@@ -23,6 +23,7 @@
 #include "coordinator/core/event_log.h"
 #include "coordinator/core/events.h"
 #include "coordinator/core/history.h"
+#include "coordinator/core/input_uploads.h"
 #include "coordinator/core/job_run.h"
 #include "coordinator/core/map_comparisons.h"
 #include "coordinator/core/path_probes.h"
@@ -69,7 +70,7 @@ struct CoreContext {
   void WarnOfQuarantine(const Worker& worker, const std::set<JobId>& jobs);
 
   // Memory that the active jobs need; an estimate.
-  uint64_t ActiveBytes() const;
+  JobMemory ActiveMemory() const;
   // The worker has missed several heartbeats, so its process may be dead.
   bool IsSilent(const Worker& worker) const;
 
@@ -106,6 +107,7 @@ struct CoreContext {
   Backups backups;             // second attempts of stragglers
   MapComparisons comparisons;  // of maps that are not deterministic
   History history;             // how long ended jobs are kept
+  InputUploads uploads;        // pages of inputs that wait for their job
   PathProbes probes;           // questions to all workers about shared directories
   PluginUse plugins;           // which stored plugins are still needed
   Recovery recovery;           // how long workers may take to return after a restart

@@ -11,21 +11,22 @@ void History::Began(JobId job) {
   CHECK(jobs_.emplace(job, Job{}).second) << ToString(job) << " begins twice";
 }
 
-void History::Ended(JobId job, Time now, uint64_t bytes) {
+void History::Ended(JobId job, Time now, const JobMemory& memory) {
   const auto found = jobs_.find(job);
   CHECK(found != jobs_.end() && !found->second.ended_at) << ToString(job) << " is not active";
-  found->second = {bytes, now};
+  found->second = {memory, now};
   ++ended_;
-  ended_bytes_ += bytes;
+  memory_ += memory;
 }
 
 void History::Forgot(JobId job) {
   const auto found = jobs_.find(job);
   CHECK(found != jobs_.end() && found->second.ended_at) << ToString(job) << " has not ended";
-  ended_bytes_ -= found->second.bytes;
+  memory_ -= found->second.memory;
   --ended_;
   jobs_.erase(found);
-  DCHECK(!jobs_.empty() || (ended_ == 0 && ended_bytes_ == 0)) << "the sums do not match the jobs";
+  DCHECK(!jobs_.empty() || (ended_ == 0 && memory_.total() == 0))
+      << "the sums do not match the jobs";
 }
 
 std::optional<JobId> History::NextToForget(const CoreOptions& options, Time now) const {
@@ -34,25 +35,26 @@ std::optional<JobId> History::NextToForget(const CoreOptions& options, Time now)
                                    [](const auto& job) { return job.second.ended_at.has_value(); });
   DCHECK(oldest != jobs_.end()) << "none of " << ended_ << " ended jobs is in the list";
   const size_t keep = std::max<size_t>(options.history, 1);
-  const bool too_many = ended_ > keep;
+  const bool too_many =
+      ended_ > keep || (ended_ > 1 && memory_.spec > std::max(options.state_memory, kSpecBytes));
   const bool too_old =
       options.history_age && *oldest->second.ended_at + *options.history_age <= now;
   return too_many || too_old ? std::optional(oldest->first) : std::nullopt;
 }
 
 std::optional<JobId> History::NextToForgetTasks(const CoreOptions& options) const {
-  if (ended_bytes_ <= options.state_memory) return std::nullopt;
+  if (memory_.tasks + memory_.segments <= options.state_memory) return std::nullopt;
   const auto oldest = std::find_if(jobs_.begin(), jobs_.end(), [](const auto& job) {
-    return job.second.ended_at.has_value() && job.second.bytes > 0;
+    return job.second.ended_at.has_value() && job.second.memory.tasks > 0;
   });
-  CHECK(oldest != jobs_.end()) << "no ended job has any of the " << ended_bytes_ << " bytes";
-  return oldest->first;
+  return oldest == jobs_.end() ? std::nullopt : std::optional(oldest->first);
 }
 
 void History::ForgotTasks(JobId job) {
   const auto found = jobs_.find(job);
   CHECK(found != jobs_.end() && found->second.ended_at) << ToString(job) << " has not ended";
-  ended_bytes_ -= std::exchange(found->second.bytes, 0);
+  JobMemory& memory = found->second.memory;
+  memory_ -= {std::exchange(memory.tasks, 0), std::exchange(memory.segments, 0), 0};
 }
 
 Time History::EndOf(JobId job) const {

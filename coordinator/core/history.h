@@ -10,6 +10,7 @@
 #include "common/base/clock.h"
 #include "common/base/ids.h"
 #include "coordinator/core/events.h"
+#include "coordinator/core/job_memory.h"
 
 namespace mr::coordinator {
 
@@ -18,27 +19,28 @@ class History {
   void Began(JobId job);
   // After a restart, `now` is the time of the restart: the wall clock may have jumped since the job
   // ended.
-  // `bytes`: of memory, for its tasks.
-  void Ended(JobId job, Time now, uint64_t bytes);
+  void Ended(JobId job, Time now, const JobMemory& memory);
   void Forgot(JobId job);
 
-  // The oldest ended job, if there are too many or it is too old.
+  // The oldest ended job, if there are too many, it is too old, or the options and inputs of all
+  // need more than --state-memory and more than kSpecBytes.
+  static constexpr uint64_t kSpecBytes = 256u << 20;
   std::optional<JobId> NextToForget(const CoreOptions& options, Time now) const;
   // The oldest ended job that has tasks, if those of ended jobs need too much memory.
   std::optional<JobId> NextToForgetTasks(const CoreOptions& options) const;
   void ForgotTasks(JobId job);
-  uint64_t ended_bytes() const { return ended_bytes_; }
+  const JobMemory& memory() const { return memory_; }  // of ended jobs
   // The job must have ended.
   Time EndOf(JobId job) const;
 
  private:
   struct Job {
-    uint64_t bytes = 0;
+    JobMemory memory;
     std::optional<Time> ended_at;
   };
   std::map<JobId, Job> jobs_;  // in the order of submission
   size_t ended_ = 0;
-  uint64_t ended_bytes_ = 0;  // of these jobs
+  JobMemory memory_;  // of these jobs
 };
 
 }  // namespace mr::coordinator

@@ -13,8 +13,8 @@ constexpr size_t kMaxPartitions = 10;
 
 }  // namespace
 
-std::vector<wire::PartitionView> LargestPartitions(const JobRun& run) {
-  const std::vector<uint64_t>& bytes = run.partition_bytes;
+std::vector<wire::PartitionView> LargestPartitions(const JobEntry& job, const JobRun& run) {
+  const std::vector<uint64_t>& bytes = job.partitions.bytes;
   std::vector<uint32_t> order(bytes.size());
   std::iota(order.begin(), order.end(), 0);
   const size_t count = std::min(order.size(), kMaxPartitions);
@@ -28,7 +28,7 @@ std::vector<wire::PartitionView> LargestPartitions(const JobRun& run) {
   std::vector<wire::PartitionView> partitions;
   for (const uint32_t index : order) {
     wire::PartitionView& partition = partitions.emplace_back();
-    partition = {index, bytes[index], run.partition_records[index], {}};
+    partition = {index, bytes[index], job.partitions.records[index], {}};
     for (const HotKey& key : facts.hot_keys) {
       if (key.partition == index) partition.keys.push_back(ToFoundKey(facts, key));
     }
@@ -46,8 +46,9 @@ wire::JobView WatchedView(CoreContext& core, JobId id, bool details) {
   view.findings = std::move(findings);
   if (!details) return view;
   // Those in the summary are the same after a restart.
-  view.partitions = job.stage == JobStage::kEnded ? job.summary.partitions : LargestPartitions(run);
-  view.partition_bytes = job.last_view ? job.last_view->partition_bytes : run.partition_bytes;
+  view.partitions =
+      job.stage == JobStage::kEnded ? job.summary.partitions : LargestPartitions(job, run);
+  view.partition_bytes = job.last_view ? job.last_view->partition_bytes : job.partitions.bytes;
   return view;
 }
 

@@ -9,7 +9,7 @@
 namespace mr::coordinator {
 
 // The largest partitions of the map output, largest first, with the frequent keys in them.
-std::vector<wire::PartitionView> LargestPartitions(const JobRun& run);
+std::vector<wire::PartitionView> LargestPartitions(const JobEntry& job, const JobRun& run);
 
 // The view for a client that watches the job. `details`: with the fields that otherwise stay empty.
 wire::JobView WatchedView(CoreContext& core, JobId job, bool details);

@@ -182,8 +182,8 @@ void FillReducePhase(const CoreContext& core, const JobEntry& job, const Look& m
 
 // ---- data ---------------------------------------------------------------------------------------
 
-void FillPartitions(const JobRun& run, JobFacts& facts) {
-  const std::vector<uint64_t>& bytes = run.partition_bytes;
+void FillPartitions(const JobEntry& job, JobFacts& facts) {
+  const std::vector<uint64_t>& bytes = job.partitions.bytes;
   if (bytes.empty()) return;
   const auto largest = std::max_element(bytes.begin(), bytes.end());
   facts.partitions = {static_cast<uint32_t>(largest - bytes.begin()), *largest, MedianOf(bytes)};
@@ -198,15 +198,21 @@ uint64_t CounterOf(const JobRun& run, const std::string& name) {
 void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   const wire::InputFormat format = job.spec.config.input_format;
   const bool csv = format == wire::InputFormat::kCsv;
-  const wire::InputFile* largest = nullptr;
-  for (const wire::InputFile& file : job.plan.inputs()) {
-    facts.input_bytes += file.size_bytes;
-    if (!csv && wire::IsCuttable(file.compression, format)) continue;
-    if (largest == nullptr || file.size_bytes > largest->size_bytes) largest = &file;
-  }
-  if (largest == nullptr) return;
+  const InputList& inputs = job.plan.inputs();
+  facts.input_bytes = inputs.total_bytes();
+  std::optional<uint32_t> largest;
+  uint64_t bytes = 0;
+  inputs.ForEachShape([&](uint32_t index, const FileShape& file) {
+    const bool is_whole = csv || !wire::IsCuttable(file.compression, format);
+    if (is_whole && (!largest || file.size_bytes > bytes)) {
+      largest = index;
+      bytes = file.size_bytes;
+    }
+    return true;
+  });
+  if (!largest) return;
   facts.whole_file = {
-      {largest->path, largest->size_bytes, wire::IsCuttable(wire::Compression::kBgzf, format)}};
+      {inputs[*largest].path, bytes, wire::IsCuttable(wire::Compression::kBgzf, format)}};
 }
 
 // ---- trouble ------------------------------------------------------------------------------------
@@ -290,7 +296,7 @@ JobFacts MakeJobFacts(const CoreContext& core, const JobEntry& job) {
   FillFailures(failures, maps.attempts + reduces.attempts, facts);
   FillSlowWorker(core, maps, facts);
   FillReducePhase(core, job, maps, reduces, facts);
-  FillPartitions(run, facts);
+  FillPartitions(job, facts);
   FillHotKeys(run, facts);
   FillWholeFile(job, facts);
   FillWait(core, job, std::max(maps.last_end_unix_ms, reduces.last_end_unix_ms), facts);

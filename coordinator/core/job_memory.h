@@ -1,6 +1,5 @@
 // How much memory the coordinator needs for a job, so that limits are about what they limit: a job
-// of a thousand maps may have ten segments or a million. Estimates; docs/design/scale.md has the
-// measurements. Pure.
+// may have one input or a million. Estimates; docs/design/scale.md has the measurements. Pure.
 #pragma once
 
 #include <cstddef>
@@ -10,12 +9,23 @@
 
 namespace mr::coordinator {
 
-// At the end of an active job, with its entries in the log. `reduces` may be 0.
-uint64_t ActiveJobBytes(size_t maps, size_t reduces);
-inline uint64_t ActiveJobBytes(const JobEntry& job) {
-  return ActiveJobBytes(job.maps.size(), job.reduces.size());
+struct JobMemory {        // in bytes
+  uint64_t tasks = 0;     // with their attempts and counters, and their places in the inputs
+  uint64_t segments = 0;  // the bands of all map outputs
+  uint64_t spec = 0;      // options and inputs; they stay when the tasks are forgotten
+  friend bool operator==(const JobMemory&, const JobMemory&) = default;
+
+  uint64_t total() const { return tasks + segments + spec; }
+  JobMemory& operator+=(const JobMemory& other);
+  JobMemory& operator-=(const JobMemory& other);
+};
+
+// At the end of an active job.
+JobMemory ActiveJobMemory(const wire::JobConfig& config, const InputList& inputs, size_t maps);
+inline JobMemory ActiveJobMemory(const JobEntry& job) {
+  return ActiveJobMemory(job.spec.config, job.plan.inputs(), job.maps.size());
 }
-// Of an ended job whose tasks are packed. 0 once they are forgotten.
-uint64_t EndedJobBytes(const JobEntry& job);
+// Of an ended job, whose tasks are packed or forgotten.
+JobMemory EndedJobMemory(const JobEntry& job);
 
 }  // namespace mr::coordinator

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "common/base/logging.h"
+#include "coordinator/core/manifest.h"
 #include "coordinator/core/split_planner.h"
 
 namespace mr::coordinator {
@@ -65,14 +66,8 @@ JobRun::JobRun(const JobEntry& job, uint64_t epoch)
     : id(job.id),
       pool(job.id, epoch, static_cast<uint32_t>(job.maps.size()),
            static_cast<uint32_t>(job.reduces.size())),
-      failure_groups(job),
-      partition_bytes(job.reduces.size()),
-      partition_records(job.reduces.size()) {
+      failure_groups(job) {
   for (size_t map = 0; map < job.plan.size(); ++map) input_bytes += job.plan.BytesOf(map);
-  if (job.stage == JobStage::kActive) {
-    has_input_hosts = std::any_of(job.plan.inputs().begin(), job.plan.inputs().end(),
-                                  [](const auto& input) { return !input.blocks.empty(); });
-  }
   for (wire::JobEvent& event : RecordedEvents(job)) events.Add(std::move(event));
 }
 
@@ -92,28 +87,14 @@ void JobRun::CountMapAgain(const JobEntry& job, uint32_t index, const Completion
   AddCounters(counters, completion.counters, +1);
   input_bytes_done += job.plan.BytesOf(index);
   DCHECK_LE(input_bytes_done, input_bytes) << ToString(completion.attempt) << " is counted twice";
-  const auto& result = std::get<wire::MapResult>(completion.result);
-  CHECK_GE(result.partition_bytes.size(), partition_bytes.size()) << ToString(completion.attempt);
-  for (size_t i = 0; i < partition_bytes.size(); ++i) {
-    partition_bytes[i] += result.partition_bytes[i];
-    shuffle_bytes += result.partition_bytes[i];
-  }
-  for (size_t i = 0; i < std::min(partition_records.size(), result.partition_records.size()); ++i)
-    partition_records[i] += result.partition_records[i];
-  hot_groups.Add(result.groups);
+  hot_groups.Add(std::get<wire::MapResult>(completion.result).groups);
 }
 
 void JobRun::UncountMap(const JobEntry& job, uint32_t index, const Completion& completion) {
   AddCounters(counters, completion.counters, -1);
   input_bytes_done -= job.plan.BytesOf(index);
-  const auto& result = std::get<wire::MapResult>(completion.result);
-  for (size_t i = 0; i < partition_bytes.size(); ++i) {
-    partition_bytes[i] -= result.partition_bytes[i];
-    shuffle_bytes -= result.partition_bytes[i];
-  }
-  for (size_t i = 0; i < std::min(partition_records.size(), result.partition_records.size()); ++i)
-    partition_records[i] -= result.partition_records[i];
-  hot_groups.Subtract(result.groups);
+  finish_bytes -= std::min(finish_bytes, FinishBytesOf(job, {id, Phase::kMap, index}));
+  hot_groups.Subtract(std::get<wire::MapResult>(completion.result).groups);
 }
 
 void JobRun::CountReduce(const Completion& completion) {

@@ -61,12 +61,10 @@ struct JobRun {
   DurationSample map_durations;  // without maps that were taken over
   DurationSample reduce_durations;
   uint64_t input_bytes = 0;
-  bool has_input_hosts = false;           // it is known for some maps which hosts have their input
-  uint64_t input_bytes_done = 0;          // of completed maps
-  std::vector<uint64_t> partition_bytes;  // of completed maps, per reduce
-  std::vector<uint64_t> partition_records;
-  uint64_t shuffle_bytes = 0;  // their sum
-  HotGroups hot_groups;        // of completed maps
+  uint64_t input_bytes_done = 0;  // of completed maps
+  HotGroups hot_groups;           // of completed maps
+  uint64_t finish_bytes = 0;      // see FinishBytesOf
+  uint64_t config_changes = 0;    // in this life of the coordinator
   int64_t cpu_ms = 0;
   uint64_t peak_memory_bytes = 0;
 

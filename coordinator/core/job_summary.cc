@@ -21,7 +21,7 @@ wire::JobSummary Summarize(const CoreContext& core, JobId id) {
   summary.map = SummarizePhase(run.pool, Phase::kMap, run.map_durations);
   summary.reduce = SummarizePhase(run.pool, Phase::kReduce, run.reduce_durations);
   summary.findings = FindingsOf(MakeJobFacts(core, core.JobOf(id)));
-  summary.partitions = LargestPartitions(run);
+  summary.partitions = LargestPartitions(core.JobOf(id), run);
   summary.failure = run.failure;
   summary.warnings = run.warnings;
   summary.cpu_ms = run.cpu_ms;

@@ -55,6 +55,7 @@ class Lifecycle {
   // After a restart of the coordinator: stops waiting for workers that have not returned in time.
   void EndRecovery();
   void ExpireHistory();
+  void Forget(JobId ended);
 
  private:
   void OnResult(Worker& worker, const wire::AttemptOutcome& outcome);
@@ -75,6 +76,7 @@ class Lifecycle {
   void ReportDifference(const MapDifference& difference,
                         const std::optional<wire::RecordDifference>& record);
 
+  void OnSettled(const TaskId& task);
   void FinishIfDone(JobId job);
   void CloseMaps(JobRun& run);
   void CleanUpIfQuiet(JobRun& run);

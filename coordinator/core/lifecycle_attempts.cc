@@ -93,6 +93,7 @@ bool Fits(const JobEntry& job, const TaskId& task, const wire::AttemptResult& re
   };
   if (const auto* map = std::get_if<wire::MapResult>(&result)) {
     return task.phase == Phase::kMap && may_leave_out(map->skipped) &&
+           map->banded_partitions == 0 &&
            (job.map_only() || map->partition_bytes.size() == job.reduces.size()) &&
            files_fit(map->files);
   }
@@ -218,7 +219,7 @@ void Lifecycle::Win(Worker& worker, const wire::AttemptOutcome& outcome) {
   if (task.phase == Phase::kMap && job.needs_map_outputs()) outputs_.Hold(worker, id);
 
   if (difference) ReportDifference(*difference, std::nullopt);  // the earlier output is gone
-  FinishIfDone(task.job);
+  OnSettled(task);
 }
 
 // Cancels the task's other attempt, because `decided` has won, or has failed the job.
@@ -385,7 +386,7 @@ bool Lifecycle::GiveUp(const TaskId& task, const wire::Failure& failure) {
                   run.pool.given_up_count(task.phase), " of at most ",
                   job.give_up_limit(task.phase), " ", PhaseName(task.phase),
                   " tasks): ", DescribeFailure(failure)));
-  FinishIfDone(task.job);
+  OnSettled(task);
   return true;
 }
 

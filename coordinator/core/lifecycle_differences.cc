@@ -4,14 +4,15 @@
 #include <variant>
 
 #include "common/base/strings.h"
+#include "common/wire/bands.h"
 #include "coordinator/core/lifecycle.h"
 
 namespace mr::coordinator {
 namespace {
 
-uint64_t SegmentBytes(const TaskEntry& map, uint32_t partition) {
-  const auto& bytes = std::get<wire::MapResult>(map.completion->result).partition_bytes;
-  return partition < bytes.size() ? bytes[partition] : 0;
+uint64_t BytesOf(const TaskEntry& map, const wire::PartitionDifference& band) {
+  const auto& result = std::get<wire::MapResult>(map.completion->result);
+  return wire::SegmentBytes(result, band.partition) * band.partition_count;
 }
 
 }  // namespace
@@ -34,15 +35,16 @@ bool Lifecycle::AskForRecord(const Worker& worker, const MapDifference& differen
   const TaskId& map = difference.now.task;
   const JobEntry& job = core_.JobOf(map.job);
   const Worker* holder = core_.workers.Find(core_.TaskOf(map).output_at);
-  const uint32_t partition = difference.partitions.front().partition;
+  const wire::PartitionDifference& band = difference.partitions.front();
   if (job.spec.config.audit != wire::Audit::kWarn || worker.draining || holder == nullptr ||
       !holder->alive || !holder->map_outputs.contains(difference.before) ||
-      SegmentBytes(job.At(map), partition) > wire::kMaxComparedBytes)
+      BytesOf(job.At(map), band) > wire::kMaxComparedBytes)
     return false;
   return core_.comparisons.Begin({{difference.before, holder->ref(), holder->info.data_endpoint},
                                   {difference.now, worker.ref(), worker.info.data_endpoint},
-                                  partition,
-                                  job.job_key},
+                                  band.partition,
+                                  job.job_key,
+                                  band.partition_count},
                                  difference, core_.now.mono);
 }
 

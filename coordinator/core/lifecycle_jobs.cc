@@ -9,6 +9,7 @@
 #include "coordinator/core/job_memory.h"
 #include "coordinator/core/job_summary.h"
 #include "coordinator/core/lifecycle.h"
+#include "coordinator/core/manifest.h"
 
 namespace mr::coordinator {
 namespace {
@@ -48,7 +49,8 @@ JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& reques
                                   std::move(spec),
                                   {},
                                   asker.principal.name,
-                                  request.job_key});
+                                  request.job_key,
+                                  request.input_pages});
   const JobEntry& job = core_.JobOf(id);
   const auto [run, added] = core_.runs.emplace(id, JobRun(job, core_.options.epoch));
   CHECK(added) << ToString(id) << " already has a run";
@@ -57,6 +59,7 @@ JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& reques
   core_.active.insert(id);
   core_.history.Began(id);
   core_.plugins.Submitted(config.plugin_sha256);
+  for (const std::string& page : request.input_pages) core_.uploads.Submitted(page);
   DCHECK(reusable.maps.empty() || !job.map_only()) << ToString(id) << " has no map outputs";
   for (const auto& [index, source] : reusable.maps)
     run->second.pool.Delay({id, Phase::kMap, index}, now + Takeovers::kPatience);
@@ -65,6 +68,21 @@ JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& reques
 }
 
 // ---- finishing ----------------------------------------------------------------------------------
+
+// The task has been won or given up. A job whose finish task could not be sent fails now, instead
+// of after all its work.
+void Lifecycle::OnSettled(const TaskId& task) {
+  const JobEntry& job = core_.JobOf(task.job);
+  JobRun& run = core_.RunOf(task.job);
+  run.finish_bytes += FinishBytesOf(job, task);
+  if (job.stage != JobStage::kActive || run.finish_bytes <= kMaxFinishBytes)
+    return FinishIfDone(task.job);
+  BeginFinish(task.job, false, false,
+              StrCat("the list of its ", FormatCounted(PublishedFiles(job).size(), "output file"),
+                     ", skipped records and failed tasks is above the limit of ",
+                     FormatSize(kMaxFinishBytes),
+                     ". Use fewer tasks or fewer named outputs, or split the job"));
+}
 
 void Lifecycle::FinishIfDone(JobId id) {
   const JobEntry& job = core_.JobOf(id);
@@ -187,7 +205,7 @@ void Lifecycle::EndJob(JobId id, std::string left_behind) {
       worker.ended_jobs.Add(id);
   }
   core_.active.erase(id);
-  core_.history.Ended(id, core_.now.mono, EndedJobBytes(core_.JobOf(id)));
+  core_.history.Ended(id, core_.now.mono, EndedJobMemory(core_.JobOf(id)));
   core_.backups.Forget(id);
   core_.plugins.JobEnded(id);
   core_.sources.Forget(id);
@@ -195,14 +213,16 @@ void Lifecycle::EndJob(JobId id, std::string left_behind) {
 }
 
 void Lifecycle::ExpireHistory() {
-  while (const std::optional<JobId> id =
-             core_.history.NextToForget(core_.options, core_.now.mono)) {
-    outputs_.Drop(*id);
-    core_.Commit(wire::HistoryExpired{*id});
-    core_.Forget(*id);
-  }
+  while (const std::optional<JobId> id = core_.history.NextToForget(core_.options, core_.now.mono))
+    Forget(*id);
   while (const std::optional<JobId> id = core_.history.NextToForgetTasks(core_.options))
     ForgetTasks(*id);
+}
+
+void Lifecycle::Forget(JobId ended) {
+  outputs_.Drop(ended);
+  core_.Commit(wire::HistoryExpired{ended});
+  core_.Forget(ended);
 }
 
 void Lifecycle::ForgetTasks(JobId id) {

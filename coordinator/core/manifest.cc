@@ -69,11 +69,30 @@ std::vector<wire::OutputFile> PublishedFiles(const JobEntry& job) {
   return files;
 }
 
+uint64_t FinishBytesOf(const JobEntry& job, const TaskId& id) {
+  constexpr uint64_t kEntryBytes = 160;  // numbers and names of fields, in both lists
+  const TaskEntry& task = job.At(id);
+  if (task.given_up) {
+    const size_t input = id.phase == Phase::kMap ? job.plan.Describe(id.index).size() : 0;
+    return kEntryBytes + input + DumpJson(task.failures.back().failure.message).size();
+  }
+  if (!task.completion) return 0;
+  uint64_t bytes = 0;
+  const auto add_files = [&bytes](const auto& result) {
+    if constexpr (requires { result.files; }) {
+      for (const wire::OutputFile& file : result.files)
+        bytes += kEntryBytes + 2 * file.name.size() + file.attempt.size();
+    }
+  };
+  std::visit(add_files, task.completion->result);
+  const size_t skipped = BadRecordText(id, *task.completion).size();
+  return bytes + (skipped > 0 ? kEntryBytes + skipped : 0);
+}
+
 std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
                          const std::string& version, int64_t now_unix_ms) {
   const std::vector<wire::OutputFile> files = PublishedFiles(job);
-  uint64_t input_bytes = 0, size_bytes = 0, records = 0;
-  for (const wire::InputFile& file : job.plan.inputs()) input_bytes += file.size_bytes;
+  uint64_t size_bytes = 0, records = 0;
   for (const wire::OutputFile& file : files) {
     size_bytes += file.size_bytes;
     records += file.record_count;
@@ -87,7 +106,7 @@ std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
                   {"submitted_at", JsonTime(job.submitted_unix_ms)},
                   {"committed_at", JsonTime(now_unix_ms)},
                   {"input_files", job.plan.inputs().size()},
-                  {"input_bytes", input_bytes},
+                  {"input_bytes", job.plan.inputs().total_bytes()},
                   {"map_tasks", job.maps.size()},
                   {"reduce_tasks", job.reduces.size()},
                   {"failed_tasks", GivenUpJson(job)},

@@ -18,11 +18,12 @@ constexpr int kLevel = 3;
 }  // namespace
 
 template <class T>
-std::string PackElements(const std::vector<T>& elements) {
+std::string PackElements(std::span<const T> elements) {
   std::string plain;
   wire::fields::Appender appender{plain};
   wire::fields::Packer packer(appender);
-  wire::fields::Put(packer, elements);
+  packer.pack_array(static_cast<uint32_t>(elements.size()));
+  for (const T& element : elements) wire::fields::Put(packer, element);
   std::string packed(ZSTD_compressBound(plain.size()), '\0');
   const size_t size =
       ZSTD_compress(packed.data(), packed.size(), plain.data(), plain.size(), kLevel);
@@ -41,8 +42,8 @@ std::vector<T> UnpackElements(std::string_view packed) {
   return elements;
 }
 
-#define MR_PACKED_LIST(Type)                                   \
-  template std::string PackElements(const std::vector<Type>&); \
+#define MR_PACKED_LIST(Type)                                \
+  template std::string PackElements(std::span<const Type>); \
   template std::vector<Type> UnpackElements(std::string_view)
 MR_PACKED_LIST(wire::InputFile);
 MR_PACKED_LIST(TaskEntry);

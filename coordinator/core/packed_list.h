@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <iterator>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,7 +27,7 @@ namespace mr::coordinator {
 
 // Instantiated in packed_list.cc for the types of this room's lists.
 template <class T>
-std::string PackElements(const std::vector<T>& elements);
+std::string PackElements(std::span<const T> elements);
 template <class T>
 std::vector<T> UnpackElements(std::string_view packed);
 
@@ -121,7 +122,7 @@ class PackedList {
       if (!blocks_[i].is_open()) continue;
       const Block& block = Open(i * kBlock);
       if (!block.packed)
-        block.packed = std::make_shared<const std::string>(PackElements(block.elements));
+        block.packed = std::make_shared<const std::string>(PackElements<T>(block.elements));
       block.Close();
       --open_;
       ++count;

@@ -6,6 +6,7 @@
 
 #include "common/base/logging.h"
 #include "coordinator/core/job_summary.h"
+#include "coordinator/core/manifest.h"
 #include "coordinator/core/views.h"
 
 namespace mr::coordinator {
@@ -65,6 +66,7 @@ void RecoverTask(const JobEntry& job, JobRun& run, const TaskId& task) {
   const bool granted = entry.granted && !entry.completion;
   run.pool.Restore(task, KnownAttempts(entry), entry.completion.has_value(), granted);
   if (entry.given_up) run.pool.GiveUp(task);
+  if (job.stage == JobStage::kActive) run.finish_bytes += FinishBytesOf(job, task);
   for (const FailedAttempt& failed : entry.failures) run.CountCost(failed.times);
   if (!entry.completion) return;
   const Completion& won = *entry.completion;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/wire/bands.h"
 #include "coordinator/core/audit.h"
 #include "coordinator/core/bad_records.h"
 #include "coordinator/core/split_planner.h"
@@ -75,8 +76,7 @@ wire::TaskSource MakeSource(const CoreContext& core, const JobEntry& job, uint32
                                                : &entry.lost.back();
   source.output.attempt = won != nullptr ? won->attempt : AttemptId{id, 0, core.options.epoch};
   if (won == nullptr) return source;
-  const std::vector<uint64_t>& sizes = std::get<wire::MapResult>(won->result).partition_bytes;
-  if (partition < sizes.size()) source.bytes = sizes[partition];
+  source.bytes = wire::SegmentBytes(std::get<wire::MapResult>(won->result), partition);
   if (const Attempt* attempt = core.RunOf(job.id).pool.Find(won->attempt))
     source.worker_name = attempt->worker_name;
   return source;
@@ -169,6 +169,11 @@ wire::JobConfig ConfigOfTasks(const CoreContext& core, JobId job) {
   return config;
 }
 
+wire::ConfigVersion VersionOfConfig(const CoreContext& core, JobId job) {
+  const uint64_t changes = core.RunOf(job).config_changes;
+  return {job, core.options.epoch, 2 * changes + (core.workers.OnOneHost() ? 1 : 0)};
+}
+
 Result<wire::GetTaskResponse> DescribeForRerun(const CoreContext& core,
                                                const wire::GetTaskRequest& request) {
   MR_ASSIGN_OR_RETURN(wire::GetTaskResponse response, DescribeAttempt(core, request));
@@ -179,11 +184,12 @@ Result<wire::GetTaskResponse> DescribeForRerun(const CoreContext& core,
 
 wire::ListReplaysResponse ListReplays(const CoreContext& core,
                                       const wire::ListReplaysRequest& request) {
-  // Bounds a page: a map's result has a few numbers for each partition.
+  // Bounds a page: a map's result has a few numbers for each band.
   constexpr size_t kMaxNumbers = 1'000'000;
   const JobEntry& job = core.JobOf(request.job);
   const auto maps = static_cast<uint32_t>(job.maps.size());
-  const size_t page = std::max<size_t>(kMaxNumbers / (job.reduces.size() + 100), 1);
+  const size_t page =
+      std::max<size_t>(kMaxNumbers / (wire::BandCount(job.reduces.size()) + 100), 1);
   wire::ListReplaysResponse response;
   const auto add = [&](const TaskId& task, std::optional<uint32_t> attempt) {
     wire::GetTaskResponse one = DescribeAttempt(core, {task, attempt}).value();

@@ -15,6 +15,8 @@ namespace mr::coordinator {
 wire::Assignment BeginAssignment(const CoreContext& core, const AttemptId& attempt);
 // The configuration that the job's attempts get.
 wire::JobConfig ConfigOfTasks(const CoreContext& core, JobId job);
+// Changes whenever that configuration does.
+wire::ConfigVersion VersionOfConfig(const CoreContext& core, JobId job);
 
 // The request's job must exist. Errors: kNotFound if it has no such task or attempt,
 // kInvalidArgument for the finish task, which runs no user code.

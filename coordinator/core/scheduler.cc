@@ -88,7 +88,7 @@ bool Scheduler::IsBeingEmptied(const JobRun& run, const Worker& worker) const {
          });
 }
 
-TaskPool::Fit Scheduler::FitOf(const JobEntry& job, const JobRun& run, const TaskId& task,
+TaskPool::Fit Scheduler::FitOf(const JobEntry& job, const TaskId& task,
                                const Worker& worker) const {
   const std::string& name = worker.info.name;
   const bool suspect = core_.suspects.Contains(task);
@@ -98,7 +98,7 @@ TaskPool::Fit Scheduler::FitOf(const JobEntry& job, const JobRun& run, const Tas
   const TaskEntry* entry = job.Find(task);
   const bool failed = entry != nullptr && entry->FailedOn(name);
   if (!failed && !died) {
-    const bool far = run.has_input_hosts && task.phase == Phase::kMap &&
+    const bool far = job.plan.inputs().has_hosts() && task.phase == Phase::kMap &&
                      !IsInputNear(job.plan.HostsOf(task.index), worker.info.host);
     return far ? TaskPool::Fit::kFar : TaskPool::Fit::kWell;
   }
@@ -118,7 +118,7 @@ Scheduler::Pick Scheduler::PickOf(JobId id, const Worker& worker, Turn turn) con
   DCHECK(worker.held) << worker.info.name << " has not asked for work";
   const uint32_t free_slots = worker.held->free_slots;
   if (!HasWork(core_, job, run) || !MayRun(job, worker)) return {};
-  const auto fit = [&](const TaskId& candidate) { return FitOf(job, run, candidate, worker); };
+  const auto fit = [&](const TaskId& candidate) { return FitOf(job, candidate, worker); };
   Pick pick{Pick::Kind::kTask, id, {}};
   std::optional<TaskId> task;
   if (turn == Turn::kEarly) {
@@ -348,7 +348,10 @@ void Scheduler::AnswerAssignments(Worker& worker, const std::vector<AttemptId>& 
     DCHECK(id.task.job == attempts.front().task.job) << "only the first one has the configuration";
     response.assignments.push_back(MakeAssignment(id, worker));
   }
-  response.assignments.front().config = ConfigOfTasks(core_, attempts.front().task.job);
+  const JobId job = attempts.front().task.job;
+  response.config_version = VersionOfConfig(core_, job);
+  if (response.config_version != worker.held->known_config)
+    response.assignments.front().config = ConfigOfTasks(core_, job);
   core_.AnswerHeld(worker, std::move(response));
 }
 

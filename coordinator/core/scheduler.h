@@ -102,8 +102,7 @@ class Scheduler {
   bool RunsSuspect(const Worker& worker) const;
   void ReserveForSuspects();
   bool IsBeingEmptied(const JobRun& run, const Worker& worker) const;
-  TaskPool::Fit FitOf(const JobEntry& job, const JobRun& run, const TaskId& task,
-                      const Worker& worker) const;
+  TaskPool::Fit FitOf(const JobEntry& job, const TaskId& task, const Worker& worker) const;
   Pick PickOf(JobId job, const Worker& worker, Turn turn) const;
   // `turns`: as returned by TurnsOf now.
   Pick PickFor(const Worker& worker, const std::vector<JobId>& turns) const;

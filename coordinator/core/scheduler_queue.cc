@@ -92,7 +92,7 @@ void Scheduler::AddToQueue(const JobEntry& job, Worker& worker, size_t count,
                            std::vector<AttemptId>& given) {
   JobRun& run = core_.RunOf(job.id);
   const auto fit = [&](const TaskId& task) {
-    const TaskPool::Fit fits = FitOf(job, run, task, worker);
+    const TaskPool::Fit fits = FitOf(job, task, worker);
     return fits == TaskPool::Fit::kPoorly ? TaskPool::Fit::kNotAtAll : fits;
   };
   for (size_t splits = 0; count > 0 && splits < kMaxSplits; --count) {

@@ -11,12 +11,11 @@ namespace mr::coordinator {
 namespace {
 
 // The hosts that have the byte at `offset`. Empty: unknown.
-const std::vector<std::string>& HostsAt(const wire::InputFile& file, uint64_t offset) {
-  static const std::vector<std::string> kUnknown;
+std::vector<std::string> HostsAt(const wire::InputFile& file, uint64_t offset) {
   const auto next = std::upper_bound(
       file.blocks.begin(), file.blocks.end(), offset,
       [](uint64_t position, const wire::FileBlock& block) { return position < block.begin; });
-  return next == file.blocks.begin() ? kUnknown : std::prev(next)->hosts;
+  return next == file.blocks.begin() ? std::vector<std::string>() : std::prev(next)->hosts;
 }
 
 std::string DescribeFirst(const wire::Split& first, size_t count) {
@@ -30,7 +29,7 @@ constexpr std::string_view kNoInput = "no input";
 
 }  // namespace
 
-SplitPlan::SplitPlan(std::vector<wire::InputFile> inputs, Cuts cuts)
+SplitPlan::SplitPlan(InputList inputs, Cuts cuts)
     : inputs_(std::move(inputs)), cuts_(std::make_shared<const Cuts>(std::move(cuts))) {
   DCHECK(cuts_->ends.empty() || cuts_->ends.back() == cuts_->pieces.size());
 }
@@ -43,11 +42,10 @@ std::span<const SplitPlan::Piece> SplitPlan::PiecesOf(size_t map) const {
 
 // A task needs the hosts of its own split, not all blocks of the file.
 wire::Split SplitPlan::SplitOf(const Piece& piece) const {
-  const wire::InputFile& file = inputs_[piece.input];
-  if (file.blocks.empty()) return {file, piece.begin, piece.end, {}};
-  wire::InputFile without_blocks = file;
-  without_blocks.blocks.clear();
-  return {std::move(without_blocks), piece.begin, piece.end, HostsAt(file, piece.begin)};
+  wire::Split split{inputs_[piece.input], piece.begin, piece.end};
+  split.hosts = HostsAt(split.file, piece.begin);
+  split.file.blocks.clear();
+  return split;
 }
 
 wire::MapWork SplitPlan::operator[](size_t map) const {
@@ -64,10 +62,10 @@ uint64_t SplitPlan::BytesOf(size_t map) const {
   return bytes;
 }
 
-const std::vector<std::string>& SplitPlan::HostsOf(size_t map) const {
-  static const std::vector<std::string> kUnknown;
+std::vector<std::string> SplitPlan::HostsOf(size_t map) const {
   const auto pieces = PiecesOf(map);
-  return pieces.empty() ? kUnknown : HostsAt(inputs_[pieces[0].input], pieces[0].begin);
+  if (pieces.empty() || !inputs_.ShapeOf(pieces[0].input).has_hosts) return {};
+  return SplitOf(pieces[0]).hosts;
 }
 
 std::string SplitPlan::Describe(size_t map) const {

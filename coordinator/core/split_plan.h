@@ -1,5 +1,5 @@
-// A job's input, and how it is cut into map tasks. A job may have hundreds of thousands of files,
-// so the plan refers to them by number and does not repeat their names.
+// A job's input, and how it is cut into map tasks. A job may have millions of files, so the plan
+// refers to them by number and does not repeat their names.
 //
 // Pure; one thread. A copy costs little, and may belong to another thread.
 #pragma once
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "common/wire/job.h"
-#include "coordinator/core/packed_list.h"
+#include "coordinator/core/input_list.h"
 
 namespace mr::coordinator {
 
@@ -32,7 +32,7 @@ class SplitPlan {
   };
 
   SplitPlan() = default;  // no input and no tasks
-  SplitPlan(std::vector<wire::InputFile> inputs, Cuts cuts);
+  SplitPlan(InputList inputs, Cuts cuts);
 
   size_t size() const { return cuts_ ? cuts_->ends.size() : 0; }  // map tasks
   bool empty() const { return size() == 0; }
@@ -41,10 +41,11 @@ class SplitPlan {
   uint64_t BytesOf(size_t map) const;
   std::span<const Piece> PiecesOf(size_t map) const;
   // The hosts that have the beginning of the task's input. Empty: unknown, or no input.
-  const std::vector<std::string>& HostsOf(size_t map) const;
+  std::vector<std::string> HostsOf(size_t map) const;
   std::string Describe(size_t map) const;  // as DescribeSplits
 
-  const PackedList<wire::InputFile>& inputs() const { return inputs_; }
+  const InputList& inputs() const { return inputs_; }
+  size_t piece_count() const { return cuts_ ? cuts_->pieces.size() : 0; }
   void ForgetTasks() { cuts_.reset(); }  // keeps the inputs
 
   friend bool operator==(const SplitPlan& a, const SplitPlan& b);
@@ -52,7 +53,7 @@ class SplitPlan {
  private:
   wire::Split SplitOf(const Piece& piece) const;
 
-  PackedList<wire::InputFile> inputs_;
+  InputList inputs_;
   std::shared_ptr<const Cuts> cuts_;  // null: no tasks
 };
 

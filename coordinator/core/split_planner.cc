@@ -50,26 +50,15 @@ class Packer {
   uint64_t current_splits_ = 0;
 };
 
-// None: more than kMaxInputBytes.
-std::optional<uint64_t> TotalBytes(const wire::JobSpec& spec) {
-  uint64_t total = 0;
-  for (const wire::InputFile& file : spec.inputs) {
-    if (file.size_bytes > kMaxInputBytes - total) return std::nullopt;
-    total += file.size_bytes;
-  }
-  return total;
-}
-
 tl::unexpected<Error> TooLarge() {
   return Reject(StrCat("the inputs exceed ", FormatSize(kMaxInputBytes),
                        " in total, the most that a job can read"));
 }
 
 // Larger splits cannot help, because the number of files per task is limited.
-tl::unexpected<Error> TooMany(const wire::JobSpec& spec) {
-  return Reject(StrCat("the input (", FormatSize(TotalBytes(spec).value_or(kMaxInputBytes)), " in ",
-                       spec.inputs.size(), " files) makes more than ",
-                       FormatCount(spec.config.max_splits),
+tl::unexpected<Error> TooMany(const wire::JobConfig& config, const InputList& inputs) {
+  return Reject(StrCat("the input (", FormatSize(inputs.total_bytes()), " in ", inputs.size(),
+                       " files) makes more than ", FormatCount(config.max_splits),
                        " map tasks however large the splits are: a task takes at most ",
                        kMaxFilesPerTask, " files; give a larger --max-splits, or fewer files"));
 }
@@ -78,31 +67,31 @@ constexpr uint64_t DivideUp(uint64_t a, uint64_t b) { return a / b + (a % b > 0 
 
 // Cuts the input every `step` bytes, and returns the number of tasks. None: more than max_splits.
 // `cuts` may be null: this only finds out whether the step is large enough.
-std::optional<size_t> Cut(const wire::JobSpec& spec, uint64_t step, SplitPlan::Cuts* cuts) {
-  const wire::JobConfig& config = spec.config;
+std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs, uint64_t step,
+                          SplitPlan::Cuts* cuts) {
   if (config.input_format == wire::InputFormat::kFixed)
     step = std::max(step / config.record_bytes, uint64_t{1}) * config.record_bytes;
   const bool by_count =
       config.input_format == wire::InputFormat::kFile && config.splits_per_file > 1;
   Packer packer(by_count ? 0 : step, cuts);
-  for (uint32_t input = 0; input < spec.inputs.size(); ++input) {
-    const wire::InputFile& file = spec.inputs[input];
+  const bool fits = inputs.ForEachShape([&](uint32_t input, const FileShape& file) {
     // An empty compressed file lacks its header: the task that reads it reports that.
     const bool no_records = file.size_bytes == 0 && HasRecords(config.input_format) &&
                             file.compression == wire::Compression::kNone;
-    if (no_records) continue;
+    if (no_records) return true;
     if (by_count) step = std::max<uint64_t>(1, DivideUp(file.size_bytes, config.splits_per_file));
-    const bool is_whole = file.size_bytes <= step || !CanBeCut(config, file);
+    const bool is_whole =
+        file.size_bytes <= step || !CanBeCut(config, file.compression, file.has_data_begin);
     if (is_whole) packer.Add({input, 0, file.size_bytes});
     for (uint64_t begin = 0; !is_whole && begin < file.size_bytes;) {
       const uint64_t length = std::min(step, file.size_bytes - begin);
       packer.Add({input, begin, begin + length});
       begin += length;
-      if (packer.task_count() > config.max_splits) return std::nullopt;
+      if (packer.task_count() > config.max_splits) return false;
     }
-    if (packer.task_count() > config.max_splits) return std::nullopt;
-  }
-  return packer.task_count();
+    return packer.task_count() <= config.max_splits;
+  });
+  return fits ? std::optional(packer.task_count()) : std::nullopt;
 }
 
 struct Plan {
@@ -111,30 +100,24 @@ struct Plan {
 };
 
 // The smallest step that gives few enough tasks.
-Result<Plan> FindPlan(const wire::JobSpec& spec) {
-  const wire::JobConfig& config = spec.config;
-  const std::optional<uint64_t> total = TotalBytes(spec);
-  if (!total) return TooLarge();
-  const bool counts_empty = !HasRecords(config.input_format);
-  const auto files = static_cast<uint64_t>(std::count_if(
-      spec.inputs.begin(), spec.inputs.end(),
-      [&](const wire::InputFile& file) { return counts_empty || file.size_bytes > 0; }));
-  if (files > uint64_t{config.max_splits} * kMaxFilesPerTask) return TooMany(spec);
+Result<Plan> FindPlan(const wire::JobConfig& config, const InputList& inputs) {
+  const uint64_t total = inputs.total_bytes();
+  if (total > kMaxInputBytes) return TooLarge();
   uint64_t step = std::max<uint64_t>(config.split_bytes, 1);
-  std::optional<size_t> tasks = Cut(spec, step, nullptr);
+  std::optional<size_t> tasks = Cut(config, inputs, step, nullptr);
+  if (!tasks) {
+    // Spares the search if even the largest step is too small.
+    if (!Cut(config, inputs, UINT64_MAX, nullptr)) return TooMany(config, inputs);
+    step = std::max(step, total / config.max_splits);
+  }
   // If there are too many tasks, make the splits larger. Search for the size, because fixed-size
   // records and uncut files make it hard to compute.
-  if (!tasks) step = std::max(step, *total / config.max_splits);
-  while (!tasks && step <= *total) {
+  while (!tasks && step <= total) {
     step = step + step / 8 + 1;
-    tasks = Cut(spec, step, nullptr);
+    tasks = Cut(config, inputs, step, nullptr);
   }
-  if (!tasks) return TooMany(spec);
-  const uint64_t maps = std::max<uint64_t>(*tasks, 1);
-  if (config.reducers * maps <= kMaxSegments) return Plan{step, maps};
-  return Reject(StrCat(maps, " map tasks times ", config.reducers, " reducers are more than ",
-                       FormatCount(kMaxSegments),
-                       " segments; give a larger --split-size or fewer reducers"));
+  if (!tasks) return TooMany(config, inputs);
+  return Plan{step, std::max<uint64_t>(*tasks, 1)};
 }
 
 // mrsubmit resolves the paths that users give. This check is for other clients.
@@ -180,24 +163,22 @@ struct TextBytes {
 };
 
 // Each task gets the job's options and its own splits in one message.
-Status CheckSizes(const wire::JobSpec& spec) {
-  const uint64_t bytes =
-      MrVisit(spec.config, [](const auto&... field) { return (TextBytes()(field) + ...); });
+Status CheckSize(const wire::JobConfig& config) {
+  const uint64_t bytes = ConfigBytes(config);
   if (bytes > kMaxConfigBytes) {
     return Reject(StrCat("the job's options have ", FormatSize(bytes),
                          ", including parameters and environment; at most ",
                          FormatSize(kMaxConfigBytes),
                          " can be sent to each task. Pass large values in a side file (-f)"));
   }
-  for (const wire::InputFile& file : spec.inputs) {
-    if (file.path.size() <= kMaxPathBytes) continue;
-    return Reject(StrCat("the input '", Printable(file.path, 80), "' has a path of ",
-                         file.path.size(), " bytes; the limit is ", kMaxPathBytes));
-  }
   return {};
 }
 
 }  // namespace
+
+uint64_t ConfigBytes(const wire::JobConfig& config) {
+  return MrVisit(config, [](const auto&... field) { return (TextBytes()(field) + ...); });
+}
 
 Status CheckSpec(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
@@ -216,28 +197,41 @@ Status CheckSpec(const wire::JobSpec& spec) {
   MR_RETURN_IF_ERROR(CheckJobOptions(config));
   MR_RETURN_IF_ERROR(CheckInputFormat(config));
   MR_RETURN_IF_ERROR(CheckRangeBounds(config));
-  MR_RETURN_IF_ERROR(CheckSizes(spec));
-  for (const wire::InputFile& file : spec.inputs) {
+  MR_RETURN_IF_ERROR(CheckSize(config));
+  return CheckInputs(spec.inputs);
+}
+
+Status CheckInputs(const std::vector<wire::InputFile>& inputs) {
+  uint64_t total = 0;
+  for (const wire::InputFile& file : inputs) {
+    if (file.path.size() > kMaxPathBytes) {
+      return Reject(StrCat("the input '", Printable(file.path, 80), "' has a path of ",
+                           file.path.size(), " bytes; the limit is ", kMaxPathBytes));
+    }
     MR_RETURN_IF_ERROR(CheckPath("input", file.path));
     if (file.data_begin > file.size_bytes) {
       return Reject(StrCat("the header of ", Printable(file.path), " would have ", file.data_begin,
                            " of its ", file.size_bytes, " bytes"));
     }
+    if (file.size_bytes > kMaxInputBytes - total) return TooLarge();
+    total += file.size_bytes;
   }
-  return TotalBytes(spec) ? Status{} : TooLarge();
+  return {};
 }
 
-Result<SplitPlan> PlanSplits(wire::JobSpec spec) {
-  MR_ASSIGN_OR_RETURN(const Plan plan, FindPlan(spec));
+Result<SplitPlan> PlanSplits(const wire::JobSpec& spec, const std::vector<StoredPage>& pages) {
+  InputList inputs(spec.inputs, pages);
+  MR_ASSIGN_OR_RETURN(const Plan plan, FindPlan(spec.config, inputs));
   SplitPlan::Cuts cuts;
-  CHECK(Cut(spec, plan.step, &cuts)) << "the same step has given few enough tasks";
+  cuts.pieces.reserve(inputs.size() + plan.maps);
+  CHECK(Cut(spec.config, inputs, plan.step, &cuts)) << "the same step has given few enough tasks";
   if (cuts.ends.empty()) cuts.ends.emplace_back();
   DCHECK_LE(cuts.ends.size(), std::max(spec.config.max_splits, 1u)) << "--max-splits is exceeded";
-  return SplitPlan(std::move(spec.inputs), std::move(cuts));
+  return SplitPlan(std::move(inputs), std::move(cuts));
 }
 
-Result<uint64_t> CountMaps(const wire::JobSpec& spec) {
-  return FindPlan(spec).map([](const Plan& plan) { return plan.maps; });
+Result<uint64_t> CountMaps(const wire::JobConfig& config, const InputList& inputs) {
+  return FindPlan(config, inputs).map([](const Plan& plan) { return plan.maps; });
 }
 
 }  // namespace mr::coordinator

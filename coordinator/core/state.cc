@@ -4,6 +4,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/wire/request_size.h"
 
 namespace mr::coordinator {
 namespace {
@@ -20,6 +21,20 @@ bool TaskEntry::FailedOn(const std::string& worker_name) const {
   return std::any_of(failures.begin(), failures.end(), [&](const FailedAttempt& failed) {
     return failed.worker_name == worker_name;
   });
+}
+
+void PartitionSums::Add(const std::vector<uint64_t>& more_bytes,
+                        const std::vector<uint64_t>& more_records) {
+  for (size_t i = 0; i < std::min(bytes.size(), more_bytes.size()); ++i) {
+    bytes[i] += more_bytes[i];
+    all_bytes += more_bytes[i];
+  }
+  for (size_t i = 0; i < std::min(records.size(), more_records.size()); ++i)
+    records[i] += more_records[i];
+}
+
+uint64_t JobEntry::InputBytesOf(const TaskId& task) const {
+  return task.phase == Phase::kMap ? plan.BytesOf(task.index) : partitions.bytes[task.index];
 }
 
 uint32_t JobEntry::give_up_limit(Phase phase) const {
@@ -59,21 +74,15 @@ TaskEntry& JobEntry::At(const TaskId& task) {
   return *entry;
 }
 
-wire::JobSpec JobEntry::WholeSpec() const {
-  wire::JobSpec whole = spec;
-  whole.inputs.assign(plan.inputs().begin(), plan.inputs().end());
-  return whole;
-}
-
 void JobEntry::CloseTasks() const {
-  plan.inputs().CloseRead();
+  plan.inputs().Close();
   maps.CloseRead();
   reduces.CloseRead();
 }
 
 size_t JobEntry::PackTasks(size_t blocks) const {
-  size_t packed = plan.inputs().Pack(blocks);
-  packed += maps.Pack(blocks - packed);
+  plan.inputs().Close();
+  const size_t packed = maps.Pack(blocks);
   return packed + reduces.Pack(blocks - packed);
 }
 
@@ -104,6 +113,22 @@ const TaskEntry* State::Find(const TaskId& task) const {
   return job == nullptr ? nullptr : job->Find(task);
 }
 
+Result<std::vector<StoredPage>> State::FindPages(const std::vector<std::string>& names) const {
+  if (names.size() > wire::kMaxInputPages) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("the list of inputs has ", names.size(), " pages; the limit is ",
+                       wire::kMaxInputPages, ". Split the job, or merge small files"));
+  }
+  std::vector<StoredPage> pages;
+  for (const std::string& name : names) {
+    const auto found = input_pages.find(name);
+    if (found == input_pages.end())
+      return Fail(ErrorCode::kNotFound, "a page of the job's inputs is missing; send all again");
+    pages.push_back(found->second.page);
+  }
+  return pages;
+}
+
 bool State::IsOpen(const TaskId& task) const {
   const JobEntry* job = Find(task.job);
   if (job == nullptr || job->stage != JobStage::kActive) return false;
@@ -131,6 +156,10 @@ bool State::DiedWith(const TaskId& task, const std::string& worker) const {
     return death.worker == worker &&
            std::find(death.tasks.begin(), death.tasks.end(), task) != death.tasks.end();
   });
+}
+
+bool State::HasChangeOf(const wire::RequestKey& request) const {
+  return std::find(changes.begin(), changes.end(), request) != changes.end();
 }
 
 bool State::IsDead(const std::string& worker, uint64_t process) const {

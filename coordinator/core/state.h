@@ -37,7 +37,7 @@ struct FailedAttempt {
 // The attempt that won a task, and its result. A map loses it if its output is lost.
 struct Completion {
   AttemptId attempt;
-  wire::AttemptResult result;  // MapResult or ReduceResult
+  wire::AttemptResult result;  // a banded MapResult (common/wire/bands.h), or a ReduceResult
   wire::Counters counters;
   wire::AttemptTimes times;
   wire::EventNumber event = {};
@@ -59,6 +59,19 @@ struct TaskEntry {
   bool FailedOn(const std::string& worker_name) const;
 };
 
+// What a job's maps have written for each partition. A map counts from its first completion on,
+// also while its output is lost: the next attempt writes the same again.
+struct PartitionSums {
+  std::vector<uint64_t> bytes;
+  std::vector<uint64_t> records;
+  uint64_t all_bytes = 0;
+  friend bool operator==(const PartitionSums&, const PartitionSums&) = default;
+
+  explicit PartitionSums(size_t partitions = 0) : bytes(partitions), records(partitions) {}
+  // Lists may be too short or too long.
+  void Add(const std::vector<uint64_t>& more_bytes, const std::vector<uint64_t>& more_records);
+};
+
 enum class JobStage : uint8_t { kActive, kFinishing, kEnded };
 
 struct JobEntry {
@@ -70,9 +83,10 @@ struct JobEntry {
   wire::EventNumber submitted_event;
   wire::EventNumber ended_event;
   wire::JobSpec spec;  // without its inputs
-  SplitPlan plan;      // PlanSplits(WholeSpec())
+  SplitPlan plan;
   PackedList<TaskEntry> maps;
   PackedList<TaskEntry> reduces;
+  PartitionSums partitions;  // one for each reduce
   uint32_t maps_completed = 0;
   uint32_t reduces_completed = 0;
   uint32_t maps_given_up = 0;
@@ -93,7 +107,6 @@ struct JobEntry {
   wire::KeyPair job_key;  // as in wire::Assignment
   friend bool operator==(const JobEntry&, const JobEntry&) = default;
 
-  wire::JobSpec WholeSpec() const;  // as it was submitted
   // Packs up to `blocks` blocks of the job's lists, and returns how many. Changes nothing else.
   size_t PackTasks(size_t blocks = SIZE_MAX) const;
   void CloseTasks() const;  // see PackedList::CloseRead
@@ -117,6 +130,7 @@ struct JobEntry {
   bool publishes(Phase phase) const {
     return phase == Phase::kReduce || (phase == Phase::kMap && map_only());
   }
+  uint64_t InputBytesOf(const TaskId& task) const;  // of a map or reduce task, as far as known
   // How many tasks of the phase may be given up in total.
   uint32_t give_up_limit(Phase phase) const;
   // Whether the task may be given up. A map whose output was lost may not, because some reduces
@@ -157,6 +171,14 @@ struct PluginEntry {
   friend bool operator==(const PluginEntry&, const PluginEntry&) = default;
 };
 
+struct InputPageEntry {
+  StoredPage page;
+  uint32_t uses = 0;  // by jobs; 0 until the first one is submitted
+  friend bool operator==(const InputPageEntry& a, const InputPageEntry& b) {
+    return *a.page == *b.page && a.uses == b.uses;
+  }
+};
+
 // What must be remembered about a worker's name, whether a worker of this name runs or not.
 struct WorkerEntry {
   std::string key;  // whose name it is (Principal::name); empty: no one's
@@ -170,11 +192,15 @@ struct WorkerEntry {
 struct State {
   // The protocol version of all records: 1.`minor`. Every member knows it.
   uint32_t minor = 0;
-  std::map<std::string, PluginEntry> plugins;  // by SHA-256
-  std::map<std::string, WorkerEntry> workers;  // by name; only those with a key or drained
+  std::map<std::string, PluginEntry> plugins;         // by SHA-256
+  std::map<std::string, InputPageEntry> input_pages;  // by SHA-256
+  std::map<std::string, WorkerEntry> workers;         // by name; only those with a key or drained
   std::map<JobId, JobEntry> jobs;
   // (client, request id), while in history
   std::map<std::pair<uint64_t, uint64_t>, JobId> by_request;
+  // The latest requests that have changed a job or drained a worker, oldest first.
+  static constexpr size_t kRememberedChanges = 1000;
+  std::vector<wire::RequestKey> changes;
   uint64_t last_job = 0;
   // Oldest first, starting with the first death that concerns an open task.
   std::vector<WorkerDeath> deaths;
@@ -190,10 +216,13 @@ struct State {
   JobEntry& At(JobId job);
   const TaskEntry& At(const TaskId& task) const;
   TaskEntry& At(const TaskId& task);
+  // Errors: kNotFound if one of them is not stored; kInvalidArgument if they are too many.
+  Result<std::vector<StoredPage>> FindPages(const std::vector<std::string>& names) const;
   // The task has neither been completed nor given up, and its job is active.
   bool IsOpen(const TaskId& task) const;
   DeathToll TollOf(const TaskId& task) const;
   bool DiedWith(const TaskId& task, const std::string& worker) const;
+  bool HasChangeOf(const wire::RequestKey& request) const;
   // The process is counted as dead.
   bool IsDead(const std::string& worker, uint64_t process) const;
 };

@@ -24,7 +24,11 @@ struct Deed {
 // ---- one function for each kind of request, so that none can be forgotten -----------------------
 
 Deed DeedOf(const wire::GetClusterRequest&) { return {"status"}; }
-Deed DeedOf(const wire::PutBlobRequest& put) { return {"store plugin", put.sha256, true}; }
+Deed DeedOf(const wire::PutBlobRequest& put) {
+  // Inputs belong to the submission that follows, which has its own line.
+  return put.is_input_page ? Deed{"store inputs", put.sha256}
+                           : Deed{"store plugin", put.sha256, true};
+}
 Deed DeedOf(const wire::GetBlobRequest& get) { return {"read plugin", get.sha256}; }
 Deed DeedOf(const wire::SubmitJobRequest& submit) {
   return {"submit", submit.spec.config.name, !submit.dry_run};
@@ -42,7 +46,9 @@ Deed DeedOf(const wire::DrainRequest& drain) {
   return {drain.undo ? "drain --undo" : "drain", drain.worker, true};
 }
 Deed DeedOf(const wire::SetJobRequest& set) { return {"set", ToString(set.job), true}; }
-Deed DeedOf(const wire::GcRequest& gc) { return {"gc", "", !gc.dry_run}; }
+Deed DeedOf(const wire::GcRequest& gc) {
+  return {"gc", gc.forget ? "ended jobs" : "", !gc.dry_run};
+}
 Deed DeedOf(const wire::GetTaskRequest& get) { return {"replay", ToString(get.task)}; }
 Deed DeedOf(const wire::ListReplaysRequest& list) { return {"replay", ToString(list.job)}; }
 Deed DeedOf(const wire::ListFailuresRequest& list) { return {"report", ToString(list.job)}; }

@@ -34,26 +34,21 @@ uint64_t FractionOf(uint64_t whole, uint64_t done, uint64_t total) {
                                (static_cast<double>(done) / static_cast<double>(total)));
 }
 
-// The input size of a map or reduce task.
-uint64_t InputBytes(const JobEntry& job, const JobRun& run, const TaskId& task) {
-  return task.phase == Phase::kMap ? job.plan.BytesOf(task.index) : run.partition_bytes[task.index];
-}
-
 void FillBytes(const JobEntry& job, const JobRun& run, wire::JobView& view) {
   view.map.bytes_total = run.input_bytes;
   view.map.bytes_done = run.input_bytes_done;
-  view.shuffle.bytes_total = run.shuffle_bytes;
-  view.reduce.bytes_total = run.shuffle_bytes;
+  view.shuffle.bytes_total = job.partitions.all_bytes;
+  view.reduce.bytes_total = job.partitions.all_bytes;
   for (size_t i = 0; i < job.reduces.size(); ++i) {
     if (!job.reduces[i].completion) continue;
-    view.shuffle.bytes_done += run.partition_bytes[i];
-    view.reduce.bytes_done += run.partition_bytes[i];
+    view.shuffle.bytes_done += job.partitions.bytes[i];
+    view.reduce.bytes_done += job.partitions.bytes[i];
   }
   for (const TaskId& id : run.pool.running_tasks()) {
     if (id.phase == Phase::kFinish) continue;
     // If a task has two attempts, the one with more progress counts.
     const bool map = id.phase == Phase::kMap;
-    const uint64_t bytes = InputBytes(job, run, id);
+    const uint64_t bytes = job.InputBytesOf(id);
     uint64_t done = 0, fetched = 0;
     for (const Attempt* attempt : run.pool.At(id).Running()) {
       // The attempt's total may be in decompressed bytes, so use only its fraction.
@@ -246,7 +241,7 @@ wire::TaskView MakeTaskView(const JobEntry& job, const JobRun& run, const TaskId
   const Completion& won = *entry->completion;
   if (with_counters) view.counters = won.counters;
   if (won.attempt.number < view.attempts.size())
-    FillInput(won, InputBytes(job, run, id), view.attempts[won.attempt.number]);
+    FillInput(won, job.InputBytesOf(id), view.attempts[won.attempt.number]);
   return view;
 }
 

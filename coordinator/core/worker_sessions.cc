@@ -225,7 +225,8 @@ void WorkerSessions::Handle(const Asker& asker, const wire::WorkRequest& request
                          .queue_room = request.queue_room,
                          .until = now + hold,
                          .order = next_hold_++,
-                         .since = now};
+                         .since = now,
+                         .known_config = request.known_config};
   NoteWaiting(worker, request);
   NoteDeadline(worker);
   // The worker has not acknowledged assignments, so the answer was lost. Send them again.

@@ -181,7 +181,8 @@ Status Replica::ApplyCommitted() {
   {
     const MutexLock lock(mutex_);
     counts_.entries_applied += committed.size();
-    saves = wants_snapshot_ && !saving_;
+    if (applied_ == snapshot_index_) is_snapshot_asked_for_ = false;
+    saves = (wants_snapshot_ || is_snapshot_asked_for_) && !saving_;
   }
   // A snapshot begins between two commands.
   if (saves && !parts_.pending()) SaveSnapshot();
@@ -201,7 +202,7 @@ Status Replica::Apply(const raft::Entry& entry) {
 Status Replica::LoadSnapshot(const raft::Snapshot& snapshot) {
   MR_ASSIGN_OR_RETURN(const ReplicaSnapshot decoded, DecodeReplicaSnapshot(*snapshot.data));
   members_ = decoded.members;
-  applied_ = snapshot.meta.index;
+  applied_ = snapshot_index_ = snapshot.meta.index;
   applied_term_ = snapshot.meta.term;
   parts_.Clear();
   return machine_.Load(decoded.state);
@@ -209,6 +210,8 @@ Status Replica::LoadSnapshot(const raft::Snapshot& snapshot) {
 
 // Copies the state here, between two commands. The rest takes longer, and no one waits for it.
 void Replica::SaveSnapshot() {
+  snapshot_index_ = applied_;
+  is_snapshot_asked_for_ = false;
   std::function<std::string()> encode;
   if (!store_->is_volatile()) encode = machine_.Save();
   auto write = [this, meta = raft::SnapshotMeta{applied_, applied_term_}, members = members_,

@@ -140,6 +140,9 @@ class Replica {
   // Does everything that is due, and applies what is committed. Errors: of the disk or the state
   // machine; the process must end without answering anything.
   Status Pump();
+  // The state has become much smaller: the next Pump begins a snapshot, which replaces the old one
+  // and the log, in memory too.
+  void AskForSnapshot() { is_snapshot_asked_for_ = true; }
   // Call it when nothing was proposed for a while.
   Status Idle();
 
@@ -255,6 +258,8 @@ class Replica {
   CommandParts parts_;
   Time next_tick_{};
   bool saves_in_background_ = false;
+  bool is_snapshot_asked_for_ = false;
+  raft::Index snapshot_index_;  // of the newest one that was loaded or begun
 
   // ---- shared
   mutable Mutex mutex_;

@@ -83,7 +83,6 @@ void LeadingCore::RaiseVersion() {
 Status LeadingCore::Propose() {
   if (core_ && !records_.empty()) {
     records_total_ += records_.size();
-    last_record_ = parts_.clock.Read().mono;
     if (!parts_.replica.Propose({epoch()}, std::exchange(records_, {}))) {
       if (alone())
         return Fail(ErrorCode::kInternal, "a standalone coordinator's log refused a record");

@@ -87,7 +87,6 @@ class LeadingCore {
 
   // No reply is waiting for the log.
   bool settled() const { return batches_.empty() && replies_.empty(); }
-  Time last_record() const { return last_record_; }
   size_t open_requests() const { return open_.size(); }
   uint64_t steps_total() const { return steps_total_; }
   const DurationHistogram& step_times() const { return step_times_; }
@@ -133,7 +132,6 @@ class LeadingCore {
   uint64_t last_read_ = 0;
   // requests that the core has not answered yet, by token
   std::map<std::string, uint64_t> open_;
-  Time last_record_{};
   uint64_t steps_total_ = 0;
   DurationHistogram step_times_ = DurationHistogram::OfSteps();
   uint64_t records_total_ = 0;

@@ -2,6 +2,7 @@
 
 #include <signal.h>
 
+#include <malloc.h>
 #include <algorithm>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "coordinator/core/describe.h"
 #include "coordinator/core/permit.h"
 #include "coordinator/server/keys.h"
+#include "coordinator/server/read_request.h"
 #include "coordinator/server/trail_json.h"
 
 namespace mr::coordinator {
@@ -25,7 +27,7 @@ constexpr int kPeersKey = 3;
 constexpr int kWebKey = 4;
 // Requests per sync: enough to amortize it, few enough to keep the latency low.
 constexpr size_t kMaxBatch = 1000;
-// After this long without a record, the log does its deferred work.
+// After this long without an entry, the log does its deferred work.
 constexpr Duration kIdleAfter = std::chrono::seconds(1);
 // Plugin pieces that may wait for an upload slot, and for how long.
 constexpr size_t kMaxHeldPieces = 64;
@@ -33,6 +35,7 @@ constexpr Duration kHoldPiece = std::chrono::seconds(20);
 // Share of the open-file limit that new clients may use; the rest is reserved for connected ones
 // and for the log.
 constexpr uint64_t kCrowdedPercent = 80;
+constexpr Duration kSlowRequest = std::chrono::milliseconds(50);
 constexpr Duration kCheckStateEvery = std::chrono::seconds(1);
 constexpr Duration kCountEvery = std::chrono::seconds(1);
 constexpr Duration kComplainEvery = std::chrono::minutes(1);
@@ -42,19 +45,6 @@ const WorkerRef* WorkerOf(const wire::RequestBody& body) {
   if (const auto* work = std::get_if<wire::WorkRequest>(&body)) return &work->worker;
   const auto* report = std::get_if<wire::ReportRequest>(&body);
   return report == nullptr ? nullptr : &report->worker;
-}
-
-// Why a request could not be read. If the sender is newer, names both versions.
-Error UnreadRequest(const std::string& bytes, const Error& error) {
-  const auto head = wire::Decode<wire::RequestHead>(bytes);
-  if (!head || error.code != ErrorCode::kUnsupported) return error;
-  if (const Status works = wire::CheckSender(head->protocol, head->minor); !works)
-    return works.error();
-  if (head->minor <= wire::OwnMinor()) return error;
-  return {ErrorCode::kUnsupported,
-          StrCat("this program speaks protocol ", wire::ProtocolText(head->minor),
-                 ", and the coordinator ", wire::ProtocolText(wire::OwnMinor()),
-                 ", which lacks this request: upgrade the coordinator")};
 }
 
 }  // namespace
@@ -171,52 +161,66 @@ bool Server::HandleRequests() {
 
 void Server::HandleRequest(const net::RequestServer::Incoming& incoming) {
   const std::string& token = incoming.token.envelope;
-  Result<wire::Request> request = wire::Decode<wire::Request>(incoming.bytes);
+  const Time begin = parts_.clock.Read().mono;
+  Result<wire::Request> request = ReadRequest(incoming.bytes, incoming.principal);
   if (!request) {
     ++malformed_;
-    const Error why = UnreadRequest(incoming.bytes, request.error());
+    const Error& why = request.error();
     if (const auto more = log_pace_.Next(incoming.address))
       LOG(WARNING) << "refused a request from " << Printable(incoming.address, 64) << ": "
                    << why.text << *more;
     return lead_.Answer(token, 0, wire::ErrorResponse{why.code, why.text});
   }
+  const std::string_view kind =
+      std::visit([](const auto& body) { return MrName(body); }, request->body);
+  Dispatch(incoming, std::move(*request));
+  const Duration took = parts_.clock.Read().mono - begin;
+  if (took <= kSlowRequest) return;
+  if (const auto more = log_pace_.Next(kind)) {
+    LOG(WARNING) << "a " << kind << " of " << FormatSize(incoming.bytes.size()) << " took "
+                 << std::chrono::duration_cast<std::chrono::milliseconds>(took).count()
+                 << " ms, and other requests waited meanwhile" << *more;
+  }
+}
+
+void Server::Dispatch(const net::RequestServer::Incoming& incoming, wire::Request request) {
+  const std::string& token = incoming.token.envelope;
   // The core asks this for all other requests. It also answers those that are not allowed, so that
   // the audit trail has them.
-  const bool is_blob = std::holds_alternative<wire::GetBlobRequest>(request->body) ||
-                       std::holds_alternative<wire::PutBlobRequest>(request->body);
+  const bool is_blob = std::holds_alternative<wire::GetBlobRequest>(request.body) ||
+                       std::holds_alternative<wire::PutBlobRequest>(request.body);
   const CoordinatorCore* core = lead_.core();
   const State& state = core != nullptr ? core->state() : parts_.state.state();
-  if (is_blob && !Permit(incoming.principal, request->body, state))
-    return lead_.OnRequest({token, std::move(*request), incoming.principal, incoming.address});
-  std::optional<Error> refused = RefuseOneTooMany(incoming, request->body);
-  if (!refused) refused = RefuseNewcomer(incoming, request->body);
+  if (is_blob && !Permit(incoming.principal, request.body, state))
+    return lead_.OnRequest({token, std::move(request), incoming.principal, incoming.address});
+  std::optional<Error> refused = RefuseOneTooMany(incoming, request.body);
+  if (!refused) refused = RefuseNewcomer(incoming, request.body);
   if (refused)
-    return lead_.Answer(token, request->request_id,
+    return lead_.Answer(token, request.request_id,
                         wire::ErrorResponse{refused->code, refused->text});
-  if (const auto* get = std::get_if<wire::GetBlobRequest>(&request->body)) {
+  if (const auto* get = std::get_if<wire::GetBlobRequest>(&request.body)) {
     if (exchange_ && !parts_.blobs.Has(get->sha256) &&
         parts_.state.state().plugins.contains(get->sha256)) {
-      return lead_.Answer(token, request->request_id,
+      return lead_.Answer(token, request.request_id,
                           wire::ErrorResponse{ErrorCode::kUnavailable,
                                               "the plugin is on its way from another member"});
     }
     Result<wire::GetBlobResponse> got = parts_.blobs.Get(*get);
     if (!got)
-      return lead_.Answer(token, request->request_id,
+      return lead_.Answer(token, request.request_id,
                           wire::ErrorResponse{got.error().code, got.error().text});
-    return lead_.Answer(token, request->request_id, std::move(*got));
+    return lead_.Answer(token, request.request_id, std::move(*got));
   }
-  if (lead_.takes_requests() && HandleInputPages(token, *request)) return;
-  auto* put = std::get_if<wire::PutBlobRequest>(&request->body);
-  if (put != nullptr && lead_.takes_requests())
-    return Put({token, request->client, request->request_id, std::move(*put),
+  auto* put = std::get_if<wire::PutBlobRequest>(&request.body);
+  if (put != nullptr && !put->is_input_page && lead_.takes_requests())
+    return Put({token, request.client, request.request_id, std::move(*put),
                 parts_.clock.Read().mono + kHoldPiece, incoming.principal.name});
-  if (auto* submit = std::get_if<wire::SubmitJobRequest>(&request->body)) {
+  if (auto* submit = std::get_if<wire::SubmitJobRequest>(&request.body)) {
     if (const Status made = SetJobKey(*submit, parts_.encrypts); !made)
-      return lead_.Answer(token, request->request_id,
+      return lead_.Answer(token, request.request_id,
                           wire::ErrorResponse{made.error().code, made.error().text});
   }
-  lead_.OnRequest({token, std::move(*request), incoming.principal, incoming.address});
+  lead_.OnRequest({token, std::move(request), incoming.principal, incoming.address});
 }
 
 // Refuses one more connection of a registered worker that has many, and one more program of a user
@@ -288,31 +292,24 @@ void Server::WatchConnections(Time now) {
 Status Server::CheckState(Time now) {
   if (now < next_look_at_state_) return {};
   next_look_at_state_ = now + kCheckStateEvery;
-  input_pages_.RemoveOld(now);
+  ReturnMemory();
   return parts_.check_state ? parts_.check_state() : Status();
 }
 
-// Stores a page of inputs, or puts the pages into the submission that names them. True: the request
-// has been answered.
-bool Server::HandleInputPages(const std::string& token, wire::Request& request) {
-  const Time now = parts_.clock.Read().mono;
-  const auto answer_error = [&](const Error& error) {
-    lead_.Answer(token, request.request_id, wire::ErrorResponse{error.code, error.text});
-  };
-  if (const auto* put = std::get_if<wire::PutBlobRequest>(&request.body)) {
-    if (!put->is_input_page) return false;
-    const Result<wire::PutBlobResponse> stored = input_pages_.Put(*put, now);
-    stored ? lead_.Answer(token, request.request_id, *stored) : answer_error(stored.error());
-    return true;
-  }
-  auto* submission = std::get_if<wire::SubmitJobRequest>(&request.body);
-  if (submission == nullptr || submission->input_pages.empty()) return false;
-  // The core knows the job of a repeated request, whose pages may be gone.
-  const State& state = lead_.core()->state();
-  if (state.by_request.contains({request.client, request.request_id})) return false;
-  const Status filled = input_pages_.Fill(*submission, now);
-  if (!filled) answer_error(filled.error());
-  return !filled;
+// The allocator keeps what forgotten jobs and old snapshots have used. Giving it back takes some
+// milliseconds, so it waits for a second in which nothing has changed.
+void Server::ReturnMemory() {
+  const std::pair<uint64_t, uint64_t> changes{parts_.replica.applied().value,
+                                              parts_.replica.counts().snapshots_saved};
+  const bool is_calm = std::exchange(changes_seen_, changes) == changes;
+  const size_t jobs = parts_.state.state().jobs.size();
+  most_jobs_ = std::max(most_jobs_, jobs);
+  if (!is_calm || std::exchange(changes_at_trim_, changes) == changes) return;
+  ::malloc_trim(0);
+  // Forgotten jobs are still in the snapshot and in the log.
+  if (2 * jobs >= most_jobs_) return;
+  most_jobs_ = jobs;
+  parts_.replica.AskForSnapshot();
 }
 
 void Server::Put(HeldPiece held) {
@@ -365,10 +362,11 @@ Status Server::Flush() {
 
 // Deferred work of the log. Runs after the replies are sent, so that it delays none of them.
 Status Server::Tidy() {
-  const Time last_record = lead_.last_record();
-  if (idle_told_for_ == last_record || parts_.clock.Read().mono - last_record < kIdleAfter)
-    return {};
-  idle_told_for_ = last_record;
+  const Time now = parts_.clock.Read().mono;
+  const raft::Index applied = parts_.replica.applied();
+  if (std::exchange(applied_seen_, applied) != applied) idle_from_ = now + kIdleAfter;
+  if (now < idle_from_) return {};
+  idle_from_ = Time::max();
   return parts_.replica.Idle();
 }
 

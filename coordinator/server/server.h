@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/clock.h"
@@ -28,7 +29,6 @@
 #include "coordinator/replica/replica.h"
 #include "coordinator/server/blob_store.h"
 #include "coordinator/server/coordinator_state.h"
-#include "coordinator/server/input_pages.h"
 #include "coordinator/server/leading_core.h"
 #include "coordinator/server/plugin_exchange.h"
 #include "coordinator/server/process.h"
@@ -89,13 +89,14 @@ class Server {
   void HandleSignals();
   bool HandleRequests();
   void HandleRequest(const net::RequestServer::Incoming& incoming);
+  void Dispatch(const net::RequestServer::Incoming& incoming, wire::Request request);
   std::optional<Error> RefuseOneTooMany(const net::RequestServer::Incoming& incoming,
                                         const wire::RequestBody& body);
   std::optional<Error> RefuseNewcomer(const net::RequestServer::Incoming& incoming,
                                       const wire::RequestBody& body);
   void WatchConnections(Time now);
   Status CheckState(Time now);
-  bool HandleInputPages(const std::string& token, wire::Request& request);
+  void ReturnMemory();
   void Put(HeldPiece piece);
   void RetryHeldPieces();
   Status Flush();
@@ -122,15 +123,19 @@ class Server {
   net::Poller poller_;
   std::unique_ptr<PluginExchange> exchange_;  // null for a standalone coordinator
   LeadingCore lead_;
-  InputPages input_pages_;
   std::list<HeldPiece> held_pieces_;
   std::list<WaitingPut> waiting_puts_;
-  Time idle_told_for_{};  // last_record() at the last call of Replica::Idle
+  raft::Index applied_seen_;
+  Time idle_from_ = Time::max();  // when to call Replica::Idle, unless more entries are applied
   const uint64_t open_file_limit_;
   uint64_t open_files_ = 0;  // counted when a new client's connection has a high descriptor
   Time open_files_counted_{};
   Time next_look_at_connections_{};
   Time next_look_at_state_{};
+  // Applied entries and saved snapshots: at the last look, and when memory was last given back.
+  std::pair<uint64_t, uint64_t> changes_seen_;
+  std::pair<uint64_t, uint64_t> changes_at_trim_;
+  size_t most_jobs_ = 0;          // in the state, since a snapshot was last asked for
   uint64_t accept_failures_ = 0;  // minutes in which connections could not be accepted
   LogPace log_pace_;
   uint64_t malformed_ = 0;                   // requests, like the next

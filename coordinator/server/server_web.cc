@@ -48,8 +48,9 @@ void Server::PublishSnapshot() {
   if (const CoordinatorCore* core = lead_.core()) {
     snapshot->cluster = core->ClusterView();
     snapshot->totals = core->totals();
-    snapshot->active_bytes = core->active_bytes();
-    snapshot->ended_bytes = core->ended_bytes();
+    snapshot->active_memory = core->active_memory();
+    snapshot->ended_memory = core->ended_memory();
+    snapshot->task_log_bytes = core->logs().total_bytes();
     wire::ListJobsRequest newest;
     newest.limit = kSnapshotJobs;
     snapshot->jobs = core->JobViews(newest);

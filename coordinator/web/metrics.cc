@@ -123,8 +123,16 @@ void AddCoreMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {
 void AddMemoryMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {
   metrics.Family("mr_state_bytes", "gauge",
                  "Memory that jobs need, estimated; see --active-memory and --state-memory.");
-  metrics.Sample("mr_state_bytes", "jobs=\"active\"", snapshot.active_bytes);
-  metrics.Sample("mr_state_bytes", "jobs=\"ended\"", snapshot.ended_bytes);
+  const auto add = [&metrics](std::string_view jobs, std::string_view part, uint64_t bytes) {
+    metrics.Sample("mr_state_bytes", StrCat("jobs=\"", jobs, "\",part=\"", part, "\""), bytes);
+  };
+  for (const auto& [jobs, memory] :
+       {std::pair("active", snapshot.active_memory), std::pair("ended", snapshot.ended_memory)}) {
+    add(jobs, "tasks", memory.tasks);
+    add(jobs, "segments", memory.segments);
+    add(jobs, "spec", memory.spec);
+  }
+  add("all", "logs", snapshot.task_log_bytes);
 }
 
 void AddLogMetrics(http::MetricsText& metrics, const ReplicaView& replica) {

@@ -128,10 +128,11 @@ void SendFailures(const Call& call) {
 void SendSpec(const Call& call) {
   call->WithJob([call](const JobMirror& job) {
     const JobId id = job.view().id;
-    call->Ask<wire::GetSpecResponse>(wire::GetSpecRequest{id},
-                                     [call, id](const wire::GetSpecResponse& answer) {
-                                       call->Send(api::SpecAnswer(id, answer.spec));
-                                     });
+    call->Ask<wire::GetSpecResponse>(
+        wire::GetSpecRequest{id, 0, api::kShownInputs},
+        [call, id](const wire::GetSpecResponse& answer) {
+          call->Send(api::SpecAnswer(id, answer.spec, answer.inputs_left));
+        });
   });
 }
 

@@ -12,6 +12,7 @@
 #include "common/base/clock.h"
 #include "common/base/duration_histogram.h"
 #include "common/wire/control.h"
+#include "coordinator/core/job_memory.h"
 #include "coordinator/core/totals.h"
 
 namespace mr::coordinator {
@@ -52,8 +53,9 @@ struct WebSnapshot {
   double bytes_per_second = 0;       // of input that all jobs read
   ReplicaView replica;
   Totals totals;
-  uint64_t active_bytes = 0;  // memory of the jobs, estimated
-  uint64_t ended_bytes = 0;
+  JobMemory active_memory;  // of the jobs, estimated
+  JobMemory ended_memory;
+  uint64_t task_log_bytes = 0;  // of all jobs
   uint64_t steps_total = 0;
   DurationHistogram step_times = DurationHistogram::OfSteps();
   uint64_t records_total = 0;

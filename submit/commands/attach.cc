@@ -27,9 +27,8 @@ int AttachCommand(Invocation& invocation) {
   if (!cluster) return StopWith(invocation, cluster.error());
   const Result<JobId> job = FindWholeJob(**cluster, name);
   if (!job) return StopWith(invocation, job.error());
-  const Result<wire::GetSpecResponse> spec =
-      (*cluster)->Ask<wire::GetSpecResponse>(wire::GetSpecRequest{*job});
-  if (!spec) return StopWith(invocation, spec.error());
+  const Result<wire::JobConfig> fetched = FetchConfig(**cluster, *job);
+  if (!fetched) return StopWith(invocation, fetched.error());
 
   events.SetDeparture({std::chrono::seconds(2),
                        StrCat("stopped watching; ", ToString(*job), " may still be running"),
@@ -42,10 +41,10 @@ int AttachCommand(Invocation& invocation) {
   watch.outage_timeout = *outage;
   if (settings.Has("wait-timeout")) watch.wait_timeout = std::chrono::milliseconds(*timeout);
   watch.report.style = invocation.console.err_style();
-  const wire::JobConfig& config = spec->spec.config;
+  const wire::JobConfig& config = *fetched;
   watch.report.build = config.plugin_build;
   watch.report.max_attempts = config.skip_bad_records > 0 ? 0 : config.max_attempts;
-  watch.report.output = spec->spec.config.output_dir;
+  watch.report.output = config.output_dir;
   watch.report.hints = invocation.console.err_is_terminal();
   return JobWatch(**cluster, invocation.console, events, std::move(watch)).Run(*job).exit_code;
 }

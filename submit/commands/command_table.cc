@@ -368,6 +368,8 @@ std::vector<CommandSpec> OtherCommands() {
         "mrsubmit gc /data/out/*     also temporary files in these output directories",
         "mrsubmit gc --local --all   all local runs that are kept"},
        {{"dry-run", 0, kFlag, "", "only show what would be freed"},
+        {"forget", 0, kFlag, "",
+         "also forget all ended jobs, with their tasks and logs; their outputs stay"},
         {"unknown", 0, kFlag, "", "in OUTPUT, also files of jobs that this cluster does not know"},
         {"age", 0, kValue, "D",
          "in a bucket, how old an upload must be that no job knows: another program may have just "

@@ -66,16 +66,15 @@ int DescribeJob(Invocation& invocation, const std::string& text) {
   const Result<Named> named = FindNamed(**cluster, text);  // a task stands for its job
   if (!named) return StopWith(invocation, named.error());
   const JobId* id = &named->job;
-  const Result<wire::GetSpecResponse> answer =
-      (*cluster)->Ask<wire::GetSpecResponse>(wire::GetSpecRequest{*id});
-  if (!answer) return StopWith(invocation, answer.error());
+  const Result<wire::JobSpec> spec = FetchSpec(**cluster, *id);
+  if (!spec) return StopWith(invocation, spec.error());
   if (invocation.settings.Flag("spec"))
-    invocation.console.Out(SpecToml(invocation.env, answer->spec));
+    invocation.console.Out(SpecToml(invocation.env, *spec));
   else if (invocation.settings.Flag("params"))
-    invocation.console.Out(ParamsToml(answer->spec.config.params));
+    invocation.console.Out(ParamsToml(spec->config.params));
   else
-    invocation.console.Out(invocation.console.json() ? SpecJson(answer->spec) + "\n"
-                                                     : SpecText(ToString(*id), answer->spec));
+    invocation.console.Out(invocation.console.json() ? SpecJson(*spec) + "\n"
+                                                     : SpecText(ToString(*id), *spec));
   return kExitDone;
 }
 

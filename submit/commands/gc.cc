@@ -39,6 +39,8 @@ std::string ClusterLines(const wire::GcResponse& answer, const std::string& free
                    FormatSize(answer.map_output_bytes),
                    ") of jobs that did not succeed; --resume recomputes them\n");
   }
+  if (answer.jobs > 0)
+    text += StrCat(freed, "the history of ", FormatCounted(answer.jobs, "ended job"), "\n");
   if (answer.plugins > 0) {
     text += StrCat(freed, FormatCounted(answer.plugins, "plugin"), " (",
                    FormatSize(answer.plugin_bytes), ") that no job uses\n");
@@ -93,7 +95,9 @@ Result<wire::GcResponse> AskCluster(Invocation& invocation, const Sweep& sweep, 
   const bool all_known =
       std::all_of(sweep.leftovers.begin(), sweep.leftovers.end(),
                   [](const Leftover& leftover) { return leftover.is_running.has_value(); });
-  if (all_known && !invocation.arguments.empty() && !invocation.settings.Has("coordinator")) {
+  const bool forget = invocation.settings.Flag("forget");
+  if (all_known && !forget && !invocation.arguments.empty() &&
+      !invocation.settings.Has("coordinator")) {
     wire::GcResponse answer;
     answer.claims.resize(sweep.leftovers.size());
     return answer;
@@ -102,6 +106,7 @@ Result<wire::GcResponse> AskCluster(Invocation& invocation, const Sweep& sweep, 
                       Cluster::Connect(invocation.settings));
   wire::GcRequest request;
   request.dry_run = dry;
+  request.forget = forget;
   for (const Leftover& leftover : sweep.leftovers) request.claims.push_back(leftover.job);
   return cluster->Ask<wire::GcResponse>(std::move(request));
 }
@@ -131,6 +136,8 @@ int CleanLocalRuns(Invocation& invocation, bool all, bool dry) {
 int GcCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const bool dry = settings.Flag("dry-run"), all = settings.Flag("all");
+  if (settings.Flag("local") && settings.Flag("forget"))
+    return UsageStop(invocation, "--forget is for a cluster; to remove all local runs, use --all");
   if (settings.Flag("local")) return CleanLocalRuns(invocation, all, dry);
   if (all) return UsageStop(invocation, "--all needs --local");
   Sweep sweep;

@@ -48,9 +48,7 @@ Result<SavedJob> Collect(Cluster& cluster, JobId id) {
   request.details = true;
   MR_ASSIGN_OR_RETURN(wire::JobResponse answer, cluster.Ask<wire::JobResponse>(std::move(request)));
   SavedJob saved(std::move(answer.job));
-  MR_ASSIGN_OR_RETURN(wire::GetSpecResponse spec,
-                      cluster.Ask<wire::GetSpecResponse>(wire::GetSpecRequest{id}));
-  saved.spec = std::move(spec.spec);
+  MR_ASSIGN_OR_RETURN(saved.spec, FetchSpec(cluster, id));
   MR_RETURN_IF_ERROR(UnlessMissing(AddTasks(cluster, saved), id));
   MR_RETURN_IF_ERROR(UnlessMissing(AddFailures(cluster, saved), id));
   MR_RETURN_IF_ERROR(UnlessMissing(AddEvents(cluster, saved), id));

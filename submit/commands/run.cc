@@ -36,9 +36,8 @@ Status AddEarlierJob(RunSite& site) {
   const std::string name = settings.Get("like");
   MR_ASSIGN_OR_RETURN(std::unique_ptr<Cluster> cluster, ConnectFor(site.in, name));
   MR_ASSIGN_OR_RETURN(const JobId job, FindWholeJob(*cluster, name));
-  MR_ASSIGN_OR_RETURN(wire::GetSpecResponse answer,
-                      cluster->Ask<wire::GetSpecResponse>(wire::GetSpecRequest{job}));
-  site.like = EarlierJob{job, std::move(answer.spec), std::move(cluster)};
+  MR_ASSIGN_OR_RETURN(wire::JobSpec spec, FetchSpec(*cluster, job));
+  site.like = EarlierJob{job, std::move(spec), std::move(cluster)};
   // New inputs replace the old ones, however they are given.
   const bool new_inputs =
       site.in.arguments.size() > 1 || settings.Has("inputs") || NamesInputs(settings);

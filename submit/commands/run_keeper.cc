@@ -38,10 +38,9 @@ Status KeepPlugin(Cluster& cluster, const LocalHistory& history, JobId job,
                   const std::string& sha256) {
   MR_ASSIGN_OR_RETURN(const RunOrigin origin, history.Run(job).ReadOrigin());
   if (sha256.empty() || sha256 == origin.plugin_sha256) return {};
-  MR_ASSIGN_OR_RETURN(const wire::GetSpecResponse answer,
-                      cluster.Ask<wire::GetSpecResponse>(wire::GetSpecRequest{job}));
+  MR_ASSIGN_OR_RETURN(const wire::JobSpec spec, FetchSpec(cluster, job));
   MR_ASSIGN_OR_RETURN(const std::string bytes, cluster.Download(sha256));
-  return history.ReplacePlugin(job, answer.spec, bytes);
+  return history.ReplacePlugin(job, spec, bytes);
 }
 
 struct Written {

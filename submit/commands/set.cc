@@ -114,13 +114,12 @@ int SetCommand(Invocation& invocation) {
   if (!cluster) return StopWith(invocation, cluster.error());
   const Result<JobId> job = FindWholeJob(**cluster, invocation.arguments.front());
   if (!job) return StopWith(invocation, job.error());
-  const Result<wire::GetSpecResponse> spec =
-      (*cluster)->Ask<wire::GetSpecResponse>(wire::GetSpecRequest{*job});
-  if (!spec) return StopWith(invocation, spec.error());
+  const Result<wire::JobConfig> config = FetchConfig(**cluster, *job);
+  if (!config) return StopWith(invocation, config.error());
   wire::SetJobRequest request;
   request.job = *job;
   for (const auto& [setter, value] : changes) {
-    const Status set = (*setter)({invocation, **cluster, spec->spec.config, request}, value);
+    const Status set = (*setter)({invocation, **cluster, *config, request}, value);
     if (set) continue;
     const bool lost =
         set.error().code == ErrorCode::kTimeout || set.error().code == ErrorCode::kUnavailable;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/wire/bands.h"
 
 namespace mr::submit {
 namespace {
@@ -134,6 +135,7 @@ struct HistoryAnswers::Answerer {
                        ToString(request.task.job)));
   }
 
+  // No message limits this answer, so it has all inputs at once.
   Result<wire::ResponseBody> operator()(const wire::GetSpecRequest& request) const {
     MR_ASSIGN_OR_RETURN(const KeptRun run, Find(request.job));
     return run.ReadAnswer<wire::GetSpecResponse>();
@@ -203,8 +205,7 @@ struct HistoryAnswers::Answerer {
       source.worker_name = winner->worker_name;
       source.held = run.has_maps();
       if (source.held) source.output.endpoint = run.maps();
-      if (partition < result->partition_bytes.size())
-        source.bytes = result->partition_bytes[partition];
+      source.bytes = wire::SegmentBytes(*result, partition);
     }
     return sources;
   }

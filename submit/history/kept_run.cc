@@ -51,15 +51,13 @@ Status KeptRun::WriteAnswer(const wire::ResponseBody& answer) const {
   const auto name = std::visit([](const auto& body) { return MrName(body); }, answer);
   wire::Response response;
   response.body = answer;
-  const std::string bytes = wire::Encode(response);
-  if (bytes.size() > wire::kMaxBytes<wire::Response>) return {};  // it could not be read
-  return ReplaceFile(env_, JoinPath(directory_, AnswerFile(name)), bytes);
+  return ReplaceFile(env_, JoinPath(directory_, AnswerFile(name)), wire::Encode(response));
 }
 
 Result<wire::ResponseBody> KeptRun::ReadAnswerNamed(std::string_view name) const {
   MR_ASSIGN_OR_RETURN(const std::string bytes,
                       ReadWholeFile(env_, JoinPath(directory_, AnswerFile(name))));
-  Result<wire::Response> response = wire::Decode<wire::Response>(bytes);
+  Result<wire::Response> response = wire::Decode<wire::Response>(bytes, bytes.size());
   if (!response) return Fail(Damaged(response.error().text));
   return std::move(response->body);
 }

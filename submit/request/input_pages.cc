@@ -3,36 +3,33 @@
 #include <utility>
 
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 
 namespace mr::submit {
 namespace {
 
-// Every InputFile takes at most this much, besides its texts.
-constexpr uint64_t kNumbersBytes = 32;
-constexpr uint64_t kListBytes = 16;  // an empty InputPage
-
-uint64_t MaxBytes(const wire::InputFile& input) {
-  return input.path.size() + input.tag.size() + kNumbersBytes;
-}
+constexpr uint64_t kEmptyPageBytes = 16;
 
 }  // namespace
 
 std::vector<std::string> TakeInputPages(std::vector<wire::InputFile>& inputs) {
   std::vector<std::string> pages;
-  uint64_t total = 0;
-  for (const wire::InputFile& input : inputs) total += MaxBytes(input);
-  if (total <= wire::kBlobChunkBytes) return pages;
   wire::InputPage page;
-  uint64_t bytes = kListBytes;
+  uint64_t bytes = kEmptyPageBytes;
   for (wire::InputFile& input : std::exchange(inputs, {})) {
-    if (bytes + MaxBytes(input) > wire::kBlobChunkBytes) {
-      pages.push_back(wire::Encode(std::exchange(page, {})));
-      bytes = kListBytes;
+    const uint64_t more = wire::EncodedBytes(input);
+    if (bytes + more > wire::kBlobChunkBytes || page.inputs.size() == wire::kMaxInputsPerPage) {
+      pages.push_back(wire::Encode(page));
+      page.inputs.clear();
+      bytes = kEmptyPageBytes;
     }
-    bytes += MaxBytes(input);
+    bytes += more;
     page.inputs.push_back(std::move(input));
   }
-  pages.push_back(wire::Encode(page));
+  if (pages.empty())
+    inputs = std::move(page.inputs);
+  else
+    pages.push_back(wire::Encode(page));
   return pages;
 }
 

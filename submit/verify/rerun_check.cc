@@ -90,8 +90,10 @@ RerunTask CompareResults(const TaskId& task, const wire::AttemptResult& before,
   const auto* map_now = std::get_if<wire::MapResult>(&*now.result);
   if (map_before != nullptr && map_now != nullptr) {
     const auto differences = wire::DifferentPartitions(*map_before, *map_now);
-    for (const wire::PartitionDifference& one : differences)
-      result.partitions.push_back(one.partition);
+    for (const wire::PartitionDifference& band : differences) {
+      for (uint32_t i = 0; i < band.partition_count; ++i)
+        result.partitions.push_back(band.partition + i);
+    }
     if (!differences.empty()) {
       result.problem =
           StrCat(wire::DescribeDifference(differences), ": the map is not deterministic");

@@ -18,7 +18,7 @@ namespace mr::submit {
 // The result of running one task again.
 struct RerunTask {
   TaskId task;
-  std::vector<uint32_t> partitions;  // of a map: those that differ
+  std::vector<uint32_t> partitions;  // of a map: those of the bands that differ
   std::string problem;               // one clause; empty = the same output
   std::string left_out;              // why the task was not compared; empty = it was
   // Between two runs here, if a map was repeated to find it.

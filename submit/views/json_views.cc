@@ -225,6 +225,7 @@ std::string GcJson(const wire::GcResponse& answer, const std::vector<Leftover>& 
                     {"map_output_bytes", answer.map_output_bytes},
                     {"plugins", answer.plugins},
                     {"plugin_bytes", answer.plugin_bytes},
+                    {"jobs_forgotten", answer.jobs},
                     {"workers_sweeping", answer.workers},
                     {"directories", directories}});
 }

@@ -1,5 +1,6 @@
 #include "submit/watch/cluster.h"
 
+#include <iterator>
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
@@ -28,13 +29,15 @@ Result<net::Security> ReadKeys(const std::string& path) {
                      is_open_to_others ? "" : ". Make one with: mrsubmit config keygen FILE"));
 }
 
-// `page_bytes`: of the inputs, which are not in the request any more.
-Status CheckSize(const wire::SubmitJobRequest& request, uint64_t page_bytes) {
-  if (page_bytes > wire::kMaxInputPageBytes) {
-    return Fail(
-        ErrorCode::kInvalidArgument,
-        StrCat("the list of inputs takes ", FormatSize(page_bytes), "; the limit is ",
-               FormatSize(wire::kMaxInputPageBytes), ". Split the job, or merge small files"));
+// `inputs`: how many the job has; most of them may be in pages.
+Status CheckSize(const wire::SubmitJobRequest& request, size_t inputs) {
+  if (request.input_pages.size() > wire::kMaxInputPages) {
+    const size_t per_page = (inputs + request.input_pages.size() - 1) / request.input_pages.size();
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("the job has ", FormatCounted(inputs, "input file"),
+                       "; with names of this length, the limit is about ",
+                       FormatCount(per_page * wire::kMaxInputPages),
+                       ". Split the job, or merge small files"));
   }
   const uint64_t bytes = wire::Encode(wire::Request{.cluster = {}, .body = request}).size();
   if (bytes <= wire::kMaxRequestBytes) return {};
@@ -167,15 +170,14 @@ Status Cluster::Upload(const std::string& sha256, std::string_view bytes, int in
 
 Result<wire::SubmitJobResponse> Cluster::Submit(wire::SubmitJobRequest request) {
   std::vector<wire::RequestBody> pages;
-  uint64_t page_bytes = 0;
+  const size_t inputs = request.spec.inputs.size();
   for (std::string& page : TakeInputPages(request.spec.inputs)) {
-    page_bytes += page.size();
     request.input_pages.push_back(Sha256Hex(page));
     pages.push_back(wire::PutBlobRequest{request.input_pages.back(), page.size(), 0,
                                          std::move(page), /*is_input_page=*/true});
   }
-  MR_RETURN_IF_ERROR(CheckSize(request, page_bytes));
-  // The leader keeps pages in memory only. One that takes its place needs them again.
+  MR_RETURN_IF_ERROR(CheckSize(request, inputs));
+  // The coordinator removes pages if the submission does not follow soon.
   for (int tries_left = 5;; --tries_left) {
     for (const wire::RequestBody& page : pages)
       MR_RETURN_IF_ERROR(Ask<wire::PutBlobResponse>(page));
@@ -195,6 +197,23 @@ Result<std::string> Cluster::Download(const std::string& sha256) {
     if (piece.bytes.empty()) {
       return Fail(ErrorCode::kDataLoss, StrCat("the stored plugin ", sha256, " is truncated"));
     }
+  }
+}
+
+Result<wire::JobConfig> FetchConfig(Cluster& cluster, JobId job) {
+  MR_ASSIGN_OR_RETURN(wire::GetSpecResponse answer,
+                      cluster.Ask<wire::GetSpecResponse>(wire::GetSpecRequest{job, 0, 0}));
+  return std::move(answer.spec.config);
+}
+
+Result<wire::JobSpec> FetchSpec(Cluster& cluster, JobId job) {
+  wire::JobSpec spec;
+  for (;;) {
+    const wire::GetSpecRequest request{job, static_cast<uint32_t>(spec.inputs.size())};
+    MR_ASSIGN_OR_RETURN(wire::GetSpecResponse page, cluster.Ask<wire::GetSpecResponse>(request));
+    spec.config = std::move(page.spec.config);
+    std::move(page.spec.inputs.begin(), page.spec.inputs.end(), std::back_inserter(spec.inputs));
+    if (page.inputs_left == 0 || page.spec.inputs.empty()) return spec;
   }
 }
 

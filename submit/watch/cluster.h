@@ -82,6 +82,10 @@ class Cluster {
   bool heard_ = false;  // the coordinator has answered
 };
 
+// Fetches a job as it was submitted: its options only, or with all its inputs.
+Result<wire::JobConfig> FetchConfig(Cluster& cluster, JobId job);
+Result<wire::JobSpec> FetchSpec(Cluster& cluster, JobId job);
+
 // Fetches the tasks that match, page by page, and hands each page to `take`. Never holds more than
 // one page.
 Status ForEachTaskPage(Cluster& cluster, wire::ListTasksRequest request,

@@ -20,12 +20,12 @@
 #include "common/base/strings.h"
 #include "common/net/client.h"
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 
 namespace mr {
 namespace {
 
 constexpr Duration kPatience = std::chrono::seconds(60);
-constexpr size_t kInputsPerPage = 5000;
 
 template <class T>
 T Take(Result<T> result) {
@@ -86,9 +86,9 @@ void Submit(Caller& caller, size_t inputs) {
   config.output_dir = StrCat("/nonexistent/big-submission-", RandomSeed());
   config.split_bytes = 64u << 20;
   std::vector<wire::PutBlobRequest> pages;
-  for (size_t first = 0; first < inputs; first += kInputsPerPage) {
+  for (size_t first = 0; first < inputs; first += wire::kMaxInputsPerPage) {
     wire::InputPage page;
-    for (size_t i = first; i < std::min(inputs, first + kInputsPerPage); ++i)
+    for (size_t i = first; i < std::min(inputs, first + wire::kMaxInputsPerPage); ++i)
       page.inputs.push_back(
           {StrCat("/nonexistent/of-a-directory-with-many-files/input-", 1000000 + i, ".txt"), "",
            100'000, 1'700'000'000'000'000'000, wire::Compression::kNone});
@@ -96,13 +96,8 @@ void Submit(Caller& caller, size_t inputs) {
     submit.input_pages.push_back(Sha256Hex(bytes));
     pages.push_back({submit.input_pages.back(), bytes.size(), 0, bytes, true});
   }
-  for (int tries_left = 5;; --tries_left) {
-    for (const wire::PutBlobRequest& page : pages) caller.Ask<wire::PutBlobResponse>(page);
-    const auto answer = caller.Try<wire::SubmitJobResponse>(submit);
-    // Another leader does not have the pages.
-    if (!answer && answer.error().code == ErrorCode::kNotFound && tries_left > 0) continue;
-    return (void)Take(answer);
-  }
+  for (const wire::PutBlobRequest& page : pages) caller.Ask<wire::PutBlobResponse>(page);
+  caller.Ask<wire::SubmitJobResponse>(submit);
 }
 
 int Main(const std::string& coordinator, size_t inputs) {

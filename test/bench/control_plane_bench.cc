@@ -34,6 +34,7 @@
 #include "common/io/process_use.h"
 #include "common/net/client.h"
 #include "common/net/contact.h"
+#include "common/wire/bands.h"
 #include "common/wire/codec.h"
 #include "test/bench/zmtp_client.h"
 
@@ -66,6 +67,7 @@ struct SimulatedWorker {
   std::vector<AttemptId> returned;
   std::vector<AttemptId> accepted;
   std::vector<wire::AttemptOutcome> outcomes;  // not recorded yet
+  wire::ConfigVersion config;
   Time heartbeat{};
 };
 
@@ -216,6 +218,7 @@ class Load {
     request.worker = worker.ref;
     request.free_slots = is_free ? 1 : 0;
     request.queue_room = job_.queue - static_cast<uint32_t>(worker.queue.size());
+    request.known_config = worker.config;
     request.accepted.swap(worker.accepted);
     worker.asked_at = is_free ? std::optional(Now()) : std::nullopt;
     Send(WorkOf(i), worker, std::move(request));
@@ -255,9 +258,10 @@ class Load {
     for (uint64_t i = 0; i < std::max<uint64_t>(job_.reduces, 1); ++i) {
       result.partition_bytes.push_back(1 + random_.Below(100'000));
       result.partition_records.push_back(1 + random_.Below(1000));
-      result.partition_digests.push_back(random_.Next());
       result.output_bytes += result.partition_bytes.back();
     }
+    result.partition_digests.resize(wire::BandCount(result.partition_bytes.size()));
+    for (uint64_t& digest : result.partition_digests) digest = random_.Next();
     outcome.result = std::move(result);
     outcome.times.ended_unix_ms = std::chrono::duration_cast<milliseconds>(task_time_).count();
     workers_[i].outcomes.push_back(std::move(outcome));
@@ -317,6 +321,7 @@ class Load {
     SimulatedWorker& worker = workers_[i];
     worker.work_busy = false;
     if (response.assignments.empty()) return AskForWork(i);
+    worker.config = response.config_version;
     if (worker.asked_at)
       latencies_.push_back(
           std::chrono::duration<double, std::milli>(Now() - *worker.asked_at).count());

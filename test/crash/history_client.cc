@@ -104,7 +104,7 @@ class Caller {
     const uint64_t choice = random_.Below(20);
     if (choice < 6 || any.value == 0 || !own_) return (void)List(recent, Timeout());
     if (choice < 12) return Watch(any);
-    if (choice < 18) return Set(*own_);
+    if (choice < 18) return Set(choice < 15 ? any : *own_);
     Kill(choice == 18 ? any : *own_);
   }
 
@@ -178,8 +178,6 @@ class Caller {
       Record({OpKind::kStatus, JobKey(job.nonce), 0, called_at, NowUs(), 0});
   }
 
-  // Only the submitter changes a job. The coordinator does not recognize the retry of a change, so
-  // a retry could overwrite what another client has set in between.
   void Set(JobId job) {
     wire::SetJobRequest request;
     request.job = job;
@@ -191,7 +189,7 @@ class Caller {
     } else if (answer.error().code == ErrorCode::kInvalidArgument) {
       // The refusal says that the job has ended.
       op = {OpKind::kStatus, JobKey(job.nonce), 0, op.called_at, NowUs(), job.value | kKilledBit};
-      own_.reset();
+      if (own_ == job) own_.reset();
     }
     RecordChange(op);
   }

@@ -216,6 +216,19 @@ case_resume_reuses_finished_maps() {
   stop_cluster
 }
 
+# The coordinator knows only sums for bands of partitions, so the worker reads the sizes from the file.
+case_resume_with_many_partitions() {
+  cluster
+  printf 'to be\n' >a.txt && printf 'to boom\n' >b.txt
+  expect 1 mr run "$plugins/mendable.so" a.txt b.txt -o out -r 70 --split-size 8 --max-attempts 1 --max-running 1
+  expect 0 mr run --like j1 --resume "$plugins/mendable_fixed.so" -o out --max-running 0
+  says 'reused +1 of them'
+  same <(sorted_parts out) <(printf 'be\t1\nboom\t1\nto\t2\n')
+  expect 0 mr tasks j2 --failed
+  ! grep -q 'j2-m0' out.txt || fail "the reused map was refused: $(cat out.txt)"
+  stop_cluster
+}
+
 case_resume_checks_what_determines_map_output() {
   cluster
   printf 'to be\n' >a.txt && printf 'boom\n' >c.txt

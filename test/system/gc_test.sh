@@ -62,6 +62,23 @@ case_kept_map_outputs() {
 }
 no_map_outputs() { [[ -z $(find scratch-w1/map -name '*.run') ]]; }
 
+case_forget() {
+  cluster
+  echo word >in.txt
+  expect 0 mr run "$plugins/wordcount.so" in.txt -o out
+  expect 0 mr gc --forget --dry-run
+  says 'would free the history of 1 ended job' out.txt
+  expect 0 mr status j1
+  expect 0 mr gc --forget
+  says 'freed +the history of 1 ended job' out.txt
+  expect 0 mr ls
+  ! grep -q '^j1' out.txt || fail "the job is still listed: $(cat out.txt)"
+  same <(sorted_parts out) <(printf 'word\t1\n')
+  expect 2 mr gc --forget --local
+  says 'use --all'
+  stop_cluster
+}
+
 # temporary DIR NAME: creates the files that a job leaves if its finish task is interrupted.
 temporary() {
   mkdir -p "$1/.millrace/$2/j1-r0.0@1"

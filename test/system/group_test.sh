@@ -252,11 +252,18 @@ case_with_keys() {
 case_large_submission() {
   start_group 3
   local figures
-  figures=$("$build_dir/test/big_submission" "$MR_COORDINATOR" 400000)
+  figures=$("$build_dir/test/big_submission" "$MR_COORDINATOR" 1000000)
   echo "seconds, milliseconds of status and heartbeats (99 %, longest), new terms: $figures"
   [[ $figures == *' 0' ]] || fail 'the group has elected another leader'
   expect 0 mr ls
   says '^j1 ' out.txt
+  # The next leader has the list, and it comes back in pages.
+  leader_is_known
+  local first=$leader
+  kill_member "$first"
+  wait_for 20 'another member leads' other_leader "$first"
+  expect 0 mr describe j1
+  says 'input +1,000,000 files' out.txt
   stop_cluster
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/logging.h"
 #include "worker/map/map_memory.h"
+#include "worker/run/map_result.h"
 #include "worker/run/memory_file.h"
 
 namespace mr::worker {
@@ -122,11 +123,7 @@ Attempted<void> MapOutputBase::Publish(RunWriter& run) {
 wire::MapResult MapOutputBase::Describe(const RunWriter& run) {
   wire::MapResult result;
   result.output_bytes = run.size_bytes();
-  for (const PartitionExtent& extent : run.extents()) {
-    result.partition_bytes.push_back(extent.bytes);
-    result.partition_records.push_back(extent.records);
-    result.partition_digests.push_back(extent.digest);
-  }
+  SetPartitions(run.extents(), result);
   result.groups = run.groups();
   DCHECK_EQ(result.partition_bytes.size(), partitions_)
       << "the coordinator would refuse the result";

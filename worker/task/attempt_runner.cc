@@ -23,6 +23,8 @@
 #include "worker/output/output_layout.h"
 #include "worker/output/output_writer.h"
 #include "worker/reduce/reduce_attempt.h"
+#include "worker/run/map_result.h"
+#include "worker/run/run_reader.h"
 #include "worker/sandbox/sandbox.h"
 #include "worker/shuffle/run_files.h"
 #include "worker/task/examine_death.h"
@@ -319,16 +321,24 @@ Attempted<const mr_job_def*> AttemptRunner::FindJob(const AttemptContext& contex
 
 // Takes over the output of a finished map of an earlier job, if it is still here unchanged. The
 // file stays on its disk, even if this attempt was assigned another one.
-bool AttemptRunner::TakeOver(AttemptContext& context, const wire::EarlierOutput& earlier) {
+std::optional<wire::MapResult> AttemptRunner::TakeOver(AttemptContext& context,
+                                                       const wire::EarlierOutput& earlier) {
   const std::string path = FindRunFile(env_, OutputFoldersOf(hello_), earlier.attempt);
   const Result<FileStat> stat = env_.Stat(path);
-  if (!stat || stat->size_bytes != earlier.result.output_bytes) return false;
+  if (!stat || stat->size_bytes != earlier.result.output_bytes) return std::nullopt;
+  wire::MapResult result = earlier.result;
+  if (result.banded_partitions > 0) {  // only the file knows the size of each partition
+    const auto extents =
+        env_.OpenForRead(path).and_then([](const auto& file) { return ReadRunIndex(*file); });
+    if (!extents || extents->size() != result.banded_partitions) return std::nullopt;
+    SetPartitions(*extents, result);
+  }
   if (!env_.RenameNoReplace(path, RunFilePath(ParentPath(path), context.assignment.attempt)))
-    return false;
+    return std::nullopt;
   context.counters = earlier.counters;
   context.counters["mr.reused_map_tasks"] = 1;
   context.log(MR_LOG_INFO, StrCat("taking over the output of ", ToString(earlier.attempt)));
-  return true;
+  return result;
 }
 
 // Fails if the output's path leads to another directory than on the submitter's machine.
@@ -363,8 +373,10 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
     if (!taken) return tl::unexpected(FailureOfOutput(taken.error()));
     has_output_ = true;
   }
-  if (assignment.earlier && TakeOver(context, *assignment.earlier))
-    return wire::AttemptResult(assignment.earlier->result);
+  if (assignment.earlier) {
+    if (auto taken = TakeOver(context, *assignment.earlier))
+      return wire::AttemptResult(std::move(*taken));
+  }
   auto job = FindJob(context);
   if (!job) return tl::unexpected(std::move(job).error());
   if (const auto* map = std::get_if<wire::MapWork>(&assignment.work)) {

@@ -20,7 +20,7 @@ constexpr uint64_t kMemoryMax = 512u << 20;
 
 // An empty segment if the map has emitted nothing for the partition.
 Result<Segment> Fetch(Env& env, const wire::TaskHello& worker, const wire::MapComparison& question,
-                      const wire::MapOutput& output) {
+                      const wire::MapOutput& output, uint32_t partition) {
   wire::Assignment assignment;
   assignment.job_key = question.job_key;
   const auto black_box = std::make_unique<BlackBox>();
@@ -31,7 +31,7 @@ Result<Segment> Fetch(Env& env, const wire::TaskHello& worker, const wire::MapCo
   // There is no scratch directory. The memory of this process is limited as a whole.
   options.memory_bytes = std::numeric_limits<uint64_t>::max();
   wire::ReduceWork work;
-  work.partition = question.partition;
+  work.partition = partition;
   work.sources = {output};
   auto segments = FetchSegments(context, work, options);
   if (!segments) return Fail(ErrorCode::kUnavailable, std::move(segments.error().message));
@@ -52,13 +52,19 @@ Result<std::optional<Message>> ReceiveOrder(FrameSocket& link) {
 
 Result<std::optional<wire::RecordDifference>> CompareMaps(Env& env, const wire::TaskHello& worker,
                                                           const wire::MapComparison& question) {
-  MR_ASSIGN_OR_RETURN(const Segment before, Fetch(env, worker, question, question.before));
-  MR_ASSIGN_OR_RETURN(const Segment now, Fetch(env, worker, question, question.now));
-  SegmentCursor first(env, SegmentInput::From(before));
-  SegmentCursor second(env, SegmentInput::From(now));
-  MR_ASSIGN_OR_RETURN(std::optional<wire::RecordDifference> found, FindDifference(first, second));
-  if (found) found->partition = question.partition;
-  return found;
+  for (uint32_t i = 0; i < question.partition_count; ++i) {
+    const uint32_t partition = question.partition + i;
+    MR_ASSIGN_OR_RETURN(const Segment before,
+                        Fetch(env, worker, question, question.before, partition));
+    MR_ASSIGN_OR_RETURN(const Segment now, Fetch(env, worker, question, question.now, partition));
+    SegmentCursor first(env, SegmentInput::From(before));
+    SegmentCursor second(env, SegmentInput::From(now));
+    MR_ASSIGN_OR_RETURN(std::optional<wire::RecordDifference> found, FindDifference(first, second));
+    if (!found) continue;
+    found->partition = partition;
+    return found;
+  }
+  return std::nullopt;
 }
 
 Status ServeComparison(Env& env, FrameSocket& link) {

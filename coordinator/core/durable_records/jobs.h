@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "coordinator/core/durable_records/changes.h"
 #include "coordinator/core/durable_records/deaths.h"
 #include "coordinator/core/durable_records/rules.h"
 #include "coordinator/core/split_planner.h"
@@ -22,10 +23,10 @@ struct Rules<wire::JobSubmitted> {
       return Refuse(StrCat("job ", ToString(record.job), " names a plugin that is not stored"));
     }
     MR_RETURN_IF_ERROR(CheckSpec(record.spec));
-    return CountMaps(record.spec).map([](uint64_t) {});
+    MR_ASSIGN_OR_RETURN(const std::vector<StoredPage> pages, state.FindPages(record.input_pages));
+    return CountMaps(record.spec.config, InputList(record.spec.inputs, pages)).map([](uint64_t) {});
   }
-  // By value: the list of inputs may be long.
-  static void Apply(State& state, wire::JobSubmitted record) {
+  static void Apply(State& state, const wire::JobSubmitted& record) {
     JobEntry job;
     job.id = record.job;
     job.client = record.client;
@@ -35,9 +36,11 @@ struct Rules<wire::JobSubmitted> {
     job.owner = record.owner;
     job.job_key = record.job_key;
     job.spec.config = record.spec.config;
-    job.plan = PlanSplits(std::move(record.spec)).value();
+    job.plan = PlanSplits(record.spec, state.FindPages(record.input_pages).value()).value();
+    for (const std::string& page : record.input_pages) ++state.input_pages.at(page).uses;
     job.maps.resize(job.plan.size());
     job.reduces.resize(job.spec.config.reducers);
+    job.partitions = PartitionSums(job.reduces.size());
     state.last_job = record.job.value;
     state.by_request[{record.client, record.request_id}] = record.job;
     state.jobs.emplace(record.job, std::move(job));
@@ -46,8 +49,15 @@ struct Rules<wire::JobSubmitted> {
     return StrCat("JobSubmitted ", ToString(record.job), " to ", record.spec.config.output_dir);
   }
   static void Save(const JobEntry& job, SnapshotWriter& snapshot) {
-    snapshot.Add(wire::JobSubmitted{job.id, job.client, job.request_id, job.submitted_unix_ms,
-                                    job.WholeSpec(), job.submitted_event, job.owner, job.job_key});
+    snapshot.Add(wire::JobSubmitted{job.id,
+                                    job.client,
+                                    job.request_id,
+                                    job.submitted_unix_ms,
+                                    {job.spec.config, job.plan.inputs().Listed()},
+                                    job.submitted_event,
+                                    job.owner,
+                                    job.job_key,
+                                    job.plan.inputs().PageNames()});
   }
 };
 
@@ -89,6 +99,7 @@ struct Rules<wire::JobChanged> {
   static void Apply(State& state, const wire::JobChanged& record) {
     JobEntry& job = state.At(record.job);
     wire::JobConfig& config = job.spec.config;
+    RememberChange(state, record.request);
     if (record.max_running) config.max_running = *record.max_running;
     if (record.priority) config.priority = *record.priority;
     if (!record.plugin_sha256) return;
@@ -203,6 +214,7 @@ struct Rules<wire::TasksForgotten> {
     // An assignment of {} would keep the memory.
     job.maps = std::vector<TaskEntry>();
     job.reduces = std::vector<TaskEntry>();
+    job.partitions = PartitionSums();
     job.maps_completed = job.reduces_completed = job.maps_given_up = job.reduces_given_up = 0;
     job.paused_by.reset();
     job.pause_reason.clear();
@@ -223,6 +235,9 @@ struct Rules<wire::HistoryExpired> {
   static void Apply(State& state, const wire::HistoryExpired& record) {
     const JobEntry& job = state.At(record.job);
     state.by_request.erase({job.client, job.request_id});
+    for (const std::string& page : job.plan.inputs().PageNames()) {
+      if (--state.input_pages.at(page).uses == 0) state.input_pages.erase(page);
+    }
     state.jobs.erase(record.job);
   }
   static std::string Describe(const wire::HistoryExpired& record) {

@@ -9,7 +9,9 @@
 #include "common/base/logging.h"
 #include "common/wire/codec.h"
 #include "coordinator/core/describe.h"
+#include "coordinator/core/durable_records/changes.h"
 #include "coordinator/core/durable_records/deaths.h"
+#include "coordinator/core/durable_records/inputs.h"
 #include "coordinator/core/durable_records/jobs.h"
 #include "coordinator/core/durable_records/plugins.h"
 #include "coordinator/core/durable_records/tasks.h"
@@ -60,6 +62,7 @@ void SaveJob(const JobEntry& job, SnapshotWriter& snapshot) {
   for (uint32_t i = 0; i < job.maps.size(); ++i) SaveTask(job, {job.id, Phase::kMap, i}, snapshot);
   for (uint32_t i = 0; i < job.reduces.size(); ++i)
     SaveTask(job, {job.id, Phase::kReduce, i}, snapshot);
+  Rules<wire::PartitionsSummed>::Save(job, snapshot);
   Rules<wire::JobFinishing>::Save(job, snapshot);
   Rules<wire::JobEnded>::Save(job, snapshot);
   job.CloseTasks();
@@ -119,8 +122,10 @@ std::string EncodeState(const State& state) {
   SnapshotWriter snapshot(out);
   Rules<wire::VersionRaised>::Save(state, snapshot);
   Rules<wire::PluginStored>::Save(state, snapshot);
+  Rules<wire::InputsStored>::Save(state, snapshot);
   Rules<wire::WorkerChanged>::Save(state, snapshot);
   for (const auto& [id, job] : state.jobs) SaveJob(job, snapshot);
+  Rules<wire::ChangesRemembered>::Save(state, snapshot);
   Rules<wire::WorkerDied>::Save(state, snapshot);
   return out;
 }

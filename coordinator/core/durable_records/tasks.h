@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/wire/bands.h"
 #include "coordinator/core/durable_records/deaths.h"
 #include "coordinator/core/durable_records/rules.h"
 
@@ -103,17 +104,21 @@ struct Rules<wire::MapCompleted> {
     MR_ASSIGN_OR_RETURN(const TaskEntry* task, OpenTask(state, record.attempt));
     const JobEntry& job = state.At(record.attempt.task.job);
     if (job.map_only()) return RequireGrant(*task, record.attempt);
-    if (record.result.partition_bytes.size() != job.reduces.size()) {
-      return Refuse(StrCat(ToString(record.attempt), " wrote ",
-                           record.result.partition_bytes.size(), " partitions instead of ",
+    if (const size_t count = wire::PartitionCount(record.result); count != job.reduces.size()) {
+      return Refuse(StrCat(ToString(record.attempt), " wrote ", count, " partitions instead of ",
                            job.reduces.size()));
     }
     return {};
   }
   static void Apply(State& state, const wire::MapCompleted& record) {
     TaskEntry& task = state.At(record.attempt.task);
-    task.completion = Completion{record.attempt, record.result, record.counters,
-                                 record.times,   record.event,  record.worker_name};
+    const wire::MapResult& result = record.result;
+    // Only snapshots have banded results, and PartitionsSummed follows them.
+    if (!task.output_lost && result.banded_partitions == 0)
+      state.At(record.attempt.task.job)
+          .partitions.Add(result.partition_bytes, result.partition_records);
+    task.completion = Completion{record.attempt, wire::Banded(result), record.counters,
+                                 record.times,   record.event,         record.worker_name};
     task.lost.clear();
     ForgetDeathsOf(state, record.attempt.task);
     ++state.At(record.attempt.task.job).maps_completed;
@@ -124,6 +129,29 @@ struct Rules<wire::MapCompleted> {
   static void Save(const JobEntry& job, const TaskId& id, SnapshotWriter& snapshot) {
     const TaskEntry& task = job.At(id);
     if (task.completion && id.phase == Phase::kMap) snapshot.AddMapCompleted(*task.completion);
+  }
+};
+
+template <>
+struct Rules<wire::PartitionsSummed> {
+  static Status Validate(const State& state, const wire::PartitionsSummed& record) {
+    MR_ASSIGN_OR_RETURN(const JobEntry* job, FindIn(state, record.job, JobStage::kActive));
+    if (record.bytes.size() != job->reduces.size() || record.records.size() != job->reduces.size())
+      return Refuse(StrCat("the sums of ", ToString(record.job), " do not match its partitions"));
+    return {};
+  }
+  static void Apply(State& state, const wire::PartitionsSummed& record) {
+    PartitionSums& sums = state.At(record.job).partitions;
+    sums = PartitionSums(record.bytes.size());
+    sums.Add(record.bytes, record.records);
+  }
+  static std::string Describe(const wire::PartitionsSummed& record) {
+    return StrCat("PartitionsSummed ", ToString(record.job));
+  }
+  // After the records of the job's maps.
+  static void Save(const JobEntry& job, SnapshotWriter& snapshot) {
+    if (job.reduces.empty()) return;
+    snapshot.Add(wire::PartitionsSummed{job.id, job.partitions.bytes, job.partitions.records});
   }
 };
 
@@ -162,7 +190,7 @@ struct Rules<wire::MapOutputLost> {
       // It no longer matters which output it was.
       wire::MapResult lost;
       lost.partition_bytes.assign(job.reduces.size(), 0);
-      snapshot.Add(wire::MapCompleted{{id, 0, 0}, {}, std::move(lost), {}, {}});
+      snapshot.Add(wire::MapCompleted{{id, 0, 0}, {}, wire::Banded(std::move(lost)), {}, {}});
       snapshot.Add(wire::MapOutputLost{{id, 0, 0}, {}});
     }
   }

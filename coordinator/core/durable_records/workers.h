@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "coordinator/core/durable_records/changes.h"
 #include "coordinator/core/durable_records/rules.h"
 
 namespace mr::coordinator {
@@ -15,6 +16,7 @@ struct Rules<wire::WorkerChanged> {
   }
   // A name without a key that is not drained is like a new one.
   static void Apply(State& state, const wire::WorkerChanged& record) {
+    RememberChange(state, record.request);
     if (record.key.empty() && !record.drained) {
       state.workers.erase(record.worker);
       return;

@@ -4,7 +4,7 @@ mr_room(mr_test_coordinator
 mr_test(unit_coordinator_core
   SOURCES core/attempt_logs_test.cc core/audit_test.cc core/backups_test.cc core/bad_records_test.cc core/can_run_test.cc
     core/client_requests_test.cc core/core_chaos_test.cc core/core_parts.cc core/event_log_test.cc core/explain_test.cc core/failure_groups_test.cc
-    core/findings_test.cc core/history_test.cc core/packed_list_test.cc
+    core/findings_test.cc core/history_test.cc core/input_list_test.cc core/input_uploads_test.cc core/packed_list_test.cc
     core/hot_groups_test.cc core/job_details_test.cc core/job_facts_test.cc core/job_memory_test.cc core/job_run_test.cc core/job_summary_test.cc core/lessons_test.cc core/lifecycle_attempts_test.cc core/lifecycle_differences_test.cc
     core/lifecycle_jobs_test.cc core/manifest_test.cc core/map_comparisons_test.cc core/map_outputs_test.cc core/output_owners_test.cc core/path_probes_test.cc core/permit_test.cc core/plugin_use_test.cc
     core/published_files_test.cc core/durable_records/records_test.cc core/recovery_test.cc core/reruns_test.cc core/schedule_test.cc
@@ -17,8 +17,8 @@ add_test(NAME compile_fail.request_without_rule COMMAND ${CMAKE_SOURCE_DIR}/test
   ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/core/compile_fail/request_without_rule.cc ${CMAKE_SOURCE_DIR})
 set_tests_properties(compile_fail.request_without_rule PROPERTIES LABELS unit TIMEOUT 120)
 mr_test(unit_coordinator_server
-  SOURCES server/blob_store_test.cc server/endpoints_test.cc server/group_commit_test.cc server/input_pages_test.cc server/keys_test.cc server/leading_core_test.cc
-    server/plugin_exchange_test.cc server/released_state_test.cc server/server_options_test.cc server/state_restore_test.cc
+  SOURCES server/blob_store_test.cc server/endpoints_test.cc server/group_commit_test.cc server/keys_test.cc server/leading_core_test.cc
+    server/plugin_exchange_test.cc server/read_request_test.cc server/released_state_test.cc server/server_options_test.cc server/state_restore_test.cc
   DEPS mr_coordinator_options mr_coordinator_server mr_test_coordinator mr_test_support cppzmq TIMEOUT 240)
 mr_test(unit_coordinator_replica
   SOURCES replica/command_parts_test.cc replica/disk_watch_test.cc replica/group_test.cc replica/peer_links_test.cc replica/peer_message_test.cc replica/replica_test.cc

@@ -81,7 +81,8 @@ class AgentCore {
   // ---- the session (agent_core_session.cc)
   void OnError(Channel channel, const wire::RequestBody& request, const wire::ErrorResponse& error);
   void OnRegistered(const wire::RegisterResponse& response);
-  void OnWork(wire::WorkResponse response);
+  void OnWork(const wire::WorkRequest& request, wire::WorkResponse response);
+  bool TakeConfig(const wire::WorkRequest& request, wire::WorkResponse& response);
   void OnReport(const wire::ReportResponse& response);
   bool WouldRunOthersAsRoot(bool others_submit);  // then it leaves
   bool HasWaitedForName() const;
@@ -125,7 +126,8 @@ class AgentCore {
   Time next_report_;
   Time last_report_{};
   Time next_work_;
-  SharedConfig job_config_;          // of the last assignments
+  SharedConfig job_config_;             // of the last assignments
+  wire::ConfigVersion config_version_;  // of job_config_
   size_t queue_mark_ = 0;            // with so few queued attempts left, the worker asks for more
   std::vector<AttemptId> accepted_;  // assignments not yet acknowledged to the coordinator
   uint64_t log_bytes_granted_ = 0;   // for the next report

@@ -75,6 +75,7 @@ wire::WorkRequest AgentCore::MakeWork() const {
   const size_t room = size_t{kQueuedPerSlot} * config_.slots;
   if (takes_work())
     request.queue_room = static_cast<uint32_t>(room - std::min(room, attempts_.queued_count()));
+  request.known_config = config_version_;
   attempts_.AddTo(request);
   return request;
 }
@@ -131,7 +132,7 @@ void AgentCore::On(Replied event) {
     if (const auto* work = std::get_if<wire::WorkRequest>(&request)) {
       const std::set<AttemptId> known = SetOf(work->accepted);
       std::erase_if(accepted_, [&](const AttemptId& attempt) { return known.contains(attempt); });
-      OnWork(std::move(*response));
+      OnWork(*work, std::move(*response));
     }
   } else if (const auto* response = std::get_if<wire::ReportResponse>(&event.body)) {
     const auto* report = std::get_if<wire::ReportRequest>(&request);
@@ -215,22 +216,31 @@ void AgentCore::OnRegistered(const wire::RegisterResponse& response) {
   report_now_ = results_.owed_count() > 0 || busy_slots() > 0;
 }
 
-void AgentCore::OnWork(wire::WorkResponse response) {
+void AgentCore::OnWork(const wire::WorkRequest& request, wire::WorkResponse response) {
   next_work_ = now_.mono;
   if (response.verdict == wire::WorkVerdict::kLeave)
     return Leave(0, "the coordinator has no more work");
   for (const wire::SourceUpdate& update : response.updates) attempts_.ForwardSources(update);
-  Accept(std::move(response.assignments));
+  if (TakeConfig(request, response)) Accept(std::move(response.assignments));
   queue_mark_ = attempts_.queued_count() / 2;
 }
 
-// The assignments belong to one job. Only the first one has its configuration.
+// Returns whether there are assignments, and job_config_ is theirs. If they cannot be accepted, the
+// coordinator sends them again.
+bool AgentCore::TakeConfig(const wire::WorkRequest& request, wire::WorkResponse& response) {
+  if (response.assignments.empty()) return false;
+  const wire::ConfigVersion& version = response.config_version;
+  if (version.job.value != 0 && version == request.known_config) return version == config_version_;
+  wire::JobConfig config = std::exchange(response.assignments.front().config, {});
+  if (job_config_ == nullptr || *job_config_ != config)
+    job_config_ = std::make_shared<const wire::JobConfig>(std::move(config));
+  config_version_ = version;
+  return true;
+}
+
+// The assignments belong to one job.
 void AgentCore::Accept(std::vector<wire::Assignment> assignments) {
-  if (assignments.empty()) return;
-  wire::Assignment& first = assignments.front();
-  if (job_config_ == nullptr || *job_config_ != first.config)
-    job_config_ = std::make_shared<const wire::JobConfig>(std::move(first.config));
-  first.config = {};
+  const wire::Assignment& first = assignments.front();
   // The job has another plugin now: its tasks should run with that one.
   attempts_.Return([&](const QueuedAttempt& queued) {
     return queued.assignment.attempt.task.job == first.attempt.task.job &&

@@ -49,6 +49,28 @@ TEST_F(ClientRequestsTest, Submit_DryRun_ShowsTheFirstTenTasksAndCreatesNothing)
   EXPECT_THAT(parts_.core.state().jobs, IsEmpty());
 }
 
+// The answers to Ada were lost with their leader, and Bob has changed the same things since.
+TEST_F(ClientRequestsTest, RetryOfAChange_DoesNotUndoALaterOne) {
+  const JobId job = parts_.Submit(MakeSpec(1, 1));
+  parts_.Register("w");
+  const auto change = [job](test::CoreParts& parts, uint64_t client, uint32_t max, bool undo) {
+    parts.clients.Handle({"token", client, 1}, wire::SetJobRequest{job, {}, "", max, {}});
+    parts.clients.Handle({"token", client, 2}, wire::DrainRequest{"w", undo, ""});
+  };
+  constexpr uint64_t kAda = 11, kBob = 12;
+  change(parts_, kAda, 5, /*undo=*/false);
+  change(parts_, kBob, 7, /*undo=*/true);
+  EXPECT_EQ(DecodeState(EncodeState(parts_.core.state())).value(), parts_.core.state());
+
+  test::CoreParts next = test::CoreParts::AfterRestartOf(parts_);
+  const WorkerId worker = next.Register("w");
+  change(next, kAda, 5, /*undo=*/false);
+  EXPECT_EQ(next.core.JobOf(job).spec.config.max_running, 7u);
+  EXPECT_FALSE(next.worker(worker).taken_out);
+  EXPECT_TRUE(
+      std::holds_alternative<wire::DrainResponse>(next.core.actions.replies.back().response.body));
+}
+
 // A client that knows a job's nonce has seen the job.
 TEST_F(ClientRequestsTest, UnknownJob_SaysWhatMayHaveHappened) {
   parts_.Submit(MakeSpec(1, 1));

@@ -9,7 +9,7 @@ constexpr Time kHistoryStart = Time(std::chrono::hours(1));
 
 void Live(History& history, uint64_t number, uint64_t bytes = 1, Time end = kHistoryStart) {
   history.Began(JobId{number, 1});
-  history.Ended(JobId{number, 1}, end, bytes);
+  history.Ended(JobId{number, 1}, end, {.tasks = bytes});
 }
 
 TEST(History, NextToForget_IsTheOldestBeyondTheLimit) {
@@ -42,13 +42,25 @@ TEST(History, NextToForgetTasks_TakesThoseOfTheOldestJobsAndKeepsTheJobs) {
   Live(history, 2, 400);
   history.Began(JobId{3, 1});
   EXPECT_EQ(history.NextToForgetTasks(options), std::nullopt) << "active jobs do not count";
-  history.Ended(JobId{3, 1}, kHistoryStart, 200);
+  history.Ended(JobId{3, 1}, kHistoryStart, {.tasks = 50, .segments = 150});
   EXPECT_EQ(history.NextToForgetTasks(options), (JobId{1, 1}));
   history.ForgotTasks(JobId{1, 1});
   EXPECT_EQ(history.NextToForgetTasks(options), std::nullopt);
   EXPECT_EQ(history.NextToForget(options, kHistoryStart), std::nullopt);
   options.state_memory = 300;
   EXPECT_EQ(history.NextToForgetTasks(options), (JobId{2, 1}));
+}
+
+TEST(History, NextToForget_WhenTheInputsOfAllNeedTooMuch) {
+  CoreOptions options;
+  options.state_memory = 0;
+  History history;
+  for (uint64_t number = 1; number <= 3; ++number) {
+    EXPECT_EQ(history.NextToForget(options, kHistoryStart), std::nullopt);
+    history.Began(JobId{number, 1});
+    history.Ended(JobId{number, 1}, kHistoryStart, {.spec = History::kSpecBytes / 2});
+  }
+  EXPECT_EQ(history.NextToForget(options, kHistoryStart), (JobId{1, 1}));
 }
 
 TEST(History, NextToForget_OfAnyNumber_WhenItIsOldEnough) {

@@ -51,6 +51,36 @@ TEST(JobDetails, OnlyForClientsThatWantThem) {
   EXPECT_EQ(view.partitions[2].partition, 0u) << "of equal ones, the first";
 }
 
+// The state keeps only bands of each map output, but the job's sums are exact.
+TEST(JobDetails, ManyPartitions_AreSummedExactlyAndOnce) {
+  test::CoreParts parts;
+  const JobId job = parts.Submit(test::MakeSpec(2, 1000));
+  const WorkerId worker = parts.Register("a", 1);
+  const auto complete = [&] {
+    wire::AttemptOutcome outcome = test::MakeSuccess(*parts.Ask(worker), 1000);
+    auto& result = std::get<wire::MapResult>(*outcome.result);
+    result.partition_bytes.assign(1000, 10);
+    result.partition_records.assign(1000, 1);
+    result.partition_bytes[777] = 5000;
+    parts.lifecycle.OnOutcome(parts.worker(worker), outcome);
+    return outcome.attempt;
+  };
+  parts.outputs.Lose(complete(), "the disk is gone");
+  complete();
+  const AttemptId last = complete();
+  const auto& kept = std::get<wire::MapResult>(parts.core.state().At(last.task).completion->result);
+  EXPECT_THAT(kept.partition_bytes, SizeIs(63));
+
+  EXPECT_EQ(DecodeState(EncodeState(parts.core.state())).value(), parts.core.state());
+  test::CoreParts next = test::CoreParts::AfterRestartOf(parts);
+  for (CoreContext* core : {&parts.core, &next.core}) {
+    const wire::JobView view = WatchedView(*core, job, true);
+    EXPECT_EQ(view.partitions.front(), (wire::PartitionView{777, 10'000, 2, {}}));
+    EXPECT_EQ(view.partition_bytes[776], 20u);
+    EXPECT_EQ(view.shuffle.bytes_total, 2u * (999 * 10 + 5000));
+  }
+}
+
 TEST(JobDetails, OfAJobWhoseTasksAreForgotten_RemainAfterARestart) {
   CoreOptions options;
   options.state_memory = 0;

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/wire/codec.h"
+#include "common/wire/output_name.h"
 #include "coordinator/core/coordinator_core.h"
 #include "coordinator/core/lifecycle.h"
 #include "test/unit/coordinator/core/core_parts.h"
@@ -27,6 +29,44 @@ class LifecycleJobsTest : public testing::Test {
   CoreParts parts_;
   const WorkerId a_ = parts_.Register("a"), b_ = parts_.Register("b");
 };
+
+// Otherwise its finish task could never be sent, and the job would never end.
+TEST_F(LifecycleJobsTest, JobWithTooManyOutputFiles_FailsWhileItsCleanupStillFits) {
+  const JobId job = parts_.Submit(test::MakeSpec(1000, 0));
+  while (Entry(job).stage == JobStage::kActive) {
+    wire::AttemptOutcome outcome = test::MakeSuccess(*parts_.Ask(a_), 0);
+    auto& files = std::get<wire::MapResult>(*outcome.result).files;
+    files.assign(1000, {});
+    for (size_t i = 0; i < files.size(); ++i) {
+      const std::string output = i == 0 ? "part" : std::string(200, 'n') + std::to_string(i);
+      files[i].name = wire::OutputFileName(output, outcome.attempt.task, wire::Compression::kNone);
+    }
+    parts_.core.Commit(wire::CommitGrantedRecord{outcome.attempt, parts_.worker(a_).ref()});
+    parts_.lifecycle.OnOutcome(parts_.worker(a_), outcome);
+  }
+  EXPECT_EQ(Entry(job).reason,
+            "the list of its 58,000 output files, skipped records and failed tasks is above the "
+            "limit of 32.0 MiB. Use fewer tasks or fewer named outputs, or split the job");
+  EXPECT_EQ(parts_.Ask(a_)->task.phase, Phase::kFinish);
+  EXPECT_LT(wire::Encode(parts_.core.actions.replies.back().response).size(),
+            wire::kMaxMessageBytes);
+}
+
+TEST_F(LifecycleJobsTest, GcForget_SparesActiveJobsAndWhatTheyResume) {
+  const JobId failed = parts_.Submit(test::MakeSpec(1, 1, "/failed"));
+  const JobId other = parts_.Submit(test::MakeSpec(1, 1, "/other"));
+  Kill(failed);
+  Kill(other);
+  wire::JobSpec again = test::MakeSpec(1, 1, "/again");
+  again.config.resume_from = failed;
+  parts_.Submit(again);
+  EXPECT_EQ(parts_.Send<wire::GcResponse>(wire::GcRequest{true, {}, true}).jobs, 1u);
+  EXPECT_EQ(parts_.Send<wire::GcResponse>(wire::GcRequest{false, {}, false}).jobs, 0u);
+  EXPECT_EQ(parts_.core.state().jobs.size(), 3u);
+  EXPECT_EQ(parts_.Send<wire::GcResponse>(wire::GcRequest{false, {}, true}).jobs, 1u);
+  EXPECT_EQ(parts_.core.state().jobs.size(), 2u);
+  EXPECT_EQ(parts_.core.state().Find(other), nullptr);
+}
 
 // The loser may still be writing to the output directory.
 TEST_F(LifecycleJobsTest, Commit_WaitsThreeHeartbeatsForASilentLoser) {

@@ -44,9 +44,8 @@ class MapOutputsTest : public testing::Test {
 
 TEST_F(MapOutputsTest, Lose_TakesTheMapOutOfTheSumsAndRunsItAgain) {
   const JobRun& run = parts_.core.RunOf(job_);
-  EXPECT_EQ(run.shuffle_bytes, 20u);
   parts_.outputs.Lose(maps_[0], "the disk is gone");
-  EXPECT_EQ(run.shuffle_bytes, 10u);
+  EXPECT_EQ(parts_.core.JobOf(job_).partitions.all_bytes, 20u) << "the reduce will read as much";
   EXPECT_EQ(run.counters.at("records"), 5);
   EXPECT_EQ(run.input_bytes_done, 100u);
   EXPECT_TRUE(run.pool.MayStart(maps_[0].task));

@@ -105,7 +105,7 @@ TEST(PackedList, Copy_LeavesTheOriginalInItsPlace) {
 TEST(PackedList, Pack_LeavesLittleMoreThanTheDigestsOfAMap) {
   std::vector<TaskEntry> entries;
   for (uint32_t i = 0; i < PackedList<TaskEntry>::kBlock; ++i) entries.push_back(MapEntry(i));
-  const size_t bytes = PackElements(entries).size() / entries.size();
+  const size_t bytes = PackElements<TaskEntry>(entries).size() / entries.size();
   EXPECT_LT(bytes, kReducers * (sizeof(uint64_t) + 5) + 40);
 }
 

@@ -44,6 +44,31 @@ class SchedulerTest : public testing::Test {
   const WorkerId a_ = parts_.Register("a"), b_ = parts_.Register("b");
 };
 
+TEST_F(SchedulerTest, Config_IsSentOnlyToAWorkerThatLacksIt) {
+  const JobId job = parts_.Submit(test::MakeSpec(9, 1));
+  const WorkerId worker = parts_.Register("large", 9);
+  wire::WorkRequest request;
+  request.worker = parts_.worker(worker).ref();
+  request.free_slots = 1;
+  const auto gets_config = [&] {
+    const auto answer = parts_.Send<wire::WorkResponse>(request);
+    request.accepted = {answer.assignments.at(0).attempt};
+    request.known_config = answer.config_version;
+    return answer.assignments.at(0).config != wire::JobConfig();
+  };
+  EXPECT_TRUE(gets_config());
+  EXPECT_FALSE(gets_config());
+  parts_.core.Commit(wire::JobChanged{job, {}, "", 7, {}});
+  EXPECT_TRUE(gets_config()) << "the job has changed";
+  EXPECT_FALSE(gets_config());
+  wire::RegisterRequest far = parts_.worker(a_).info;
+  far.name = far.host = far.scratch_id = "far";
+  parts_.Send<wire::RegisterResponse>(far, 4711);
+  EXPECT_TRUE(gets_config()) << "map outputs are compressed now";
+  --request.known_config.epoch;
+  EXPECT_TRUE(gets_config()) << "another leader has counted the changes";
+}
+
 TEST_F(SchedulerTest, Schedule_GivesTasksInTheOrderInWhichWorkersAsked) {
   Wait(b_);
   Wait(a_);

@@ -144,6 +144,24 @@ TEST(ReplicaAlone, Snapshot_FreesTheLogLittleByLittle) {
   EXPECT_EQ(before, 0u);
 }
 
+TEST(ReplicaAlone, AskForSnapshot_GivesOneIfSomethingHasChanged) {
+  MemoryEnv env;
+  Lines machine;
+  auto opened = DiskStore::Open(env, "/coord", {});
+  ASSERT_TRUE(opened.has_value()) << opened.error().text;
+  auto replica = Replica::Open({}, std::move(opened->store), std::move(opened->restored), machine,
+                               nullptr, nullptr, Seeded(1));
+  ASSERT_TRUE(replica.has_value()) << replica.error().text;
+  ASSERT_TRUE((*replica)->Propose((*replica)->term(), {"line"}));
+  ASSERT_TRUE((*replica)->Pump().has_value());
+  EXPECT_EQ((*replica)->counts().snapshots_saved, 0u);
+  for (int time = 0; time < 2; ++time) {
+    (*replica)->AskForSnapshot();
+    ASSERT_TRUE((*replica)->Pump().has_value());
+    EXPECT_EQ((*replica)->counts().snapshots_saved, 1u);
+  }
+}
+
 // Three members on ipc sockets in one thread, with virtual time.
 class ReplicaGroup : public ::testing::Test {
  protected:

@@ -98,11 +98,15 @@ void Invariants::CheckReplay(const CoordinatorCore& core) {
 void Invariants::OnRecord(const wire::Record& record) {
   records_.push_back(record);
   const std::string text = Brief(record);
-  if (const auto* submitted = std::get_if<wire::JobSubmitted>(&record.body)) {
+  if (const auto* page = std::get_if<wire::InputsStored>(&record.body)) {
+    pages_[page->sha256] = std::make_shared<const wire::InputsStored>(*page);
+  } else if (const auto* submitted = std::get_if<wire::JobSubmitted>(&record.body)) {
     JobModel& job = jobs_[submitted->job];
     job.resumes = submitted->spec.config.resume_from;
-    job.plan = *PlanSplits(submitted->spec);
-    job.maps = static_cast<uint32_t>(PlanSplits(submitted->spec)->size());
+    std::vector<StoredPage> pages;
+    for (const std::string& name : submitted->input_pages) pages.push_back(pages_.at(name));
+    job.plan = *PlanSplits(submitted->spec, pages);
+    job.maps = static_cast<uint32_t>(job.plan.size());
     job.reduces = submitted->spec.config.reducers;
     job.max_failed_permille = submitted->spec.config.max_failed_permille;
     job.backup = submitted->spec.config.backup;

@@ -81,6 +81,7 @@ class Invariants {
   void CheckViews(const CoordinatorCore& core);
 
   std::map<JobId, JobModel> jobs_;
+  std::map<std::string, StoredPage> pages_;
   std::map<TaskId, AttemptId> granted_;
   std::map<TaskId, AttemptId> newest_;  // attempt of each task
   std::set<AttemptId> started_;

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 
 namespace mr::submit {
 namespace {
@@ -25,8 +26,8 @@ TEST(InputPages, ShortListStaysInTheRequest) {
   EXPECT_EQ(inputs, Inputs(1000));
 }
 
-TEST(InputPages, LongListTravelsInPagesThatFitIntoOnePiece) {
-  std::vector<wire::InputFile> inputs = Inputs(100'000);
+void ExpectPagesThatFit(const std::vector<wire::InputFile>& all) {
+  std::vector<wire::InputFile> inputs = all;
   const std::vector<std::string> pages = TakeInputPages(inputs);
   EXPECT_TRUE(inputs.empty());
   EXPECT_GT(pages.size(), 3u);
@@ -35,9 +36,21 @@ TEST(InputPages, LongListTravelsInPagesThatFitIntoOnePiece) {
     EXPECT_LE(bytes.size(), wire::kBlobChunkBytes);
     const auto page = wire::Decode<wire::InputPage>(bytes);
     ASSERT_TRUE(page.has_value()) << page.error().text;
+    EXPECT_LE(page->inputs.size(), wire::kMaxInputsPerPage);
     together.insert(together.end(), page->inputs.begin(), page->inputs.end());
   }
-  EXPECT_EQ(together, Inputs(100'000));
+  EXPECT_EQ(together, all);
+}
+
+TEST(InputPages, LongListTravelsInPagesThatFitIntoOnePiece) { ExpectPagesThatFit(Inputs(100'000)); }
+
+TEST(InputPages, EverythingThatIsKnownAboutAFileCounts) {
+  std::vector<wire::InputFile> inputs = Inputs(10'000);
+  for (wire::InputFile& input : inputs) {
+    input.etag = std::string(100, 'e');
+    input.blocks.assign(10, {1u << 27, {"datanode-1.example.org"}});
+  }
+  ExpectPagesThatFit(inputs);
 }
 
 }  // namespace

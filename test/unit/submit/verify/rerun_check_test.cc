@@ -16,6 +16,7 @@ constexpr TaskId kReduce{{42, 7}, Phase::kReduce, 3};
 
 wire::MapResult MapOf(uint64_t digest) {
   wire::MapResult result;
+  result.partition_bytes = {50, 12040};
   result.partition_records = {5, 1204};
   result.partition_digests = {1, digest};
   return result;

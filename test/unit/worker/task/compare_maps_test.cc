@@ -61,6 +61,16 @@ TEST_F(CompareMapsTest, OutputWithoutRecords_LacksTheFirstOne) {
   EXPECT_EQ(Ask(question), (wire::RecordDifference{0, "\"a\"", "", "\"1\""}));
 }
 
+TEST_F(CompareMapsTest, Band_GivesItsFirstPartitionThatDiffers) {
+  const wire::MapComparison question{
+      Write(Here(), "here", 0, {{0, {{"a", "1"}}}, {1, {{"x", "1"}}}}),
+      Write(Here(), "here", 1, {{0, {{"a", "1"}}}, {1, {{"x", "2"}}}}),
+      0,
+      {},
+      2};
+  EXPECT_EQ(Ask(question), (wire::RecordDifference{1, "\"x\"", "\"1\"", "\"2\""}));
+}
+
 TEST_F(CompareMapsTest, MissingOutput_GivesNoRecord) {
   wire::MapComparison question{Write(Here(), "here", 0, {}), Write(Here(), "here", 1, {}), 0, {}};
   question.before.attempt.number = 7;

@@ -119,7 +119,7 @@ TEST_F(RecordsTest, DecodeState_OfATruncatedSnapshot_IsRefused) {
       EXPECT_EQ(state.error().code, ErrorCode::kDataLoss) << size;
     }
   }
-  EXPECT_EQ(readable, 4u) << "after the header, the plugin, the job and the failure";
+  EXPECT_EQ(readable, 5u) << "after the header, the plugin, the job, the failure and the sums";
 }
 
 TEST_F(RecordsTest, DecodeState_WithRecordsInTheWrongOrder_IsRefused) {

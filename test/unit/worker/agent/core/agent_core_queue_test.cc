@@ -225,5 +225,21 @@ TEST_F(QueueTest, NewSession_BeginsWithAnEmptyQueue) {
   EXPECT_THAT(Sent<wire::ReportRequest>()->queued, IsEmpty());
 }
 
+TEST_F(QueueTest, Config_IsRememberedForLaterAssignments) {
+  const wire::ConfigVersion version{Map(0).task.job, 7, 2};
+  Register();
+  wire::WorkResponse first{wire::WorkVerdict::kAssigned, {AssignmentOf(Map(0))}, {}, version};
+  first.assignments[0].config.name = "known";
+  Answer(Channel::kWork, first);
+  ASSERT_EQ(Sent<wire::WorkRequest>().value().known_config, version);
+  Step(PluginArrived{"abc"});
+
+  wire::WorkResponse second{wire::WorkVerdict::kAssigned, {AssignmentOf(Map(1))}, {}, version};
+  second.assignments[0].config = {};
+  Answer(Channel::kWork, second);
+  ASSERT_THAT(Started(), ElementsAre("1 m1"));
+  EXPECT_EQ(All<StartAttempt>()[0].config->name, "known");
+}
+
 }  // namespace
 }  // namespace mr::worker
