@@ -1,6 +1,7 @@
 mr_room(mr_test_coordinator
   SOURCES support/invariants.cc support/one_job.cc support/script.cc
   DEPS mr_coordinator_core)
+mr_room(mr_test_memory_group SOURCES support/memory_group.cc DEPS mr_coordinator_replica mr_test_support)
 mr_test(unit_coordinator_core
   SOURCES core/attempt_logs_test.cc core/audit_test.cc core/backups_test.cc core/bad_records_test.cc core/can_run_test.cc
     core/client_requests_test.cc core/core_chaos_test.cc core/core_parts.cc core/event_log_test.cc core/explain_test.cc core/failure_groups_test.cc
@@ -18,11 +19,13 @@ add_test(NAME compile_fail.request_without_rule COMMAND ${CMAKE_SOURCE_DIR}/test
 set_tests_properties(compile_fail.request_without_rule PROPERTIES LABELS unit TIMEOUT 120)
 mr_test(unit_coordinator_server
   SOURCES server/blob_store_test.cc server/endpoints_test.cc server/group_commit_test.cc server/keys_test.cc server/leading_core_test.cc
-    server/plugin_exchange_test.cc server/read_request_test.cc server/released_state_test.cc server/server_options_test.cc server/state_restore_test.cc
-  DEPS mr_coordinator_options mr_coordinator_server mr_test_coordinator mr_test_support cppzmq TIMEOUT 240)
+    server/plugin_exchange_test.cc server/read_request_test.cc server/released_state_test.cc server/server_group_test.cc server/server_options_test.cc
+    server/state_restore_test.cc
+  DEPS mr_coordinator_options mr_coordinator_server mr_test_coordinator mr_test_memory_group mr_test_support cppzmq TIMEOUT 240)
 mr_test(unit_coordinator_replica
-  SOURCES replica/command_parts_test.cc replica/disk_watch_test.cc replica/group_test.cc replica/peer_links_test.cc replica/peer_message_test.cc replica/replica_test.cc
-  DEPS mr_coordinator_replica mr_test_support)
+  SOURCES replica/command_parts_test.cc replica/disk_watch_test.cc replica/group_test.cc replica/peer_links_test.cc replica/peer_message_test.cc
+    replica/replica_limits_test.cc replica/replica_test.cc
+  DEPS mr_coordinator_replica mr_test_memory_group mr_test_support)
 mr_test(unit_coordinator_web
   SOURCES web/activity_test.cc web/answer_cache_test.cc web/core_client_test.cc web/health_test.cc web/http_server_test.cc web/job_mirrors_test.cc
     web/leader_test.cc web/metrics_test.cc web/page_pace_test.cc web/web_time_test.cc
