@@ -2,7 +2,7 @@ mr_room(mr_test_world SOURCES world.cc DEPS mr_common_base)
 
 # Whole clusters in virtual time, with the real cores, log and output code.
 add_library(mr_test_sim OBJECT main.cc client.cc client_history.cc cluster.cc coordinator_disk.cc coordinator_group.cc journal.cc nemesis.cc network.cc operator.cc
-  options.cc output_files.cc replay.cc worker_node.cc worker_tasks.cc
+  group_faults.cc member_links.cc options.cc output_files.cc overrides.cc replay.cc shrink.cc worker_node.cc worker_tasks.cc
   ${CMAKE_SOURCE_DIR}/submit/request/leftovers.cc)
 target_link_libraries(mr_test_sim PRIVATE mr_flags mr_test_group mr_test_linearizability mr_test_coordinator mr_test_support mr_coordinator_raft
   mr_worker_agent_core mr_worker_output CLI11::CLI11)
@@ -19,6 +19,21 @@ else()
   add_test(NAME simulation_members COMMAND mr_sim --members 3 --seeds 300 --seconds 55 --at-least 100)
 endif()
 set_tests_properties(simulation simulation_members PROPERTIES LABELS "scenario" TIMEOUT 600 COST 600)
+
+# A few seeds in which one kind of fault is frequent.
+function(mr_simulate NAME)
+  add_test(NAME simulation_${NAME} COMMAND mr_sim ${ARGN} --seeds 60 --seconds 5 --at-least 2)
+  set_tests_properties(simulation_${NAME} PROPERTIES LABELS "scenario" TIMEOUT 600)
+endfunction()
+mr_simulate(large_submissions --members 3 --step-cost 1us,20ns,5us --slow-step 50 --inputs 400000 --expect-terms 1)
+mr_simulate(five_members --members 5 --poison 0.02 --hang-disk 0.05 --asym 0.1 --corrupt 1)
+mr_simulate(all_disks_damaged --members 3 --workers 4 --corrupt 3)
+mr_simulate(hand_overs --members 3 --hand-over 0.2 --stop-all 0.05)
+mr_simulate(upgrade --members 3 --mix old=1.0,new=HEAD --upgrade rolling)
+# This run must fail: a leader that is busy for 8 s hands over. No other fault is needed for that.
+add_test(NAME simulation_shrinks COMMAND mr_sim --members 3 --slow-step 8s --expect-terms 1 --seeds 5 --failures 1)
+set_tests_properties(simulation_shrinks PROPERTIES LABELS "scenario" TIMEOUT 600
+  PASS_REGULAR_EXPRESSION "smallest: [^\n]* --slow-step 8s --only slow_step_ms --seed")
 
 mr_room(mr_test_linearizability SOURCES linearizability.cc history_file.cc DEPS mr_common_base)
 add_executable(mr_check check_main.cc)

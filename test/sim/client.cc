@@ -92,6 +92,11 @@ void Cluster::PlanJobs() {
       job.killers.insert(job.maps - 1);
       job.may_fail = true;
     }
+    for (uint32_t map = 0; options_.poison > 0 && map < job.maps; ++map) {
+      if (!world_.random().Chance(options_.poison)) continue;
+      job.killers.insert(map);
+      job.may_fail = true;
+    }
     Submit(std::move(job), world_.Uniform({}, seconds(5)));
     if (last && options_.killed_job)
       world_.After(world_.Uniform({}, options_.chaos), nullptr,

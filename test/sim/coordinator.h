@@ -1,5 +1,5 @@
 // The coordinator as the rest of the simulated cluster sees it: one process (CoordinatorNode), or
-// three that replicate their log (CoordinatorGroup).
+// several that replicate their log (CoordinatorGroup).
 #pragma once
 
 #include <cstdint>

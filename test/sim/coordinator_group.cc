@@ -14,6 +14,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+constexpr Duration kSilentAfter = seconds(4);
+
 coordinator::CoreOptions CoreOptionsOf(const Options& options) {
   coordinator::CoreOptions core;
   core.lease = options.lease;
@@ -22,6 +24,13 @@ coordinator::CoreOptions CoreOptionsOf(const Options& options) {
   core.user_weights = {{"user1", 2}};
   if (options.history_age > Duration{}) core.history_age = options.history_age;
   return core;
+}
+
+// The protocol version with which each member starts. In a mix, at least one is old and one new.
+std::vector<uint32_t> MinorsOf(const Options& options) {
+  std::vector<uint32_t> minors(options.members, options.mixed || options.upgrades ? 0 : 1);
+  if (options.mixed) std::fill_n(minors.begin(), 1 + options.seed % (options.members - 1), 1);
+  return minors;
 }
 
 uint64_t NodeOf(const std::string& endpoint) {
@@ -34,18 +43,38 @@ CoordinatorGroup::CoordinatorGroup(World& world, Network& network, const Options
     : world_(world),
       network_(network),
       options_(options),
-      group_(
-          world,
-          [this](uint64_t from, uint64_t to, std::function<void()> arrive) {
-            network_.Send(HostOf(from), HostOf(to), std::move(arrive));
-          },
-          CoreOptionsOf(options), options.step_cost) {
+      group_(world, std::bind_front(&CoordinatorGroup::Carry, this),
+             {MinorsOf(options), CoreOptionsOf(options), options.step_cost, options.segment_bytes,
+              options.snapshot_log_bytes}) {
   for (const uint64_t node : group_.nodes())
     group_.member(node).set_slowest_sync(options.sync_time);
+  if (options.upgrades) PlanUpgrade();
+  world_.After(seconds(1), nullptr, [this] { EverySecond(); });
+}
+
+// Each program has only the role that it needs.
+wire::Principal CoordinatorGroup::PrincipalOn(HostId host) {
+  if (host == kClientHost) return {"ada", {wire::Role::kSubmit}};
+  if (host == kOperatorHost) return {"operator", {wire::Role::kOperate}};
+  return {StrCat("w", host), {wire::Role::kWorker}};
 }
 
 uint64_t CoordinatorGroup::AnyNode() {
   return group_.nodes()[world_.random().Below(group_.nodes().size())];
+}
+
+uint64_t CoordinatorGroup::AnyNodeBut(uint64_t node) {
+  return (node + world_.random().Below(options_.members - 1)) % options_.members + 1;
+}
+
+void CoordinatorGroup::Carry(uint64_t from, uint64_t to, size_t bytes,
+                             std::function<void()> arrive) {
+  const std::optional<Duration> takes = links_.Send(from, to, bytes, world_.now().mono);
+  if (!takes) return;
+  if (*takes == Duration::zero()) return network_.Send(HostOf(from), HostOf(to), std::move(arrive));
+  world_.After(*takes, nullptr, [this, from, to, arrive = std::move(arrive)] {
+    network_.Send(HostOf(from), HostOf(to), arrive);
+  });
 }
 
 // ---- requests -----------------------------------------------------------------------------------
@@ -53,27 +82,36 @@ uint64_t CoordinatorGroup::AnyNode() {
 CoordinatorGroup::Asker& CoordinatorGroup::AskerOn(HostId host) {
   const auto found = askers_.find(host);
   if (found != askers_.end()) return found->second;
-  net::LeaderFinder finder({"ipc:///1", "ipc:///2", "ipc:///3"},
+  std::vector<std::string> endpoints;
+  for (const auto& member : group_.group().members) endpoints.push_back(member.endpoint);
+  net::LeaderFinder finder(std::move(endpoints),
                            [this](uint64_t bound) { return world_.random().Below(bound); });
   return askers_.emplace(host, Asker{std::move(finder), {}}).first->second;
 }
 
-// Programs repeat a request if there is no answer. The member that got it is then taken as silent.
+// A member counts as silent if a program repeats a request that it got, or has had no answer for
+// kSilentAfter.
 void CoordinatorGroup::Ask(HostId from, std::string bytes, Answer answer) {
   Asker& asker = AskerOn(from);
   const auto repeated = asker.unanswered.find(Hash64(bytes));
-  if (repeated != asker.unanswered.end() && repeated->second == asker.finder.current())
+  const bool is_repeated =
+      repeated != asker.unanswered.end() && repeated->second == asker.finder.current();
+  if (is_repeated ||
+      (asker.waits_since && world_.now().mono - *asker.waits_since >= kSilentAfter)) {
     asker.finder.OnSilence();
-  Send({from, std::move(bytes), std::move(answer)});
+    asker.waits_since.reset();
+  }
+  Send({from, {std::move(bytes), PrincipalOn(from)}, std::move(answer)});
 }
 
 void CoordinatorGroup::Send(const Question& question) {
   Asker& asker = AskerOn(question.from);
   const std::string member = asker.finder.current();
-  asker.unanswered[Hash64(question.bytes)] = member;
+  asker.unanswered[Hash64(question.request.bytes)] = member;
+  if (!asker.waits_since) asker.waits_since = world_.now().mono;
   const HostId host = HostOf(NodeOf(member));
   network_.Send(question.from, host, [this, question, member, host] {
-    group_.member(NodeOf(member)).Receive(question.bytes, [=, this](const std::string& response) {
+    group_.member(NodeOf(member)).Receive(question.request, [=, this](const std::string& response) {
       network_.Send(host, question.from, [=, this] { Hear(question, member, response); });
     });
   });
@@ -82,12 +120,13 @@ void CoordinatorGroup::Send(const Question& question) {
 void CoordinatorGroup::Hear(const Question& question, const std::string& member,
                             const std::string& bytes) {
   Asker& asker = AskerOn(question.from);
+  asker.waits_since.reset();
   const Result<wire::Response> response = wire::Decode<wire::Response>(bytes);
   if (!response)
     return world_.Blame(StrCat("an answer cannot be decoded: ", response.error().text));
   if (const auto* other = std::get_if<wire::NotLeaderResponse>(&response->body)) {
     // Otherwise, the same request has gone to another member since.
-    if (asker.unanswered[Hash64(question.bytes)] != member) return;
+    if (asker.unanswered[Hash64(question.request.bytes)] != member) return;
     const Time now = world_.now().mono;
     if (asker.finder.current() == member)
       asker.finder.OnNotLeader(other->endpoint, other->term, now);
@@ -95,7 +134,7 @@ void CoordinatorGroup::Hear(const Question& question, const std::string& member,
                         [this, question] { Send(question); });
   }
   if (!asker.finder.OnAnswer(response->epoch, response->members)) return;  // from an old leader
-  asker.unanswered.erase(Hash64(question.bytes));
+  asker.unanswered.erase(Hash64(question.request.bytes));
   question.answer(bytes);
 }
 
@@ -125,93 +164,35 @@ bool CoordinatorGroup::WasGranted(const AttemptId& attempt) const {
   });
 }
 
-// ---- faults -------------------------------------------------------------------------------------
-
-void CoordinatorGroup::StartIn(uint64_t node, Duration from, Duration to) {
-  world_.After(world_.Uniform(from, to), nullptr, [this, node] {
-    if (!group_.member(node).up()) group_.member(node).Start();
-  });
-}
-
-void CoordinatorGroup::CrashForAWhile(uint64_t node) {
-  world_.Note(StrCat("member ", node, " crashes"));
-  group_.member(node).Kill();
-  StartIn(node, milliseconds(50), seconds(10));
-}
-
-// One direction may be cut for long: the members then disagree about who is alive.
-void CoordinatorGroup::CutLink() {
-  const HostId a = AnyHost(), b = AnyHost();
-  if (a == b) return;
-  const bool both = world_.random().Chance(0.5);
-  world_.Note(StrCat("link ", a, both ? " <-> " : " -> ", b, " is cut"));
-  network_.Cut(a, b);
-  if (both) network_.Cut(b, a);
-  world_.After(world_.Uniform(milliseconds(100), seconds(20)), nullptr, [this, a, b] {
-    network_.Join(a, b);
-    network_.Join(b, a);
-  });
-}
-
-void CoordinatorGroup::HangDisk() {
-  const uint64_t node = AnyNode();
-  world_.Note(StrCat("the disk of member ", node, " hangs"));
-  group_.member(node).set_slowest_sync(seconds(5));
-  world_.After(world_.Uniform(seconds(1), seconds(10)), nullptr,
-               [this, node] { group_.member(node).set_slowest_sync(options_.sync_time); });
-}
-
-std::vector<Coordinator::Fault> CoordinatorGroup::Faults() {
-  return {
-      {options_.crash_coordinator, [this] { CrashForAWhile(); }},
-      {options_.lose_power,
-       [this] {
-         const uint64_t node = AnyNode();
-         CrashForAWhile(node);
-         group_.member(node).LosePower();
-       }},
-      {options_.pause_coordinator,
-       [this] {
-         const uint64_t node = AnyNode();
-         world_.Note(StrCat("member ", node, " is frozen"));
-         group_.member(node).Freeze(world_.Uniform(milliseconds(100), 2 * options_.lease));
-       }},
-      {options_.hand_over,
-       [this] {
-         const uint64_t leader = group_.leader();
-         if (leader == 0) return;
-         world_.Note(StrCat("member ", leader, " is asked to stop"));
-         group_.member(leader).Terminate();
-         StartIn(leader, seconds(1), seconds(10));
-       }},
-      {options_.cut_members, [this] { CutLink(); }},
-      {options_.hang_disk, [this] { HangDisk(); }},
-  };
-}
-
-void CoordinatorGroup::Mend() {
-  for (const uint64_t node : group_.nodes()) {
-    group_.member(node).set_slowest_sync(milliseconds(1));
-    // One that is frozen, or still handing over, ends later.
-    for (const Duration in : {seconds(0), seconds(10), seconds(25)}) StartIn(node, in, in);
-  }
-}
+// ---- the end ------------------------------------------------------------------------------------
 
 void CoordinatorGroup::CheckAtEnd() {
-  if (core() == nullptr) return world_.Blame("no member leads, although all faults are repaired");
+  if (core() == nullptr) return world_.Blame("no member leads, although a majority is connected");
   coordinator::test::Invariants invariants;
   for (const wire::Record& record : group_.rules().committed()) invariants.Recover(record);
   invariants.CheckReplay(*core());
   for (const std::string& problem : invariants.problems()) world_.Blame(problem);
-  for (const uint64_t node : group_.nodes()) {
-    if (!group_.member(node).up()) {
-      world_.Blame(StrCat("member ", node, " has ended and was not started again"));
-      continue;
-    }
-    const raft::Index applied = group_.member(node).applied();
-    if (applied != group_.member(group_.leader()).applied())
-      world_.Blame(StrCat("member ", node, " has only applied entry ", applied.value));
-  }
+  for (const uint64_t node : group_.nodes()) CheckMemberAtEnd(node);
+
+  const uint64_t terms = group_.rules().cores();
+  if (options_.expected_terms > 0 && terms > options_.expected_terms)
+    world_.Blame(StrCat(terms, " terms had a leader; expected at most ", options_.expected_terms));
+  const std::vector<uint64_t>& nodes = group_.nodes();
+  const bool hears_all = std::all_of(nodes.begin(), nodes.end(), [this](uint64_t node) {
+    return group_.member(node).is_healthy() && AreConnected(node, group_.leader());
+  });
+  if (options_.upgrades && hears_all && state().minor != 1)
+    world_.Blame("all members are upgraded, but the group's version was not raised");
+}
+
+void CoordinatorGroup::CheckMemberAtEnd(uint64_t node) {
+  const GroupMember& member = group_.member(node);
+  if (member.disk().is_lost()) return;
+  if (!member.up())
+    return world_.Blame(StrCat("member ", node, " has ended and was not started again"));
+  const uint64_t leader = group_.leader();
+  if (AreConnected(node, leader) && member.applied() != group_.member(leader).applied())
+    world_.Blame(StrCat("member ", node, " has only applied entry ", member.applied().value));
 }
 
 }  // namespace mr::sim

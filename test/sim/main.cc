@@ -13,6 +13,8 @@
 #include "common/base/strings.h"
 #include "test/sim/cluster.h"
 #include "test/sim/history_file.h"
+#include "test/sim/overrides.h"
+#include "test/sim/shrink.h"
 
 namespace mr::sim {
 namespace {
@@ -25,15 +27,19 @@ struct Arguments {
   uint64_t at_least = 0;
   uint64_t failures = 10;
   double seconds = 0;
-  uint32_t members = 1;
+  Overrides overrides;
+  int shrink = 0;  // 0: the first seed that fails; 1: each, before it runs; -1: never
   bool trace = false;
   bool twice = false;
   std::string history;  // a file for mr_check; empty: none
 
   // What to type to see a seed again.
-  std::string Again(uint64_t seed) const {
-    return StrCat("scripts/simulate", members == 1 ? "" : StrCat(" --members ", members),
-                  " --seed ", seed, " --trace");
+  std::string Again(uint64_t seed, const std::string& only = "") const {
+    return StrCat("scripts/simulate", overrides.Text(only), " --seed ", seed, " --trace");
+  }
+  void PrintSmallest(uint64_t seed) const {
+    if (const auto only = Shrink(overrides.OptionsOf(seed)))
+      std::printf("  smallest: %s\n", Again(seed, *only).c_str());
   }
 };
 
@@ -41,7 +47,7 @@ struct Arguments {
 double CpuSeconds() { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
 // If a failed CHECK aborts the program, OnAbort prints this text, which names the seed.
-char g_last_words[128];
+char g_last_words[2048];
 size_t g_last_words_bytes = 0;
 
 void OnAbort(int) {
@@ -51,7 +57,8 @@ void OnAbort(int) {
 void Announce(const Arguments& arguments, uint64_t seed) {
   std::fflush(stdout);
   g_last_words_bytes = static_cast<size_t>(std::snprintf(
-      g_last_words, sizeof g_last_words, "seed %lu FAILED: aborted\n  to see it: %s\n", seed,
+      g_last_words, sizeof g_last_words,
+      "seed %lu FAILED: aborted; --shrink finds the faults it needs\n  to see it: %.1900s\n", seed,
       arguments.Again(seed).c_str()));
 }
 
@@ -65,7 +72,7 @@ struct Totals {
 
 // Runs a seed and prints its problems. Returns true if there are any.
 bool RunSeed(const Arguments& arguments, uint64_t seed, Totals& totals) {
-  const Options options = DrawOptions(seed, arguments.members);
+  const Options options = arguments.overrides.OptionsOf(seed);
   if (arguments.trace) std::printf("seed %lu: %s\n", seed, options.Describe().c_str());
   Announce(arguments, seed);
   Verdict verdict = Cluster(options, arguments.trace).Run();
@@ -101,7 +108,9 @@ int RunSeeds(const Arguments& arguments) {
   for (uint64_t seed = arguments.first; ran < arguments.seeds && failed < arguments.failures;
        ++seed, ++ran) {
     if (arguments.seconds > 0 && CpuSeconds() >= arguments.seconds) break;
-    failed += RunSeed(arguments, seed, totals) ? 1 : 0;
+    if (arguments.shrink > 0) arguments.PrintSmallest(seed);
+    if (!RunSeed(arguments, seed, totals)) continue;
+    if (++failed == 1 && arguments.shrink == 0 && !arguments.trace) arguments.PrintSmallest(seed);
   }
   if (failed >= arguments.failures) std::printf("stopped after %lu failures\n", failed);
   std::printf("%lu seeds, %lu failed, %lu simulated steps in %.1f s: %.0f steps/s\n", ran, failed,
@@ -147,10 +156,11 @@ int main(int argc, char** argv) {
         arguments.seeds = 1;
       },
       "only this one");
-  app.add_option("--members", arguments.members, "how many coordinators share the log (1)")
-      ->check(CLI::IsMember({1, 3}));
   app.add_option("--history", arguments.history,
                  "write the clients' calls to this file, for mr_check");
+  arguments.overrides.AddTo(app);
+  app.add_flag("--shrink,!--no-shrink", arguments.shrink,
+               "find the faults that a seed needs to fail (the first that fails)");
   app.add_flag("--trace", arguments.trace, "print everything that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
   CLI11_PARSE(app, argc, argv);

@@ -16,6 +16,7 @@ using HostId = uint32_t;
 inline constexpr HostId kCoordinatorHost = 0;  // workers are 1, 2, …
 inline constexpr HostId kClientHost = 1000;
 inline constexpr HostId kOperatorHost = 1001;
+inline constexpr HostId kIntruderHost = 1002;
 inline constexpr uint64_t kClient = 7;  // its id in requests
 
 class Network {

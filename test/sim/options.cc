@@ -1,5 +1,9 @@
 #include "test/sim/options.h"
 
+#include <algorithm>
+#include <variant>
+
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 
 namespace mr::sim {
@@ -8,6 +12,73 @@ namespace {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+
+struct FaultField {
+  std::string_view name;
+  std::variant<uint32_t Options::*, double Options::*, bool Options::*> field;
+
+  double ValueIn(const Options& options) const {
+    return std::visit([&](auto member) { return static_cast<double>(options.*member); }, field);
+  }
+};
+
+constexpr FaultField kFaultFields[] = {
+    {"lose", &Options::lose},
+    {"duplicate", &Options::duplicate},
+    {"delay", &Options::delay},
+    {"crash_worker", &Options::crash_worker},
+    {"crash_coordinator", &Options::crash_coordinator},
+    {"crash_everything", &Options::crash_everything},
+    {"lose_power", &Options::lose_power},
+    {"cut_off_write", &Options::cut_off_write},
+    {"fill_disk", &Options::fill_disk},
+    {"break_disk", &Options::break_disk},
+    {"pause_worker", &Options::pause_worker},
+    {"pause_coordinator", &Options::pause_coordinator},
+    {"stop_worker", &Options::stop_worker},
+    {"cut_link", &Options::cut_link},
+    {"cut_host", &Options::cut_host},
+    {"lose_run_file", &Options::lose_run_file},
+    {"damage_run_file", &Options::damage_run_file},
+    {"clock_jump", &Options::clock_jump},
+    {"coordinator_clock_jump", &Options::coordinator_clock_jump},
+    {"fill_scratch", &Options::fill_scratch},
+    {"kill_task", &Options::kill_task},
+    {"hand_over", &Options::hand_over},
+    {"cut_members", &Options::cut_members},
+    {"slow_link", &Options::slow_link},
+    {"stall_disk", &Options::stall_disk},
+    {"intrude", &Options::intrude},
+    {"stop_all", &Options::stop_all},
+    {"hang_disk", &Options::hang_disk},
+    {"asym", &Options::asym},
+    {"corrupt", &Options::corrupt},
+    {"slow_step_ms", &Options::slow_step_ms},
+    {"drain", &Options::drain},
+    {"kill_attempt", &Options::kill_attempt},
+    {"set_max_running", &Options::set_max_running},
+    {"look", &Options::look},
+    {"user_failure", &Options::user_failure},
+    {"hang", &Options::hang},
+    {"disk_full", &Options::disk_full},
+    {"publish_error", &Options::publish_error},
+    {"finish_error", &Options::finish_error},
+    {"slow_worker", &Options::slow_worker},
+    {"may_fail", &Options::may_fail},
+    {"pauses", &Options::pauses},
+    {"tied", &Options::tied},
+    {"kills_worker", &Options::kills_worker},
+    {"poison", &Options::poison},
+    {"shares_output", &Options::shares_output},
+    {"in_store", &Options::in_store},
+    {"finishes_again", &Options::finishes_again},
+    {"poisoned_job", &Options::poisoned_job},
+    {"killed_job", &Options::killed_job},
+    {"forgets", &Options::forgets},
+    {"resumes", &Options::resumes},
+    {"mixed", &Options::mixed},
+    {"upgrades", &Options::upgrades},
+};
 
 }  // namespace
 
@@ -97,9 +168,17 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
   o.step_cost = {slowness * microseconds(20), slowness * microseconds(20),
                  slowness * microseconds(5)};
   o.crash_coordinator = weight(4);
-  o.hand_over = weight(3);
   o.cut_members = weight(4);
-  o.hang_disk = weight(2);
+  o.slow_link = weight(3);
+  o.stall_disk = weight(2);
+  o.intrude = weight(3);
+  o.hand_over = rate(0.1);
+  o.stop_all = rate(0.02);
+  o.hang_disk = rate(0.02);
+  o.asym = rate(0.05);
+  if (random.Chance(0.3))
+    o.corrupt = random.Chance(0.5) ? 1 : static_cast<uint32_t>(up_to(1, members));
+  if (random.Chance(0.3)) o.slow_step_ms = static_cast<uint32_t>(up_to(50, 8000));
   return o;
 }
 
@@ -110,56 +189,35 @@ std::string Options::Describe() const {
                  max_reduces, " tasks of ", ms(task_time), " ms, lease ", ms(lease), " ms, sync ",
                  ms(sync_time), " ms, faults for ", ms(chaos) / 1000, " s every ", ms(fault_every),
                  " ms:");
-  const auto say = [&](const char* name, double value) {
-    if (value > 0) text += StrCat(" ", name, "=", value);
-  };
-  say("lose", lose);
-  say("duplicate", duplicate);
-  say("delay", delay);
-  say("crash_worker", crash_worker);
-  say("crash_coordinator", crash_coordinator);
-  say("crash_everything", crash_everything);
-  say("lose_power", lose_power);
-  say("cut_off_write", cut_off_write);
-  say("fill_disk", fill_disk);
-  say("break_disk", break_disk);
-  say("pause_worker", pause_worker);
-  say("pause_coordinator", pause_coordinator);
-  say("stop_worker", stop_worker);
-  say("cut_link", cut_link);
-  say("cut_host", cut_host);
-  say("lose_run_file", lose_run_file);
-  say("damage_run_file", damage_run_file);
-  say("clock_jump", clock_jump);
-  say("coordinator_clock_jump", coordinator_clock_jump);
-  say("fill_scratch", fill_scratch);
-  say("kill_task", kill_task);
-  say("hand_over", hand_over);
-  say("cut_members", cut_members);
-  say("hang_disk", hang_disk);
-  say("drain", drain);
-  say("kill_attempt", kill_attempt);
-  say("set_max_running", set_max_running);
-  say("look", look);
-  say("user_failure", user_failure);
-  say("hang", hang);
-  say("disk_full", disk_full);
-  say("publish_error", publish_error);
-  say("finish_error", finish_error);
-  say("slow_worker", slow_worker);
-  say("may_fail", may_fail);
-  say("pauses", pauses);
-  say("tied", tied);
-  say("kills_worker", kills_worker);
-  if (kills_worker > 0) say("kills_chance", kills_chance);
-  say("shares_output", shares_output);
-  say("in_store", in_store);
-  if (finishes_again) text += " finishes_again";
-  if (poisoned_job) text += " poisoned_job";
-  if (killed_job) text += " killed_job";
-  if (forgets) text += " forgets";
-  if (resumes) text += StrCat(" resumes keep_failed=", ms(keep_failed) / 1000, "s");
+  for (const FaultField& fault : kFaultFields) {
+    const double value = fault.ValueIn(*this);
+    if (value == 0) continue;
+    text += StrCat(" ", fault.name);
+    if (!std::holds_alternative<bool Options::*>(fault.field)) text += StrCat("=", value);
+  }
+  if (kills_worker > 0 || poison > 0) text += StrCat(" kills_chance=", kills_chance);
+  if (resumes) text += StrCat(" keep_failed=", ms(keep_failed) / 1000, "s");
   return text;
+}
+
+std::vector<std::string> Options::AllFaults() {
+  std::vector<std::string> names;
+  for (const FaultField& fault : kFaultFields) names.emplace_back(fault.name);
+  return names;
+}
+
+std::vector<std::string> Options::ActiveFaults() const {
+  std::vector<std::string> names;
+  for (const FaultField& fault : kFaultFields)
+    if (fault.ValueIn(*this) != 0) names.emplace_back(fault.name);
+  return names;
+}
+
+void Options::TurnOff(std::string_view name) {
+  const auto* fault = std::find_if(std::begin(kFaultFields), std::end(kFaultFields),
+                                   [&](const FaultField& each) { return each.name == name; });
+  CHECK(fault != std::end(kFaultFields)) << "there is no fault named " << name;
+  std::visit([this](auto member) { this->*member = {}; }, fault->field);
 }
 
 }  // namespace mr::sim

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "common/base/clock.h"
 #include "common/base/random.h"
@@ -14,7 +16,7 @@ namespace mr::sim {
 
 struct Options {
   uint64_t seed = 1;
-  uint32_t members = 1;  // of the coordinator: 1 or 3
+  uint32_t members = 1;  // of the coordinator: 1, 3 or 5
 
   // The cluster and its work.
   uint32_t workers = 3;
@@ -55,9 +57,21 @@ struct Options {
 
   // Only for a coordinator with several members; crashes, power losses and pauses hit one of them.
   StepCost step_cost;
-  uint32_t hand_over = 0;    // SIGTERM of the leader
   uint32_t cut_members = 0;  // one link, in one or both directions
-  uint32_t hang_disk = 0;
+  uint32_t slow_link = 0;    // 1 to 64 KiB/s
+  uint32_t stall_disk = 0;   // syncs take up to 5 s, for a while
+  uint32_t intrude = 0;      // a request by a sender without the right
+  // The same, as probabilities per second.
+  double hand_over = 0;  // SIGTERM of the leader
+  double stop_all = 0;   // SIGTERM of all members
+  double hang_disk = 0;  // forever
+  double asym = 0;       // cuts that outlast the other faults
+  // The same, in other units.
+  uint32_t corrupt = 0;         // how many members find their files damaged
+  uint32_t slow_step_ms = 0;    // some steps of the leader take this long
+  bool mixed = false;           // some members run the older protocol version
+  bool upgrades = false;        // members start with the older version, and are upgraded in turn
+  uint32_t expected_terms = 0;  // at most this many have a leader; 0 = any number
 
   // What operators do, also as weights.
   uint32_t drain = 0;         // and undo it later
@@ -83,6 +97,7 @@ struct Options {
   // one map task kills its worker, with probability `kills_chance` each time it runs
   double kills_worker = 0;
   double kills_chance = 0;
+  double poison = 0;  // the same, but a probability for each map task
   // uses the output directory of the previous job, possibly under another name
   double shares_output = 0;
   double in_store = 0;   // writes to an object store
@@ -99,6 +114,10 @@ struct Options {
   bool forgets = false;    // no state directory: each start is empty and begins with job 1
 
   std::string Describe() const;
+  // Faults, and other things that a run can do without, have the names of their fields.
+  static std::vector<std::string> AllFaults();
+  std::vector<std::string> ActiveFaults() const;
+  void TurnOff(std::string_view name);
 };
 
 Options DrawOptions(uint64_t seed, uint32_t members = 1);

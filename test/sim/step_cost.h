@@ -1,6 +1,8 @@
 // What work costs a coordinator in virtual time.
 #pragma once
 
+#include <cstdint>
+
 #include "common/base/clock.h"
 
 namespace mr::sim {
@@ -10,6 +12,7 @@ struct StepCost {
   Duration request{};
   Duration kilobyte{};  // of the request
   Duration record{};
+  uint64_t submission_bytes = 0;  // a new job's request counts as this much larger
 };
 
 }  // namespace mr::sim

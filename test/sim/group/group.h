@@ -17,9 +17,9 @@
 #include "common/wire/records.h"
 #include "coordinator/replica/replica.h"
 #include "coordinator/server/leading_core.h"
+#include "test/sim/group/member_disk.h"
 #include "test/sim/step_cost.h"
 #include "test/sim/world.h"
-#include "test/support/memory_env.h"
 
 namespace mr::sim {
 
@@ -28,11 +28,12 @@ class GroupMember;
 // The rules for the group as a whole, checked from outside.
 class GroupRules {
  public:
-  explicit GroupRules(World& world) : world_(world) {}
+  GroupRules(World& world, size_t members) : world_(world), members_(members) {}
   // A core starts. Returns the number by which these rules identify it.
   uint64_t AddCore(uint64_t member, uint64_t term);
   void OnAnswer(uint64_t core, const wire::Response& response);
   void OnState(uint64_t member, raft::Index applied, const coordinator::CoordinatorState& state);
+  void OnStored(uint64_t member, const raft::Entry& entry);
   void OnApplied(const raft::Entry& entry);
   uint64_t assignments() const { return assigned_.size(); }
   uint64_t cores() const { return cores_; }
@@ -41,6 +42,7 @@ class GroupRules {
 
  private:
   World& world_;
+  const size_t members_;
   raft::Index applied_;  // by any member
   std::vector<wire::Record> committed_;
   uint64_t cores_ = 0;
@@ -49,31 +51,50 @@ class GroupRules {
   std::map<AttemptId, std::pair<uint64_t, WorkerRef>> assigned_;
   // hash of the state after this entry
   std::map<raft::Index, uint64_t> states_;
+  // the members that have synced an entry
+  std::map<std::pair<raft::Index, raft::Term>, std::set<uint64_t>> holders_;
+  std::map<JobId, std::string> owners_;
+};
+
+// A request as it arrives at a member.
+struct Incoming {
+  std::string bytes;
+  wire::Principal sender = wire::Principal::Owner();
+  bool is_forbidden = false;  // the sender lacks the right, so it must change nothing
+};
+
+// What all members of a group have in common, and the version that each starts with.
+struct GroupSetup {
+  std::vector<uint32_t> minors;  // one protocol version for each member: three or five
+  coordinator::CoreOptions core{};
+  StepCost cost{};
+  uint64_t segment_bytes = 1 << 15;
+  uint64_t snapshot_log_bytes = 1 << 14;
 };
 
 class GroupWorld {
  public:
   using Answer = std::function<void(std::string bytes)>;
   // Calls `arrive` never, once or more often.
-  using Carry = std::function<void(uint64_t from, uint64_t to, std::function<void()> arrive)>;
+  using Carry =
+      std::function<void(uint64_t from, uint64_t to, size_t bytes, std::function<void()> arrive)>;
 
-  // In a world of its own, which loses some messages. `minor`: the protocol version of all members
-  // at first.
+  // Three members in a world of their own, which loses some messages. `minor`: the protocol version
+  // of all members at first.
   explicit GroupWorld(uint64_t seed, bool trace = false, uint32_t minor = 1);
   // As a part of a larger simulation, which outlives it. `carry` takes messages between members.
-  GroupWorld(World& world, Carry carry, coordinator::CoreOptions core_options, StepCost cost);
+  GroupWorld(World& world, Carry carry, GroupSetup setup);
   ~GroupWorld();
 
   World& world() { return world_; }
   GroupRules& rules() { return rules_; }
   const GroupRules& rules() const { return rules_; }
   const coordinator::Group& group() const { return group_; }
-  const coordinator::CoreOptions& core_options() const { return core_options_; }
-  const StepCost& cost() const { return cost_; }
+  const GroupSetup& setup() const { return setup_; }
   GroupMember& member(uint64_t node) { return *members_.at(node); }
   const GroupMember& member(uint64_t node) const { return *members_.at(node); }
-  std::vector<uint64_t> nodes() const { return {1, 2, 3}; }
-  uint64_t leader() const;  // 0: none
+  const std::vector<uint64_t>& nodes() const { return nodes_; }  // 1, 2, …
+  uint64_t leader() const;  // the newest, if several believe that they lead; 0: none
   // Sends a request to a member. Request or answer may get lost.
   void Ask(uint64_t node, std::string request, Answer answer);
   void Post(uint64_t from, uint64_t to, Duration leaves_in, std::string message);
@@ -82,16 +103,15 @@ class GroupWorld {
   bool RunUntil(Duration at_most, const std::function<bool()>& done);
 
  private:
-  void Begin(uint32_t minor);
+  void Begin();
 
   const std::unique_ptr<World> own_world_;
   World& world_;
   const Carry carry_;
+  const GroupSetup setup_;
   GroupRules rules_;
-  const coordinator::Group group_ =
-      coordinator::ParseGroup("1=ipc:///1,2=ipc:///2,3=ipc:///3").value();
-  const coordinator::CoreOptions core_options_;
-  const StepCost cost_;
+  std::vector<uint64_t> nodes_;
+  coordinator::Group group_;
   std::map<uint64_t, std::unique_ptr<GroupMember>> members_;
 };
 
@@ -106,43 +126,68 @@ class GroupMember {
   void LosePower();                          // SIGKILL, and unsynced data is lost
   void Terminate() { told_to_end_ = true; }  // SIGTERM
   void Freeze(Duration duration);            // SIGSTOP, and SIGCONT after it
+  // The main loop's next request takes this much longer.
+  void SlowDownNextStep(Duration extra) { extra_cost_ = extra; }
+  MemberDisk& disk() { return disk_; }
+  const MemberDisk& disk() const { return disk_; }
   void set_slowest_sync(Duration slowest) { slowest_sync_ = slowest; }
   // The protocol version that this member has from its next start on: 1.`minor`.
   void Install(uint32_t minor) { installed_ = minor; }
 
   bool up() const { return lead_ != nullptr; }
+  // It ended, or did not start, with an error of its disk.
+  bool has_failed() const { return has_failed_; }
+  // It runs, and is fast enough to take part in an election.
+  bool is_healthy() const;
   const coordinator::LeadingCore* lead() const { return lead_.get(); }
   const coordinator::CoordinatorState& state() const { return *state_; }
   raft::Index applied() const { return replica_->applied(); }
 
   void Receive(std::string message);
-  void Receive(std::string request, GroupWorld::Answer answer);
+  void Receive(Incoming request, GroupWorld::Answer answer);
 
  private:
   class Mail;
   class SlowStore;
   class LocalClock;
   class KnownFields;
+  // Work of the main loop that takes longer than a tick. Consensus continues meanwhile.
+  struct LongStep {
+    Time begin;
+    Time end;
+  };
+
+  Status Open();
+  void Reply(const std::string& token, std::string_view response);
+  void EndWith(const Error& error);
   void Wake(Duration in);
   void Turn();
-  void Work();
+  Status Work();
+  void Handle(const std::string& token, const Incoming& incoming);
+  void Spend(Duration cost);
+  Status RunConsensusAlone();
+  Status FinishStep();
   Duration DiskTime();
   Time now() const { return all_.world().now().mono + busy_; }
 
   GroupWorld& all_;
   const uint64_t node_;
-  test::MemoryEnv env_;
+  MemberDisk disk_;
   Duration slowest_sync_{};
   uint32_t installed_ = 1;
   uint32_t minor_ = 1;  // of the running process
   Time free_at_{};      // busy or frozen until then
   Duration busy_{};     // in this turn, so far
+  Duration worked_{};   // the main loop's part of busy_
+  Duration extra_cost_{};
+  std::optional<LongStep> long_step_;
   bool told_to_end_ = false;
+  bool has_failed_ = false;
   uint64_t life_ = 0;
   uint64_t core_ = 0;  // of its newest core
   uint64_t next_token_ = 0;
   std::deque<std::string> mail_;
-  std::deque<std::pair<std::string, std::string>> requests_;  // token, bytes
+  std::deque<std::pair<std::string, Incoming>> requests_;  // with their tokens
   std::map<std::string, GroupWorld::Answer> askers_;
   std::unique_ptr<LocalClock> clock_;
   std::unique_ptr<coordinator::CoordinatorState> state_;

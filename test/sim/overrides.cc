@@ -1,0 +1,151 @@
+#include "test/sim/overrides.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include "common/base/strings.h"
+
+namespace mr::sim {
+namespace {
+
+// Of a file in the list of a submission: its path, size and time.
+constexpr uint64_t kBytesPerInput = 100;
+
+// Converts "20ns" or "5s" to nanoseconds. A number without a unit is in milliseconds.
+const CLI::Validator& ToNanoseconds() {
+  static const CLI::AsNumberWithUnit kWithUnit(std::map<std::string, int64_t>{
+      {"ns", 1}, {"us", 1000}, {"ms", 1'000'000}, {"s", 1'000'000'000}});
+  static const CLI::Validator kConvert(
+      [](std::string& text) {
+        if (text.find_first_not_of("0123456789") == std::string::npos) text += "ms";
+        return kWithUnit(text);
+      },
+      "DURATION");
+  return kConvert;
+}
+
+// Everything that justifies an election.
+void KeepMembersHealthy(Options& options) {
+  for (const char* fault :
+       {"lose", "delay", "crash_coordinator", "crash_everything", "lose_power", "fill_disk",
+        "break_disk", "pause_coordinator", "hand_over", "stop_all", "cut_members", "asym",
+        "slow_link", "stall_disk", "hang_disk", "corrupt", "slow_step_ms"})
+    options.TurnOff(fault);
+  options.sync_time = std::min<Duration>(options.sync_time, std::chrono::milliseconds(10));
+}
+
+std::string Written(const std::string& text) { return text; }
+std::string Written(uint32_t number) { return StrCat(number); }
+std::string Written(double number) { return CLI::detail::to_string(number); }
+std::string Written(int64_t nanoseconds) {
+  int64_t count = nanoseconds;
+  for (const char* unit : {"ns", "us", "ms"}) {
+    if (count % 1000 != 0) return StrCat(count, unit);
+    count /= 1000;
+  }
+  return StrCat(count, "s");
+}
+std::string Written(const std::array<int64_t, 3>& costs) {
+  return StrCat(Written(costs[0]), ",", Written(costs[1]), ",", Written(costs[2]));
+}
+
+}  // namespace
+
+template <class T, class Apply>
+auto* Overrides::Add(CLI::App& app, const std::string& name, const std::string& help, Apply apply) {
+  const bool needs_group = name != "--workers" && name != "--poison";
+  return app.add_option_function<T>(
+      name,
+      [=, this](const T& value) {
+        if (needs_group && members_ == 1)
+          throw CLI::ValidationError(name, "needs --members 3 or 5");
+        changes_.push_back([=](Options& options) { apply(options, value); });
+        text_ += StrCat(" ", name, " ", Written(value));
+      },
+      help);
+}
+
+void Overrides::AddTo(CLI::App& app) {
+  app.add_option("--members", members_, "how many coordinators share the log (1)")
+      ->check(CLI::IsMember({1, 3, 5}));
+  Add<uint32_t>(app, "--workers", "how many workers", [](Options& o, uint32_t count) {
+    o.workers = count;
+  })->check(CLI::Range(1, 900));
+  Add<double>(app, "--poison", "probability that a map task kills every worker that runs it",
+              [](Options& o, double chance) {
+                o.poison = chance;
+                o.kills_chance = 1;
+              })
+      ->check(CLI::Range(0.0, 1.0));
+  // Comes first, so that the options below can turn single faults on again.
+  Add<uint32_t>(app, "--expect-terms",
+                "fail if more terms have a leader; turns off the faults that justify an election",
+                [](Options& o, uint32_t terms) {
+                  KeepMembersHealthy(o);
+                  o.expected_terms = terms;
+                });
+  AddCosts(app);
+  AddFaultsOfMembers(app);
+
+  std::vector<std::string> names = Options::AllFaults();
+  names.emplace_back("none");
+  app.add_option("--only", only_, "turn off all faults but these, comma-separated")
+      ->delimiter(',')
+      ->check(CLI::IsMember(names).description(""));
+}
+
+void Overrides::AddCosts(CLI::App& app) {
+  Add<std::array<int64_t, 3>>(
+      app, "--step-cost", "virtual time for each request, byte and record, as in 1us,20ns,5us",
+      [](Options& o, const std::array<int64_t, 3>& ns) {
+        o.step_cost = {Duration(ns[0]), Duration(ns[1] * 1024), Duration(ns[2])};
+      })
+      ->delimiter(',')
+      ->transform(ToNanoseconds());
+  Add<uint32_t>(
+      app, "--inputs", "each submission costs as much as one with this many files",
+      [](Options& o, uint32_t files) { o.step_cost.submission_bytes = files * kBytesPerInput; });
+  Add<int64_t>(
+      app, "--slow-step", "some steps of the leader take this long, as in 50ms or 5s",
+      [](Options& o, int64_t ns) { o.slow_step_ms = static_cast<uint32_t>(ns / 1'000'000); })
+      ->transform(ToNanoseconds());
+}
+
+void Overrides::AddFaultsOfMembers(CLI::App& app) {
+  const auto add_rate = [&](const char* name, const char* what, double Options::*rate) {
+    Add<double>(app, name, StrCat("probability per second that ", what),
+                [rate](Options& o, double chance) { o.*rate = chance; })
+        ->check(CLI::Range(0.0, 1.0));
+  };
+  add_rate("--hand-over", "the leader is stopped", &Options::hand_over);
+  add_rate("--stop-all", "all members are stopped", &Options::stop_all);
+  add_rate("--hang-disk", "a member's disk hangs forever", &Options::hang_disk);
+  add_rate("--asym", "links are cut for good, mostly in one direction", &Options::asym);
+  Add<uint32_t>(app, "--corrupt", "damage the files of this many members",
+                [](Options& o, uint32_t count) { o.corrupt = std::min(count, o.members); });
+  Add<std::string>(app, "--mix", "some members run the older protocol version",
+                   [](Options& o, const std::string& /*versions*/) { o.mixed = true; })
+      ->check(CLI::IsMember({"old=1.0,new=HEAD"}));
+  Add<std::string>(app, "--upgrade", "members start with the older version, and upgrade in turn",
+                   [](Options& o, const std::string& /*how*/) { o.upgrades = true; })
+      ->check(CLI::IsMember({"rolling"}));
+}
+
+Options Overrides::OptionsOf(uint64_t seed) const {
+  Options options = DrawOptions(seed, members_);
+  for (const Change& change : changes_) change(options);
+  if (only_.empty()) return options;
+  for (const std::string& fault : options.ActiveFaults())
+    if (std::find(only_.begin(), only_.end(), fault) == only_.end()) options.TurnOff(fault);
+  return options;
+}
+
+std::string Overrides::Text(const std::string& only) const {
+  const std::string faults = only.empty() ? Join(only_, ",") : only;
+  return StrCat(members_ == 1 ? "" : StrCat(" --members ", members_), text_,
+                faults.empty() ? "" : " --only ", faults);
+}
+
+}  // namespace mr::sim
