@@ -36,6 +36,15 @@ bool FailsInChild(const Options& options) {
 
 std::optional<std::string> Shrink(Options options) {
   if (!FailsInChild(options)) return std::nullopt;
+  // Removing a fault changes all later random choices, so the steps below can miss a lone cause.
+  for (const std::string& fault : options.ActiveFaults()) {
+    Options alone = options;
+    for (const std::string& other : options.ActiveFaults())
+      if (other != fault) alone.TurnOff(other);
+    if (!FailsInChild(alone)) continue;
+    options = alone;
+    break;
+  }
   // Each change gives another run, in which a fault that was needed before may be superfluous.
   for (bool shrank = true; shrank;) {
     shrank = false;
