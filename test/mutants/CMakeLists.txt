@@ -1,5 +1,5 @@
 # Mutation tests with known mistakes; see README.md. The affected libraries are compiled a
-# second time, from copies that contain all mutants. In the three programs below, these objects
+# second time, from copies that contain all mutants. In the programs below, these objects
 # replace the real ones.
 set(COPIES ${CMAKE_BINARY_DIR}/generated/mutants)
 add_library(mr_mutants OBJECT mutated.cc)
@@ -43,7 +43,9 @@ set(LIBRARIES mr_test_coordinator mr_test_support mr_coordinator_raft mr_worker_
 
 # The simulation of whole clusters.
 mr_mutant_objects(mr_mutant_shell SOURCES test/sim/coordinator_node.cc LIBRARIES ${LIBRARIES})
-add_executable(mutant_sim $<TARGET_OBJECTS:mr_test_sim> $<TARGET_OBJECTS:mr_mutant_shell> ${OBJECTS})
+mr_mutant_room(mr_coordinator_replica)
+add_executable(mutant_sim $<TARGET_OBJECTS:mr_test_sim> $<TARGET_OBJECTS:mr_mutant_shell> $<TARGET_OBJECTS:mr_coordinator_replica_mutants>
+  ${OBJECTS})
 target_link_libraries(mutant_sim PRIVATE mr_flags mr_test_group mr_test_other_version mr_test_linearizability mr_coordinator_server ${LIBRARIES} CLI11::CLI11)
 
 # The simulation of the consensus core.
@@ -51,18 +53,16 @@ mr_mutant_room(mr_test_raft)
 add_executable(mutant_raft_sim $<TARGET_OBJECTS:mr_test_raft_main> $<TARGET_OBJECTS:mr_test_raft_mutants> ${OBJECTS})
 target_link_libraries(mutant_raft_sim PRIVATE mr_flags ${LIBRARIES} mr_test_linearizability CLI11::CLI11)
 
-# Unit tests and scenarios. They link the server's code for leadership, log entries and health only.
-mr_mutant_objects(mr_mutant_server SOURCES coordinator/server/leading_core.cc coordinator/server/coordinator_state.cc
-  coordinator/web/health.cc
-  LIBRARIES ${LIBRARIES} mr_coordinator_replica)
+# Unit tests and scenarios. Of the web server, they link only the health check.
+mr_mutant_objects(mr_mutant_health SOURCES coordinator/web/health.cc LIBRARIES ${LIBRARIES} mr_coordinator_replica)
 mr_mutant_room(mr_common_socket)
 mr_mutant_room(mr_common_net)
 mr_mutant_room(mr_worker_shuffle)
 set(UNIT ${CMAKE_SOURCE_DIR}/test/unit)
-add_executable(mutant_cases ${OBJECTS} $<TARGET_OBJECTS:mr_mutant_server> $<TARGET_OBJECTS:mr_test_raft_mutants>
+add_executable(mutant_cases ${OBJECTS} $<TARGET_OBJECTS:mr_mutant_health> $<TARGET_OBJECTS:mr_test_raft_mutants>
   $<TARGET_OBJECTS:mr_common_socket_mutants> $<TARGET_OBJECTS:mr_common_net_mutants> $<TARGET_OBJECTS:mr_worker_shuffle_mutants>
   $<TARGET_OBJECTS:mr_test_raft_cases> $<TARGET_OBJECTS:mr_test_raft_lab> ${CMAKE_SOURCE_DIR}/test/scenario/scenario_test.cc
-  ${UNIT}/coordinator/core/lessons_test.cc ${UNIT}/coordinator/raft/log_storage_test.cc
+  ${UNIT}/coordinator/core/lessons_test.cc ${UNIT}/coordinator/core/history_test.cc ${UNIT}/coordinator/raft/log_storage_test.cc
   ${UNIT}/worker/agent/core/agent_core_test.cc ${UNIT}/worker/agent/core/agent_core_sources_test.cc
   ${UNIT}/worker/agent/core/agent_core_stop_test.cc
   ${UNIT}/worker/output/output_writer_test.cc ${UNIT}/worker/output/store_chaos_test.cc
@@ -70,12 +70,20 @@ add_executable(mutant_cases ${OBJECTS} $<TARGET_OBJECTS:mr_mutant_server> $<TARG
   ${UNIT}/common/io/sealed_file_test.cc ${UNIT}/common/base/content_test.cc ${UNIT}/common/base/output_test.cc ${UNIT}/submit/config/settings_test.cc ${UNIT}/common/base/location_test.cc ${UNIT}/submit/request/input_files_test.cc
   ${UNIT}/worker/input/record_reader_test.cc ${UNIT}/worker/input/input_test_util.cc
   ${UNIT}/common/io/env_posix_test.cc ${UNIT}/common/net/connection_owners_test.cc ${UNIT}/common/socket/handshakes_test.cc
-  ${UNIT}/worker/shuffle/job_keys_test.cc ${UNIT}/coordinator/web/health_test.cc
-  ${UNIT}/coordinator/server/leading_core_test.cc ${CMAKE_SOURCE_DIR}/test/sim/group/hand_over_test.cc)
+  ${UNIT}/worker/shuffle/job_keys_test.cc ${UNIT}/coordinator/web/health_test.cc)
 target_include_directories(mutant_cases PRIVATE ${CMAKE_BINARY_DIR}/generated)
-target_link_libraries(mutant_cases PRIVATE mr_flags ${LIBRARIES} mr_worker_shuffle mr_test_linearizability mr_test_group mr_test_other_version mr_submit_inputs
+target_link_libraries(mutant_cases PRIVATE mr_flags ${LIBRARIES} mr_worker_shuffle mr_test_linearizability mr_coordinator_replica mr_test_other_version mr_submit_inputs
   mr_submit_settings zstd::libzstd_shared ZLIB::ZLIB GTest::gmock GTest::gtest_main)
-set_target_properties(mutant_sim mutant_raft_sim mutant_cases PROPERTIES
+
+# The tests of the server and its replica. They need the whole web server, so they link the real one.
+mr_mutant_room(mr_coordinator_server)
+add_executable(mutant_server_cases ${OBJECTS} $<TARGET_OBJECTS:mr_coordinator_replica_mutants> $<TARGET_OBJECTS:mr_coordinator_server_mutants>
+  ${UNIT}/coordinator/replica/replica_limits_test.cc ${UNIT}/coordinator/server/leading_core_test.cc
+  ${UNIT}/coordinator/server/server_group_test.cc ${CMAKE_SOURCE_DIR}/test/sim/group/hand_over_test.cc
+  ${CMAKE_SOURCE_DIR}/test/sim/group/timing_test.cc)
+target_link_libraries(mutant_server_cases PRIVATE mr_flags mr_test_group mr_test_memory_group mr_test_other_version mr_coordinator_server ${LIBRARIES}
+  cppzmq GTest::gmock GTest::gtest_main)
+set_target_properties(mutant_sim mutant_raft_sim mutant_cases mutant_server_cases PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 
 # Writes the copies. Unchanged copies are not rewritten, so they are not recompiled.

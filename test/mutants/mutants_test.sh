@@ -8,7 +8,9 @@ set -euo pipefail
 here=$(dirname "${BASH_SOURCE[0]}")
 programs=$1 patch=$here/$2.patch
 # shellcheck disable=SC2034  # used by name
-cluster=("$programs/mutant_sim" --failures 1 --seeds) cluster_seeds=500
+cluster=("$programs/mutant_sim" --failures 1 --no-shrink --seeds) cluster_seeds=500
+# shellcheck disable=SC2034
+group=("$programs/mutant_sim" --members 3 --failures 1 --no-shrink --seeds) group_seeds=500
 # shellcheck disable=SC2034
 raft=("$programs/mutant_raft_sim" --seconds 50 --events 3000 --seeds) raft_seeds=1000
 scratch=$(mktemp -d)
@@ -22,8 +24,14 @@ fail() {
   failed=yes
 }
 
-# cases FILTER and hunt SIMULATION SEEDS succeed if they detect nothing. They print to $scratch/out.
-cases() { timeout 60 "$programs/mutant_cases" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1; }
+# cases FILTER [SECONDS] and hunt SIMULATION SEEDS succeed if they detect nothing. They print to
+# $scratch/out.
+cases() {
+  local program
+  for program in mutant_cases mutant_server_cases; do
+    timeout "${2:-60}" "$programs/$program" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1 || return
+  done
+}
 hunt() {
   local -n command=$1
   timeout 60 "${command[@]}" "$2" >"$scratch/out" 2>&1 || (($? == 124))  # too slow: it found nothing
@@ -39,8 +47,7 @@ awk 'NR == FNR { if ($1 == "===") wanted[$2]; next } $1 in wanted' "$patch" "$he
 
 # Without a mutant, everything must pass.
 filters=$(awk '$2 != "-" { print $2 }' "$scratch/table" | sort -u | paste -sd:)
-"$programs/mutant_cases" --gtest_brief=1 --gtest_filter="$filters" >"$scratch/out" 2>&1 ||
-  fail "tests fail without a mistake: $(tail -20 "$scratch/out")"
+cases "$filters" 1200 || fail "tests fail without a mistake: $(tail -20 "$scratch/out")"
 while read -r simulation; do
   hunt "$simulation" 60 || fail "the simulation $simulation fails without a mistake: $(tail -20 "$scratch/out")"
 done < <(awk '$3 != "-" { print $3 }' "$scratch/table" | sort -u)
