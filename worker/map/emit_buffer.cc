@@ -127,16 +127,33 @@ Attempted<void> EmitBuffer::Sort() {
   uint64_t begin = 0;
   for (uint64_t& slot : per_partition_) begin += std::exchange(slot, begin);
   DCHECK_EQ(per_partition_.back(), count_) << "Clear was not called since the last Sort";
-  const std::span<IndexEntry> entries(index_begin(), count_);
+  const bool has_room = used_ + 2 * count_ * sizeof(IndexEntry) <= arena_.size();
+  has_room ? SortThroughCopy() : SortInPlace();
+  return {};
+}
+
+std::span<IndexEntry> EmitBuffer::PartOf(IndexEntry* index, size_t partition) const {
+  return {index + per_partition_[partition], index + per_partition_[partition + 1]};
+}
+
+void EmitBuffer::SortInPlace() {
   if (partitioner_.count() > 1) {
-    DealOut(entries, per_partition_, next_,
+    DealOut(std::span(index_begin(), count_), per_partition_, next_,
             [](const IndexEntry& entry) { return entry.partition(); });
   }
-  for (size_t p = 0; p + 1 < per_partition_.size(); ++p) {
-    SortIndex(entries.subspan(per_partition_[p], per_partition_[p + 1] - per_partition_[p]),
-              arena_.data());
-  }
-  return {};
+  for (size_t p = 0; p < partitioner_.count(); ++p)
+    SortIndex(PartOf(index_begin(), p), arena_.data());
+}
+
+// The copy lies in the free space before the index. It has the oldest entries first, so those with
+// equal keys are in order already.
+void EmitBuffer::SortThroughCopy() {
+  IndexEntry* const copy = index_begin() - count_;
+  next_ = per_partition_;
+  const IndexEntry* const index = index_begin();
+  for (uint64_t i = count_; i-- > 0;) copy[next_[index[i].partition()]++] = index[i];
+  for (size_t p = 0; p < partitioner_.count(); ++p)
+    SortIndexInto(PartOf(copy, p), PartOf(index_begin(), p), arena_.data());
 }
 
 EmitBuffer::Source EmitBuffer::Records(uint32_t partition) const {

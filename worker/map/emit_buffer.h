@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -15,7 +16,8 @@
 namespace mr::worker {
 
 // One allocation of the budget's size: frames grow from its front and index entries from its back.
-// When they meet, the buffer is full. The index is sorted in place. One thread.
+// When they meet, the buffer is full. Sorting uses the space between them if it has room for a
+// second index. One thread.
 class EmitBuffer {
  public:
   // If `kept` is not null, the buffer takes its memory from there if the size fits, and leaves it
@@ -74,6 +76,9 @@ class EmitBuffer {
 
   std::string_view Fitting(std::string_view frames, size_t& count, const char*& torn) const;
   bool Add(std::string_view frames);
+  std::span<IndexEntry> PartOf(IndexEntry* index, size_t partition) const;
+  void SortInPlace();
+  void SortThroughCopy();
   IndexEntry* index_end() const {
     return reinterpret_cast<IndexEntry*>(arena_.data() + arena_.size());
   }

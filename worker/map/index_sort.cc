@@ -1,6 +1,9 @@
 #include "worker/map/index_sort.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <utility>
 
 #include "common/base/logging.h"
 #include "worker/map/branchless_sort.h"
@@ -78,7 +81,61 @@ void ResolveTies(IndexEntry* begin, IndexEntry* end, const char* arena, size_t d
   }
 }
 
+// ---- radix sort by the first bits in which the prefixes differ (Knuth, TAOCP vol. 3, 5.2.5)
+
+constexpr int kDigitBits = 11;  // a pass writes to as many places as the caches have room for
+constexpr size_t kDigitValues = size_t{1} << kDigitBits;
+constexpr size_t kDigits = 3;              // odd, so that the last pass ends in the other array
+constexpr size_t kMinRadixEntries = 1024;  // fewer do not pay for the counters
+
+using Shifts = std::array<int, kDigits>;  // of the digits in a prefix, the most significant first
+
+// Each digit begins at a bit that is not the same in all prefixes, as long as there are any.
+Shifts ChooseDigits(std::span<const IndexEntry> entries) {
+  uint64_t differing = 0;
+  for (const IndexEntry& entry : entries) differing |= entry.prefix ^ entries.front().prefix;
+  Shifts shifts;
+  for (int& shift : shifts) {
+    shift = std::max(static_cast<int>(std::bit_width(differing)) - kDigitBits, 0);
+    differing &= (uint64_t{1} << shift) - 1;
+  }
+  return shifts;
+}
+
+// Afterwards, `to` is in the order of `prefix >> shifts.back()`.
+void SortByDigits(std::span<IndexEntry> from, std::span<IndexEntry> to, const Shifts shifts) {
+  std::array<std::array<uint32_t, kDigitValues>, kDigits> counts{};
+  for (const IndexEntry& entry : from) {
+#pragma GCC unroll 3
+    for (size_t digit = 0; digit < kDigits; ++digit)
+      ++counts[digit][(entry.prefix >> shifts[digit]) % kDigitValues];
+  }
+  for (size_t digit = kDigits; digit-- > 0; std::swap(from, to)) {
+    std::array<uint32_t, kDigitValues>& next = counts[digit];
+    uint32_t begin = 0;
+    for (uint32_t& count : next) begin += std::exchange(count, begin);
+    const int shift = shifts[digit];
+    for (const IndexEntry entry : from) to[next[(entry.prefix >> shift) % kDigitValues]++] = entry;
+  }
+}
+
 }  // namespace
+
+void SortIndexInto(std::span<IndexEntry> entries, std::span<IndexEntry> sorted, const char* arena) {
+  DCHECK_EQ(entries.size(), sorted.size());
+  if (entries.size() < kMinRadixEntries || entries.size() > UINT32_MAX) {
+    std::copy(entries.begin(), entries.end(), sorted.begin());
+    return SortIndex(sorted, arena);
+  }
+  const Shifts shifts = ChooseDigits(entries);
+  SortByDigits(entries, sorted, shifts);
+  IndexEntry* const end = sorted.data() + sorted.size();
+  for (IndexEntry *first = sorted.data(), *last; first != end; first = last) {
+    const uint64_t digits = first->prefix >> shifts.back();
+    for (last = first + 1; last != end && last->prefix >> shifts.back() == digits;) ++last;
+    if (last - first > 1) SortIndex({first, last}, arena);
+  }
+}
 
 void SortIndex(std::span<IndexEntry> entries, const char* arena) {
   IndexEntry* begin = entries.data();

@@ -33,5 +33,8 @@ struct IndexEntry {
 // offsets are valid: the sort overwrites the prefixes. The 8 bytes after the last frame must be
 // readable.
 void SortIndex(std::span<IndexEntry> entries, const char* arena);
+// The same, but faster: the result is in `sorted`, which has the same size and does not overlap.
+// Overwrites `entries`.
+void SortIndexInto(std::span<IndexEntry> entries, std::span<IndexEntry> sorted, const char* arena);
 
 }  // namespace mr::worker

@@ -13,7 +13,7 @@ namespace {
 
 // Sorts the keys with an index over their frames. A value is its key's position in `keys`, which
 // shows whether equal keys keep their order.
-Records Sorted(const std::vector<std::string>& keys) {
+Records Sorted(const std::vector<std::string>& keys, bool in_place) {
   std::string arena;
   std::vector<IndexEntry> entries;
   for (const std::string& key : keys) {
@@ -23,7 +23,8 @@ Records Sorted(const std::vector<std::string>& keys) {
                                        static_cast<uint32_t>(key.size()), 3, offset));
   }
   arena.append(16, '\xff');
-  SortIndex(entries, arena.data());
+  std::vector<IndexEntry> copy = entries;
+  in_place ? SortIndex(entries, arena.data()) : SortIndexInto(copy, entries, arena.data());
   Records sorted;
   for (const IndexEntry& entry : entries) {
     Frame frame;
@@ -38,7 +39,8 @@ void ExpectStablySorted(const std::vector<std::string>& keys) {
   for (const std::string& key : keys) expected.emplace_back(key, std::to_string(expected.size()));
   std::stable_sort(expected.begin(), expected.end(),
                    [](const Record& a, const Record& b) { return a.first < b.first; });
-  EXPECT_EQ(Sorted(keys), expected);
+  EXPECT_EQ(Sorted(keys, /*in_place=*/true), expected);
+  EXPECT_EQ(Sorted(keys, /*in_place=*/false), expected);
 }
 
 TEST(SortIndex, ShortKeys_ZeroBytesCount) {
@@ -58,6 +60,21 @@ TEST(SortIndex, LongKeys_BeginAlike) {
     keys.push_back(std::move(key));
   }
   ExpectStablySorted(keys);
+}
+
+// The radix sort looks only at bits that differ, wherever they are, and however few.
+TEST(SortIndex, ManyKeys_DifferInAnyBits) {
+  Random random(7);
+  for (const uint64_t mask : {~uint64_t{0}, uint64_t{0}, uint64_t{1}, uint64_t{0x3fff},
+                              uint64_t{1} << 63, 0x8000'1000'0100'0011, 0x0303'0303'0303'0303u}) {
+    std::vector<std::string> keys;
+    for (int i = 0; i < 3000; ++i) {
+      const uint64_t bits = __builtin_bswap64(random.Next() & mask);
+      keys.emplace_back(reinterpret_cast<const char*>(&bits), sizeof bits);
+      keys.back().resize(6 + random.Below(5), static_cast<char>(random.Below(2)));
+    }
+    ExpectStablySorted(keys);
+  }
 }
 
 TEST(DealOut, PutsEachPartitionTogether) {
