@@ -25,7 +25,7 @@ size_t CountLess(const std::vector<uint64_t>& ascending, uint64_t number) {
   size_t less = 0;
   for (size_t left = ascending.size(); left > 0;) {
     const size_t half = (left + 1) / 2;
-    less += half * static_cast<size_t>(ascending[less + half - 1] < number);
+    less += half & -static_cast<size_t>(ascending[less + half - 1] < number);
     left -= half;
   }
   return less;

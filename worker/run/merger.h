@@ -97,8 +97,8 @@ class Merger {
     return a.prefix != b.prefix ? a.prefix < b.prefix : BeforeInFull(a.leaf, b.leaf);
   }
   bool BeforeInFull(uint32_t a, uint32_t b) const;
-  // Branch prediction cannot guess the winner between two random keys, so the common case uses
-  // conditional moves.
+  // Branch prediction cannot guess the winner between two random keys, so the players change places
+  // by a mask. GCC turns conditional expressions into a branch here.
   void Replay() {
     Player winner = winner_;
     for (size_t match = (winner.leaf + cursors_.size()) / 2; match > 0; match /= 2) {
@@ -106,10 +106,11 @@ class Merger {
       bool beaten = loser.prefix < winner.prefix;
       if (loser.prefix == winner.prefix) [[unlikely]]
         beaten = BeforeInFull(loser.leaf, winner.leaf);
-      losers_[match].prefix = beaten ? winner.prefix : loser.prefix;
-      losers_[match].leaf = beaten ? winner.leaf : loser.leaf;
-      winner.prefix = beaten ? loser.prefix : winner.prefix;
-      winner.leaf = beaten ? loser.leaf : winner.leaf;
+      const uint64_t mask = -uint64_t{beaten};
+      const uint64_t prefixes = (winner.prefix ^ loser.prefix) & mask;
+      const auto leaves = static_cast<uint32_t>((winner.leaf ^ loser.leaf) & mask);
+      losers_[match] = {loser.prefix ^ prefixes, loser.leaf ^ leaves};
+      winner = {winner.prefix ^ prefixes, winner.leaf ^ leaves};
     }
     winner_ = winner;
     current_ = cursors_[winner.leaf].get();

@@ -94,7 +94,7 @@ bool RunWriter::Append(const Frame& frame) {
   char* to = Room(bytes.size());
   if (to == nullptr) return false;
   std::copy(bytes.begin(), bytes.end(), to);
-  Note({to, bytes.size()});
+  Note(bytes);  // reading the copy would have to wait for it
   return true;
 }
 
