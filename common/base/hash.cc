@@ -14,10 +14,20 @@
 #include <cstring>
 #include <new>
 
+#include "common/base/hash_avx2.h"
 #include "common/base/strings.h"
 
 namespace mr {
 namespace {
+
+bool IsForAvx2([[maybe_unused]] std::string_view bytes) {
+#ifdef __x86_64__
+  constexpr size_t kMinBytes = 1024;  // shorter inputs gain nothing
+  return bytes.size() >= kMinBytes && __builtin_cpu_supports("avx2");
+#else
+  return false;
+#endif
+}
 
 // The state of SipHash (Aumasson, Bernstein 2012), with the names of the paper.
 struct SipState {
@@ -70,8 +80,14 @@ uint64_t SipHash(const SipKey& key, std::string_view bytes) {
   return state.Finish();
 }
 
-uint64_t Hash64(std::string_view bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
+uint64_t Hash64(std::string_view bytes) {
+  if (IsForAvx2(bytes)) [[unlikely]]
+    return avx2::Hash64(bytes.data(), bytes.size(), 0);
+  return XXH3_64bits(bytes.data(), bytes.size());
+}
+
 uint64_t Hash64(std::string_view bytes, uint64_t seed) {
+  if (IsForAvx2(bytes)) return avx2::Hash64(bytes.data(), bytes.size(), seed);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 
@@ -86,6 +102,7 @@ StreamHash64::StreamHash64() : state_(std::make_unique<State>()) {
 }
 StreamHash64::~StreamHash64() = default;
 void StreamHash64::Update(std::string_view bytes) {
+  if (IsForAvx2(bytes)) return avx2::Update(state_->raw, bytes.data(), bytes.size());
   XXH3_64bits_update(state_->raw, bytes.data(), bytes.size());
 }
 uint64_t StreamHash64::Digest() const { return XXH3_64bits_digest(state_->raw); }

@@ -13,6 +13,25 @@ TEST(Hash, Hash64_IsXxh3) {
   EXPECT_EQ(Hash64("a"), 0xe6c632b61e964e1fu);
 }
 
+// Long inputs may take other instructions. Short pieces never do.
+TEST(Hash, LongInput_HasTheSameHashHoweverItIsRead) {
+  std::string text;
+  for (size_t i = 0; text.size() < 100'000; ++i) text += std::to_string(i * i);
+  const auto in_pieces = [&text](size_t even, size_t odd) {
+    StreamHash64 stream;
+    for (size_t at = 0, piece = 0; at < text.size(); ++piece) {
+      const std::string_view next = std::string_view(text).substr(at, piece % 2 == 0 ? even : odd);
+      stream.Update(next);
+      at += next.size();
+    }
+    return stream.Digest();
+  };
+  EXPECT_EQ(Hash64(text), in_pieces(100, 100));
+  EXPECT_EQ(Hash64(text), in_pieces(7, 5001));
+  EXPECT_EQ(Hash64(text, 0), Hash64(text));
+  EXPECT_NE(Hash64(text, 1), Hash64(text));
+}
+
 TEST(Hash, StreamHash64_EqualsTheWholeForAnyPieces) {
   const std::string text(1000, 'x');
   for (const size_t piece : {1u, 7u, 256u, 1000u}) {
