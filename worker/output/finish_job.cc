@@ -20,8 +20,10 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/base/logging.h"
+#include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/output/checksum.h"
 #include "common/output/contents.h"
@@ -220,18 +222,21 @@ Status Finisher::CheckParts() {
 Status Finisher::CheckSums() {
   const size_t count = work_.files.size();
   if (count == 0) return {};
-  for (const size_t index :
-       std::set<size_t>{0, count - 1, static_cast<size_t>(job_.nonce % count)}) {
-    const wire::OutputFile& file = work_.files[index];
+  const std::set<size_t> chosen{0, count - 1, static_cast<size_t>(job_.nonce % count)};
+  const std::vector<size_t> indexes(chosen.begin(), chosen.end());
+  // The user waits for this, and the job's other slots are idle.
+  constexpr uint64_t kWorthAThread = 8u << 20;
+  const size_t threads = work_.files.front().size_bytes < kWorthAThread ? 1 : indexes.size();
+  return RunInParallel(indexes.size(), threads, [&](size_t i, size_t) -> Status {
+    const wire::OutputFile& file = work_.files[indexes[i]];
     MR_ASSIGN_OR_RETURN(const wire::OutputFile found, SumOf(env_, InOut(file.name)));
-    if (found.size_bytes == file.size_bytes && found.checksum == file.checksum) continue;
+    if (found.size_bytes == file.size_bytes && found.checksum == file.checksum) return {};
     return Fail(
         ErrorCode::kDataLoss,
         StrCat(InOut(file.name), " does not hold the bytes that a task of job ", ToString(job_),
                " published: another program changed the output directory, or the disk is "
                "damaged; run the job again"));
-  }
-  return {};
+  });
 }
 
 // Removes published files that work_.files does not list. An attempt may have published a named
