@@ -5,7 +5,9 @@
 namespace mr {
 
 uint64_t CountLines(std::string_view text) {
-  return static_cast<uint64_t>(std::count(text.begin(), text.end(), '\n'));
+  uint64_t count = 0;
+  for (size_t end = text.find('\n'); end != text.npos; end = text.find('\n', end + 1)) ++count;
+  return count;
 }
 
 std::string_view LastLines(std::string_view text, size_t count) {
