@@ -33,10 +33,10 @@ std::vector<uint64_t> DigestsOfBands(const std::vector<uint64_t>& digests) {
 MapResult Banded(MapResult result) {
   if (result.partition_bytes.size() > kMaxBands) {
     result.banded_partitions = static_cast<uint32_t>(result.partition_bytes.size());
-    result.partition_bytes = SumByBand(result.partition_bytes);
+    result.partition_bytes = SumByBand(result.partition_bytes.Values());
   }
   if (result.partition_records.size() > kMaxBands)
-    result.partition_records = SumByBand(result.partition_records);
+    result.partition_records = SumByBand(result.partition_records.Values());
   if (result.partition_digests.size() > kMaxBands)
     result.partition_digests = DigestsOfBands(result.partition_digests);
   return result;
@@ -51,7 +51,7 @@ uint64_t SegmentBytes(const MapResult& result, size_t partition) {
   const size_t width = result.banded_partitions > 0 ? BandWidth(count) : 1;
   const size_t band = partition / width;
   if (partition >= count || band >= result.partition_bytes.size()) return 0;
-  return result.partition_bytes[band] / std::min(width, count - band * width);
+  return result.partition_bytes.Values()[band] / std::min(width, count - band * width);
 }
 
 }  // namespace mr::wire

@@ -13,14 +13,12 @@ namespace {
 
 using namespace fields;
 
-// In messages from outside, arrays and maps may take at most eight times the size of the message,
-// plus 1 MiB. That is enough for a valid message in which nearly all partitions are empty. Answers
-// and records have no such limit: every written record must be readable.
+// Answers and records have no limit: every written record must be readable.
 template <class M>
 uint64_t MemoryFor(size_t message_bytes) {
   constexpr bool kFromOutside = std::is_same_v<M, Request> || std::is_same_v<M, RequestHead> ||
                                 std::is_same_v<M, InputPage> || std::is_same_v<M, FromTaskMessage>;
-  return kFromOutside ? 8 * uint64_t{message_bytes} + (1u << 20)
+  return kFromOutside ? kMemoryPerByte * message_bytes + kMemoryPerMessage
                       : std::numeric_limits<uint64_t>::max();
 }
 
@@ -49,6 +47,8 @@ void Say(std::string& out, const T& value) {
     out += value.size() > 10 ? StrCat(" … ", value.size(), " in all]") : "]";
   } else if constexpr (std::is_same_v<T, MapOutputs>) {
     Say(out, value.list());
+  } else if constexpr (std::is_same_v<T, Sizes>) {
+    Say(out, value.Values());
   } else if constexpr (kIsMap<T>) {
     out += "{";
     for (const auto& [key, mapped] : value) {
@@ -136,6 +136,7 @@ MR_WIRE_MESSAGE(Request);
 MR_WIRE_MESSAGE(RequestHead);
 MR_WIRE_MESSAGE(InputPage);
 MR_WIRE_MESSAGE(Response);
+MR_WIRE_MESSAGE(FinishWork);
 MR_WIRE_MESSAGE(ToTaskMessage);
 MR_WIRE_MESSAGE(FromTaskMessage);
 MR_WIRE_MESSAGE(Record);

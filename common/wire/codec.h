@@ -30,7 +30,7 @@ inline constexpr uint64_t kMaxBytes = kMaxMessageBytes;
 template <>
 inline constexpr uint64_t kMaxBytes<Record> = 4 * kMaxMessageBytes;
 
-// M: Request, RequestHead, Response, InputPage, ToTaskMessage, FromTaskMessage, Record,
+// M: Request, RequestHead, Response, InputPage, FinishWork, ToTaskMessage, FromTaskMessage, Record,
 // CapsuleOrder, CapsuleOutcome, LawOrder, LawReport, S3KeyRing. Instantiated in codec.cc.
 template <class M>
 std::string Encode(const M& message);

@@ -21,7 +21,9 @@
 #include "common/base/secret.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
+#include "common/wire/msgpack_reader.h"
 #include "common/wire/protocol.h"
+#include "common/wire/request_size.h"
 
 namespace mr::wire::fields {
 
@@ -128,6 +130,8 @@ void Put(Packer& out, const T& value) {
     const std::string_view text = value.text();
     out.pack_str(static_cast<uint32_t>(text.size()));
     out.pack_str_body(text.data(), static_cast<uint32_t>(text.size()));
+  } else if constexpr (std::is_same_v<T, Sizes>) {
+    Put(out, value.bytes());
   } else if constexpr (kIsStrongId<T>) {
     out.pack_uint64(value.value);
   } else if constexpr (kIsTime<T>) {
@@ -184,144 +188,12 @@ void Put(Packer& out, const T& value) {
 
 // ---- decoding -----------------------------------------------------------------------------------
 
-// The head of one msgpack value. Texts and numbers are complete with it; the elements of arrays and
-// maps follow it.
-struct Head {
-  enum class Kind : uint8_t {
-    kNil,
-    kBoolean,
-    kUnsigned,
-    kNegative,
-    kText,
-    kArray,
-    kMap,
-    kOther,
-    kEnd
-  };
-  Kind kind = Kind::kEnd;
-  // kBoolean, kUnsigned, kNegative (two's complement); elements of an array, pairs of a map
-  uint64_t number = 0;
-  std::string_view text;  // points into the message
-};
-
-// Reads a message from front to back without building a tree.
-class Reader {
- public:
-  explicit Reader(std::string_view bytes) : rest_(bytes) {}
-
-  size_t left() const { return rest_.size(); }
-  bool AtNil() const { return !rest_.empty() && static_cast<uint8_t>(rest_.front()) == 0xc0; }
-
-  Head Next() {
-    using Kind = Head::Kind;
-    if (rest_.empty()) return {};
-    const auto first = static_cast<uint8_t>(rest_.front());
-    rest_.remove_prefix(1);
-    if (first <= 0x7f) return {Kind::kUnsigned, first, {}};
-    if (first <= 0x8f) return {Kind::kMap, first & 0x0fu, {}};
-    if (first <= 0x9f) return {Kind::kArray, first & 0x0fu, {}};
-    if (first <= 0xbf) return Text(first & 0x1fu);
-    if (first >= 0xe0) return Signed(static_cast<int8_t>(first));
-    switch (first) {
-      case 0xc0:
-        return {Kind::kNil, 0, {}};
-      case 0xc2:
-        return {Kind::kBoolean, 0, {}};
-      case 0xc3:
-        return {Kind::kBoolean, 1, {}};
-      case 0xcc:
-        return Sized<uint8_t>(Kind::kUnsigned);
-      case 0xcd:
-        return Sized<uint16_t>(Kind::kUnsigned);
-      case 0xce:
-        return Sized<uint32_t>(Kind::kUnsigned);
-      case 0xcf:
-        return Sized<uint64_t>(Kind::kUnsigned);
-      case 0xd0:
-        return Sized<int8_t>(Kind::kNegative);
-      case 0xd1:
-        return Sized<int16_t>(Kind::kNegative);
-      case 0xd2:
-        return Sized<int32_t>(Kind::kNegative);
-      case 0xd3:
-        return Sized<int64_t>(Kind::kNegative);
-      case 0xd9:
-        return Sized<uint8_t>(Kind::kText);
-      case 0xda:
-        return Sized<uint16_t>(Kind::kText);
-      case 0xdb:
-        return Sized<uint32_t>(Kind::kText);
-      case 0xdc:
-        return Sized<uint16_t>(Kind::kArray);
-      case 0xdd:
-        return Sized<uint32_t>(Kind::kArray);
-      case 0xde:
-        return Sized<uint16_t>(Kind::kMap);
-      case 0xdf:
-        return Sized<uint32_t>(Kind::kMap);
-      default:
-        return {Kind::kOther, 0, {}};
-    }
-  }
-
- private:
-  static Head Signed(int64_t value) {
-    return {value < 0 ? Head::Kind::kNegative : Head::Kind::kUnsigned,
-            static_cast<uint64_t>(value),
-            {}};
-  }
-  Head Text(uint64_t size) {
-    if (size > rest_.size()) return {};
-    const Head head{Head::Kind::kText, size, rest_.substr(0, size)};
-    rest_.remove_prefix(size);
-    return head;
-  }
-  // Reads a big-endian number of this width: a value, or a length.
-  template <class T>
-  Head Sized(Head::Kind kind) {
-    if (rest_.size() < sizeof(T)) return {};
-    std::make_unsigned_t<T> value = 0;
-    for (size_t i = 0; i < sizeof(T); ++i)
-      value = static_cast<std::make_unsigned_t<T>>(uint64_t{value} << 8 |
-                                                   static_cast<uint8_t>(rest_[i]));
-    rest_.remove_prefix(sizeof(T));
-    if (kind == Head::Kind::kText) return Text(value);
-    if (kind == Head::Kind::kNegative) return Signed(static_cast<T>(value));
-    return {kind, value, {}};
-  }
-
-  std::string_view rest_;
-};
-
-inline std::string_view KindName(Head::Kind kind) {
-  switch (kind) {
-    case Head::Kind::kNil:
-      return "nothing";
-    case Head::Kind::kBoolean:
-      return "a boolean";
-    case Head::Kind::kUnsigned:
-    case Head::Kind::kNegative:
-      return "an integer";
-    case Head::Kind::kText:
-      return "text";
-    case Head::Kind::kArray:
-      return "an array";
-    case Head::Kind::kMap:
-      return "a map";
-    case Head::Kind::kEnd:
-      return "the end of the message";
-    case Head::Kind::kOther:
-      break;
-  }
-  return "another type";
-}
-
 // Memory is reserved for at most this many elements before the first one is decoded.
 constexpr size_t kReservedUnseen = 4096;
 // Overhead of a std::map node.
 constexpr uint64_t kMapNodeBytes = 32;
 
-// Builds a message from its bytes. `memory` limits the total size of its arrays and maps.
+// Builds a message from its bytes. `memory` limits the total size of its texts, arrays and maps.
 class Decoder {
  public:
   Decoder(std::string_view bytes, uint64_t memory) : in_(bytes), memory_(memory) {}
@@ -344,8 +216,11 @@ class Decoder {
     } else if constexpr (std::is_same_v<T, std::string>) {
       const Head head = in_.Next();
       if (head.kind != Head::Kind::kText) return Expected("text", head);
+      if (!Spend(head.text.size())) return false;
       value.assign(head.text);
       return true;
+    } else if constexpr (std::is_same_v<T, Sizes>) {
+      return GetSizes(value);
     } else if constexpr (std::is_same_v<T, Secret>) {
       const Head head = in_.Next();
       if (head.kind != Head::Kind::kText) return Expected("text", head);
@@ -389,6 +264,7 @@ class Decoder {
   }
 
   size_t left() const { return in_.left(); }
+  uint64_t memory_left() const { return memory_; }
 
   // "malformed message: Request.field 5.KillRequest.field 0: expected an integer, got text".
   Error TakeError() {
@@ -407,6 +283,11 @@ class Decoder {
   bool Expected(std::string_view what, const Head& head) {
     return Refuse(ErrorCode::kInvalidArgument,
                   StrCat("expected ", what, ", got ", KindName(head.kind)));
+  }
+  bool RefuseLength(std::string_view kind, uint64_t max_bytes) {
+    return Refuse(ErrorCode::kInvalidArgument,
+                  StrCat("a ", kind, " may have ", FormatSize(max_bytes), ", and this one has ",
+                         FormatSize(in_.left())));
   }
   // The path to an error is collected on the way back, so that valid messages do not pay for it.
   bool In(std::string place) {
@@ -444,13 +325,31 @@ class Decoder {
                     StrCat("array size overflow: ", head.number,
                            " elements are announced, but only ", in_.left(), " bytes follow"));
     }
-    if (head.number * bytes_each > memory_) {
+    return Spend(head.number * bytes_each);
+  }
+  bool Spend(uint64_t bytes) {
+    if (bytes > memory_) {
       return Refuse(ErrorCode::kInvalidArgument,
-                    StrCat(head.number,
-                           " elements here need more memory than a message of "
-                           "this size may use"));
+                    "this needs more memory than a message of its size may use");
     }
-    memory_ -= std::min(memory_, head.number * bytes_each);
+    memory_ -= std::min(memory_, bytes);
+    return true;
+  }
+
+  // Older logs have plain arrays.
+  bool GetSizes(Sizes& value) {
+    std::optional<Sizes> sizes;
+    if (Reader(in_).Next().kind == Head::Kind::kArray) {
+      std::vector<uint64_t> values;
+      if (!Get(values)) return false;
+      if (values.size() <= Sizes::kMaxCount) sizes = values;
+    } else {
+      std::string bytes;
+      if (!Get(bytes)) return false;
+      sizes = Sizes::FromBytes(std::move(bytes));
+    }
+    if (!sizes) return Refuse(ErrorCode::kInvalidArgument, "this is not a list of sizes");
+    value = std::move(*sizes);
     return true;
   }
 
@@ -498,6 +397,9 @@ class Decoder {
 
   template <class T, class Variant>
   bool GetAlternative(Variant& value) {
+    if constexpr (std::is_same_v<Variant, RequestBody>) {
+      if (in_.left() > kMaxBytesOf<T>) return RefuseLength(MrName(T{}), kMaxBytesOf<T>);
+    }
     return Get(value.template emplace<T>());
   }
 

@@ -222,7 +222,7 @@ struct WorkRequest {
   uint32_t hold_ms = 1000;
   // assignments of this session that have arrived; the coordinator need not resend them
   std::vector<AttemptId> accepted = {};
-  std::vector<SourcePosition> waiting = {};  // reduces that have not fetched everything yet
+  std::vector<SourcePosition> waiting = {};  // attempts that do not have all of their input yet
   // How many assignments the worker's queue has room for, besides those that start at once in its
   // free slots. Only short tasks are queued.
   uint32_t queue_room = 0;
@@ -519,7 +519,8 @@ struct WorkResponse {
   std::vector<SourceUpdate> updates = {};  // for waiting reduces
   // Of the assignments. If it is the request's `known_config`, the first one lacks `config` too.
   ConfigVersion config_version = {};
-  MR_FIELDS(WorkResponse, verdict, assignments, updates, config_version)
+  std::optional<FinishPage> finish_page = {};  // for a waiting finish task
+  MR_FIELDS(WorkResponse, verdict, assignments, updates, config_version, finish_page)
 };
 
 struct ReportResponse {

@@ -14,6 +14,7 @@
 #include "common/wire/key_pair.h"
 #include "common/wire/map_outputs.h"
 #include "common/wire/sandbox.h"
+#include "common/wire/sizes.h"
 #include "common/wire/stage_times.h"
 #include "common/wire/store.h"
 
@@ -265,7 +266,7 @@ struct SourceUpdate {
 };
 inline constexpr size_t kMaxSourceChanges = 10'000;  // in all updates of one response together
 
-// The last change that an attempt knows.
+// The last change that a reduce knows, or how many bytes of its paged work a finish task has.
 struct SourcePosition {
   AttemptId attempt;
   uint64_t position = 0;
@@ -314,7 +315,18 @@ struct FinishWork {
   std::string manifest_json;      // body of _SUCCESS
   // records that were left out: one file per task that left out any
   std::vector<BadRecordFile> bad_records;
-  MR_FIELDS(FinishWork, success, files, manifest_json, bad_records)
+  bool is_paged = false;  // only `success` is set; the whole work follows in FinishPages
+  MR_FIELDS(FinishWork, success, files, manifest_json, bad_records, is_paged)
+};
+
+// A part of an encoded FinishWork.
+struct FinishPage {
+  AttemptId attempt;
+  uint64_t checksum = 0;  // XXH3-64 of all parts together
+  uint64_t total_bytes = 0;
+  uint64_t offset = 0;
+  std::string bytes;
+  MR_FIELDS(FinishPage, attempt, checksum, total_bytes, offset, bytes)
 };
 
 using Work = std::variant<MapWork, ReduceWork, FinishWork>;
@@ -349,9 +361,9 @@ struct GroupSummary {
 // With many partitions, a list may have one entry for each band of them (common/wire/bands.h).
 struct MapResult {
   static constexpr uint8_t kTag = 1;
-  uint64_t output_bytes = 0;              // of the run file
-  std::vector<uint64_t> partition_bytes;  // size of each reduce's segment
-  std::vector<uint64_t> partition_records;
+  uint64_t output_bytes = 0;  // of the run file
+  Sizes partition_bytes;      // of each reduce's segment
+  Sizes partition_records;
   std::vector<uint64_t> partition_digests;  // of the records in any order; one for each band
   std::vector<OutputFile> files;            // map-only jobs: the published files
   std::vector<BadRecord> skipped;           // records of Assignment::skip that it left out

@@ -17,10 +17,11 @@ std::vector<PartitionDifference> DifferentPartitions(const MapResult& first,
            result.partition_digests.size() == BandCount(partitions);
   };
   if (!has_all_bands(before) || !has_all_bands(now) || before.skipped != now.skipped) return {};
+  const std::vector<uint64_t> all_before = before.partition_records.Values();
+  const std::vector<uint64_t> all_now = now.partition_records.Values();
   std::vector<PartitionDifference> differences;
   for (size_t i = 0; i < BandCount(partitions); ++i) {
-    const uint64_t records_before = before.partition_records[i];
-    const uint64_t records_now = now.partition_records[i];
+    const uint64_t records_before = all_before[i], records_now = all_now[i];
     if (records_before == records_now && before.partition_digests[i] == now.partition_digests[i])
       continue;
     differences.push_back({static_cast<uint32_t>(i * width), records_before, records_now,

@@ -126,6 +126,10 @@ void CoreContext::Commit(wire::RecordBody body) {
     ++supply;
     ++RunOf(changed->job).config_changes;
   }
+  if (const auto* finishing = std::get_if<wire::JobFinishing>(&record.body))
+    RunOf(finishing->job).paged_finish.reset();  // a commit may turn into a cleanup
+  if (const auto* ended = std::get_if<wire::JobEnded>(&record.body))
+    RunOf(ended->job).paged_finish.reset();
   if (const auto* changed = std::get_if<wire::WorkerChanged>(&record.body))
     ShowDrained(changed->worker);
   if (std::optional<wire::JobEvent> event = EventOf(state_, record)) {

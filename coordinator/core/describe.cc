@@ -23,6 +23,7 @@ struct WorkPrinter {
     return work.complete ? text : StrCat(text, " and more to come after ", work.position);
   }
   std::string operator()(const wire::FinishWork& work) const {
+    if (work.is_paged) return work.success ? "commit, in pages" : "cleanup, in pages";
     return StrCat(work.success ? "commit of " : "cleanup of ", work.files.size(), " files",
                   work.bad_records.empty()
                       ? std::string()
@@ -189,6 +190,8 @@ struct ResponsePrinter {
     return text;
   }
   std::string operator()(const wire::WorkResponse& response) const {
+    if (const auto& page = response.finish_page)
+      return StrCat("page of ", ToString(page->attempt), " at ", page->offset);
     if (response.verdict == wire::WorkVerdict::kNothing) return UpdatesText(response.updates);
     if (response.verdict == wire::WorkVerdict::kLeave) return "leave";
     std::string text;

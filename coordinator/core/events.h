@@ -110,6 +110,7 @@ struct CoreOptions {
   Duration keep_failed = std::chrono::hours(1);
   // Limit for the cleanup after a failed or killed job.
   Duration cleanup_timeout = std::chrono::seconds(10);
+  uint64_t finish_page_bytes = wire::kBlobChunkBytes;  // longer work of a finish task is paged
 
   uint64_t session_seed = 0;   // secret and random: without it, sessions cannot be guessed
   bool view_logs = false;      // viewers may read logs and specifications

@@ -68,6 +68,12 @@ struct JobRun {
   int64_t cpu_ms = 0;
   uint64_t peak_memory_bytes = 0;
 
+  struct PagedFinish {
+    std::string bytes;  // the encoded wire::FinishWork
+    uint64_t checksum = 0;
+  };
+  std::optional<PagedFinish> paged_finish;  // while the job finishes; see finish_work.h
+
   struct Findings {
     std::vector<wire::Finding> list;
     std::optional<Time> at;  // when they were computed

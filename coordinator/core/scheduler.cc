@@ -10,7 +10,7 @@
 #include "common/base/strings.h"
 #include "coordinator/core/bad_records.h"
 #include "coordinator/core/can_run.h"
-#include "coordinator/core/manifest.h"
+#include "coordinator/core/finish_work.h"
 #include "coordinator/core/output_owners.h"
 #include "coordinator/core/reruns.h"
 #include "coordinator/core/shares.h"
@@ -371,14 +371,7 @@ wire::Work Scheduler::MakeWork(const JobEntry& job, const TaskId& task) const {
   if (task.phase == Phase::kMap) return job.plan[task.index];
   if (task.phase == Phase::kReduce)
     return core_.sources.WorkFor(job, run, core_.workers, task.index);
-  CHECK(job.stage == JobStage::kFinishing) << ToString(task) << " begins in the wrong stage";
-  wire::FinishWork work;
-  work.success = job.success;
-  work.files = PublishedFiles(job);
-  work.bad_records = BadRecordFiles(job);
-  if (job.success)
-    work.manifest_json = MakeManifest(job, run.counters, core_.options.version, core_.now.unix_ms);
-  return work;
+  return FinishWorkFor(core_, job.id);
 }
 
 }  // namespace mr::coordinator

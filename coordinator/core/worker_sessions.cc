@@ -10,6 +10,7 @@
 #include "common/base/shown_name.h"
 #include "common/base/strings.h"
 #include "coordinator/core/can_run.h"
+#include "coordinator/core/finish_work.h"
 
 namespace mr::coordinator {
 namespace {
@@ -229,6 +230,7 @@ void WorkerSessions::Handle(const Asker& asker, const wire::WorkRequest& request
                          .known_config = request.known_config};
   NoteWaiting(worker, request);
   NoteDeadline(worker);
+  if (AnswerWithFinishPage(worker, request)) return;
   // The worker has not acknowledged assignments, so the answer was lost. Send them again.
   if (const std::vector<AttemptId> lost = FindUnacknowledged(worker); !lost.empty())
     return scheduler_.AnswerAssignments(worker, lost);
@@ -240,6 +242,19 @@ void WorkerSessions::Handle(const Asker& asker, const wire::WorkRequest& request
                      (worker.alive && out && !worker.draining);
   if (request.hold_ms == 0 || !waits) core_.AnswerHeld(worker, wire::WorkVerdict::kNothing);
   if (worker.held && worker.held->free_slots > 0) scheduler_.BeginToWait(worker);
+}
+
+// False: no finish task of the worker waits for a page.
+bool WorkerSessions::AnswerWithFinishPage(Worker& worker, const wire::WorkRequest& request) {
+  for (const auto& [attempt, offset] : request.waiting) {
+    if (attempt.task.phase != Phase::kFinish || !worker.running.contains(attempt) ||
+        core_.AttemptOf(attempt).cancelling)
+      continue;
+    core_.AnswerHeld(worker,
+                     wire::WorkResponse{.finish_page = FinishPageFor(core_, attempt, offset)});
+    return true;
+  }
+  return false;
 }
 
 // Notes which reduces still fetch: those that the request names, and those that the worker has not

@@ -52,6 +52,7 @@ class WorkerSessions {
   void OpenSession(const Asker& asker, Worker& worker, const wire::RegisterRequest& request);
   void OnInventory(Worker& worker, const wire::RegisterRequest& request);
   wire::RegisterResponse DescribeSession(const Worker& worker) const;
+  bool AnswerWithFinishPage(Worker& worker, const wire::WorkRequest& request);
   void NoteWaiting(Worker& worker, const wire::WorkRequest& request);
   std::vector<AttemptId> FindUnacknowledged(const Worker& worker) const;
   void OnCondition(Worker& worker, const wire::ReportRequest& request);

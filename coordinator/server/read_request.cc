@@ -2,6 +2,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 
 namespace mr::coordinator {
 namespace {
@@ -27,11 +28,12 @@ bool MaySendLong(const wire::Principal& sender) {
 }  // namespace
 
 Result<wire::Request> ReadRequest(std::string_view bytes, const wire::Principal& sender) {
-  if (bytes.size() > kMaxQuestionBytes && !MaySendLong(sender)) {
-    return Fail(ErrorCode::kPermission,
-                StrCat("the request has ", FormatSize(bytes.size()),
-                       ", and a key that may not submit jobs may send at most ",
-                       FormatSize(kMaxQuestionBytes), "; ask an operator for the role 'submit'"));
+  if (bytes.size() > wire::kMaxQuestionBytes && !MaySendLong(sender)) {
+    return Fail(
+        ErrorCode::kPermission,
+        StrCat("the request has ", FormatSize(bytes.size()),
+               ", and a key that may not submit jobs may send at most ",
+               FormatSize(wire::kMaxQuestionBytes), "; ask an operator for the role 'submit'"));
   }
   return wire::Decode<wire::Request>(bytes).map_error(
       [bytes](const Error& error) { return UnreadRequest(bytes, error); });

@@ -1,7 +1,6 @@
 // Decodes what a client or worker has sent. Pure.
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 #include "common/base/result.h"
@@ -9,9 +8,6 @@
 #include "common/wire/principal.h"
 
 namespace mr::coordinator {
-
-// Only submissions, uploads and reports are longer.
-inline constexpr uint64_t kMaxQuestionBytes = 64u << 10;
 
 // Does not read a long request of a sender who may only ask questions. Errors: kPermission for
 // that; kInvalidArgument; kUnsupported, which names both versions if the sender is newer.

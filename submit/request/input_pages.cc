@@ -17,7 +17,7 @@ std::vector<std::string> TakeInputPages(std::vector<wire::InputFile>& inputs) {
   wire::InputPage page;
   uint64_t bytes = kEmptyPageBytes;
   for (wire::InputFile& input : std::exchange(inputs, {})) {
-    const uint64_t more = wire::EncodedBytes(input);
+    const uint64_t more = wire::RoomFor(input);
     if (bytes + more > wire::kBlobChunkBytes || page.inputs.size() == wire::kMaxInputsPerPage) {
       pages.push_back(wire::Encode(page));
       page.inputs.clear();

@@ -80,8 +80,8 @@ class Writer {
     }
     wire::MapResult result;
     result.output_bytes = uint64_t{5000} * reducers;
-    result.partition_bytes.assign(reducers, 5000);
-    result.partition_records.assign(reducers, 100);
+    result.partition_bytes = std::vector<uint64_t>(reducers, 5000);
+    result.partition_records = std::vector<uint64_t>(reducers, 100);
     for (uint32_t i = 1; i <= reducers; ++i)  // all different: real ones cannot be compressed
       result.partition_digests.push_back((uint64_t{task.index} * reducers + i) * kOddNumber);
     if (publishes) result.files = {file};

@@ -255,11 +255,14 @@ class Load {
     wire::AttemptOutcome outcome;
     outcome.attempt = attempt;
     wire::MapResult result;
+    std::vector<uint64_t> bytes, records;
     for (uint64_t i = 0; i < std::max<uint64_t>(job_.reduces, 1); ++i) {
-      result.partition_bytes.push_back(1 + random_.Below(100'000));
-      result.partition_records.push_back(1 + random_.Below(1000));
-      result.output_bytes += result.partition_bytes.back();
+      bytes.push_back(1 + random_.Below(100'000));
+      records.push_back(1 + random_.Below(1000));
+      result.output_bytes += bytes.back();
     }
+    result.partition_bytes = bytes;
+    result.partition_records = records;
     result.partition_digests.resize(wire::BandCount(result.partition_bytes.size()));
     for (uint64_t& digest : result.partition_digests) digest = random_.Next();
     outcome.result = std::move(result);

@@ -105,7 +105,7 @@ JobRunner::Problem JobRunner::RunMap(uint32_t index, const std::vector<wire::Spl
   if (!result) return StrCat("map ", index, ": ", result.error().message);
   CountMap(map.context.counters);
   for (uint32_t p = 0; p < job_.partitions; ++p)
-    partition_records_[p] += result->partition_records.at(p);
+    partition_records_[p] += result->partition_records.Values().at(p);
   outputs_.push_back({attempt, {}, worker.endpoint});
   return {};
 }

@@ -92,6 +92,11 @@ class Choices {
   void Fill(std::vector<T>& value) {
     for (size_t left = Below(3); left > 0; --left) Fill(value.emplace_back());
   }
+  void Fill(wire::Sizes& value) {
+    std::vector<uint64_t> values;
+    Fill(values);
+    value = values;
+  }
   template <class K, class V>
   void Fill(std::map<K, V>& value) {
     if (Below(2) == 0) return;

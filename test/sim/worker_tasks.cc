@@ -112,8 +112,8 @@ void WorkerNode::RunMap(uint32_t slot) {
   const uint32_t reducers = assignment.config.reducers;
   wire::MapResult result;
   result.output_bytes = 10 * reducers;
-  result.partition_bytes.assign(reducers, 10);
-  result.partition_records.assign(reducers, 1);
+  result.partition_bytes = std::vector<uint64_t>(reducers, 10);
+  result.partition_records = std::vector<uint64_t>(reducers, 1);
   result.partition_digests.assign(reducers, attempt.task.index + 1);
   Succeed(slot, std::move(result));
 }

@@ -62,6 +62,12 @@ struct Filler {
     value.clear();
     for (int i = 0; i < 2; ++i) Fill(value.emplace_back());
   }
+  void Fill(wire::Sizes& sizes) {
+    std::vector<uint64_t> values;
+    Fill(values);
+    values.resize(5);  // a run of zeros
+    sizes = values;
+  }
   void Fill(wire::MapOutputs& outputs) {
     std::vector<wire::MapOutput> list;
     Fill(list);

@@ -1,7 +1,5 @@
 #include "worker/run/map_result.h"
 
-#include <utility>
-
 #include "common/wire/bands.h"
 
 namespace mr::worker {
@@ -13,8 +11,8 @@ void SetPartitions(const std::vector<PartitionExtent>& extents, wire::MapResult&
     records.push_back(extent.records);
     digests.push_back(extent.digest);
   }
-  result.partition_bytes = std::move(bytes);
-  result.partition_records = std::move(records);
+  result.partition_bytes = bytes;
+  result.partition_records = records;
   result.partition_digests = wire::DigestsOfBands(digests);
   result.banded_partitions = 0;
 }

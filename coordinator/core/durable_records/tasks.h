@@ -116,7 +116,7 @@ struct Rules<wire::MapCompleted> {
     // Only snapshots have banded results, and PartitionsSummed follows them.
     if (!task.output_lost && result.banded_partitions == 0)
       state.At(record.attempt.task.job)
-          .partitions.Add(result.partition_bytes, result.partition_records);
+          .partitions.Add(result.partition_bytes.Values(), result.partition_records.Values());
     task.completion = Completion{record.attempt, wire::Banded(result), record.counters,
                                  record.times,   record.event,         record.worker_name};
     task.lost.clear();
@@ -189,7 +189,7 @@ struct Rules<wire::MapOutputLost> {
     } else if (task.output_lost) {
       // It no longer matters which output it was.
       wire::MapResult lost;
-      lost.partition_bytes.assign(job.reduces.size(), 0);
+      lost.partition_bytes = std::vector<uint64_t>(job.reduces.size());
       snapshot.Add(wire::MapCompleted{{id, 0, 0}, {}, wire::Banded(std::move(lost)), {}, {}});
       snapshot.Add(wire::MapOutputLost{{id, 0, 0}, {}});
     }

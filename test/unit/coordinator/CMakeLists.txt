@@ -5,7 +5,7 @@ mr_room(mr_test_memory_group SOURCES support/memory_group.cc DEPS mr_coordinator
 mr_test(unit_coordinator_core
   SOURCES core/attempt_logs_test.cc core/audit_test.cc core/backups_test.cc core/bad_records_test.cc core/can_run_test.cc
     core/client_requests_test.cc core/core_chaos_test.cc core/core_parts.cc core/event_log_test.cc core/explain_test.cc core/failure_groups_test.cc
-    core/findings_test.cc core/history_test.cc core/input_list_test.cc core/input_uploads_test.cc core/packed_list_test.cc
+    core/findings_test.cc core/finish_work_test.cc core/history_test.cc core/input_list_test.cc core/input_uploads_test.cc core/packed_list_test.cc
     core/hot_groups_test.cc core/job_details_test.cc core/job_facts_test.cc core/job_memory_test.cc core/job_run_test.cc core/job_summary_test.cc core/lessons_test.cc core/lifecycle_attempts_test.cc core/lifecycle_differences_test.cc
     core/lifecycle_jobs_test.cc core/manifest_test.cc core/map_comparisons_test.cc core/map_outputs_test.cc core/output_owners_test.cc core/path_probes_test.cc core/permit_test.cc core/plugin_use_test.cc
     core/published_files_test.cc core/durable_records/records_test.cc core/recovery_test.cc core/reruns_test.cc core/schedule_test.cc

@@ -221,6 +221,7 @@ void AgentCore::OnWork(const wire::WorkRequest& request, wire::WorkResponse resp
   if (response.verdict == wire::WorkVerdict::kLeave)
     return Leave(0, "the coordinator has no more work");
   for (const wire::SourceUpdate& update : response.updates) attempts_.ForwardSources(update);
+  if (response.finish_page) attempts_.AddFinishPage(*response.finish_page);
   if (TakeConfig(request, response)) Accept(std::move(response.assignments));
   queue_mark_ = attempts_.queued_count() / 2;
 }

@@ -24,7 +24,7 @@ wire::Failure MakeFailure(wire::FailureCause cause, std::string message) {
 
 // An outcome that no report has room for becomes a failure. Returns what it takes in a message.
 uint64_t Bound(wire::AttemptOutcome& outcome) {
-  const uint64_t bytes = wire::EncodedBytes(outcome);
+  const uint64_t bytes = wire::RoomFor(outcome);
   if (bytes <= kMaxOutcomeBytes) return bytes;
   wire::AttemptOutcome failed;
   failed.attempt = outcome.attempt;
@@ -34,7 +34,7 @@ uint64_t Bound(wire::AttemptOutcome& outcome) {
                   StrCat("what the task reports takes ", FormatSize(bytes), "; the limit is ",
                          FormatSize(kMaxOutcomeBytes), ". Use fewer counters and output files"));
   outcome = std::move(failed);
-  return wire::EncodedBytes(outcome);
+  return wire::RoomFor(outcome);
 }
 
 // The plugin that the attempt's process must have; empty for a task without user code.
@@ -97,6 +97,11 @@ void Attempts::Place(QueuedAttempt attempt) {
   Begin(slot, std::move(attempt));
   slot.silent = false;
   slot.width = SlotsOf(slot.assignment->attempt.task.phase, *slot.config);
+  const auto* finish = std::get_if<wire::FinishWork>(&slot.assignment->work);
+  if (finish != nullptr && finish->is_paged) {
+    slot.stage = Stage::kFetching;
+    return;
+  }
   const std::string plugin = PluginOf(*slot.assignment, *slot.config);
   if (plugin.empty() || ready_plugins_.contains(plugin) || CanReuseProcess(slot))
     return Start(*index);
@@ -168,6 +173,7 @@ void Attempts::Conclude(uint32_t index, wire::AttemptOutcome outcome) {
     report_now_ = true;
   }
   slot.assignment.reset();
+  slot.pages = {};
 }
 
 void Attempts::Kill(uint32_t index, KillReason reason, bool with_stack) {
@@ -244,6 +250,18 @@ void Attempts::ForwardSources(const wire::SourceUpdate& update) {
   }
 }
 
+void Attempts::AddFinishPage(const wire::FinishPage& page) {
+  for (uint32_t index = 0; index < slots_.size(); ++index) {
+    Slot& slot = slots_[index];
+    if (!AwaitsPages(slot) || slot.assignment->attempt != page.attempt) continue;
+    Result<std::optional<wire::FinishWork>> work = slot.pages.Add(page);
+    if (!work) return Kill(index, KillReason{wire::FailureCause::kIo, work.error().text}, false);
+    if (!*work) return;
+    slot.assignment->work = std::move(**work);
+    Start(index);
+  }
+}
+
 void Attempts::GrantCommits(const std::set<AttemptId>& granted) {
   for (uint32_t index = 0; index < slots_.size(); ++index) {
     Slot& slot = slots_[index];
@@ -262,9 +280,7 @@ void Attempts::On(const PluginArrived& event) {
   fetching_.erase(event.sha256);
   ready_plugins_.insert(event.sha256);
   for (uint32_t index = 0; index < slots_.size(); ++index) {
-    const Slot& slot = slots_[index];
-    if (slot.stage != Stage::kFetching || slot.config->plugin_sha256 != event.sha256) continue;
-    Start(index);
+    if (AwaitsPlugin(slots_[index], event.sha256)) Start(index);
   }
 }
 
@@ -277,8 +293,7 @@ void Attempts::On(const PluginUnavailable& event) {
                                                                : wire::FailureCause::kIo;
   Return([&](const QueuedAttempt& queued) { return queued.config->plugin_sha256 == event.sha256; });
   for (uint32_t index = 0; index < slots_.size(); ++index) {
-    const Slot& slot = slots_[index];
-    if (slot.stage != Stage::kFetching || slot.config->plugin_sha256 != event.sha256) continue;
+    if (!AwaitsPlugin(slots_[index], event.sha256)) continue;
     Kill(index, KillReason{cause, event.error.text}, false);
   }
 }

@@ -20,6 +20,7 @@
 #include "worker/agent/core/agent_config.h"
 #include "worker/agent/core/attempt_queue.h"
 #include "worker/agent/core/events.h"
+#include "worker/agent/core/finish_pages.h"
 #include "worker/agent/core/leftovers.h"
 #include "worker/agent/core/results.h"
 #include "worker/agent/core/unsent_logs.h"
@@ -51,6 +52,7 @@ class Attempts {
 
   // ---- requests
   void ForwardSources(const wire::SourceUpdate& update);
+  void AddFinishPage(const wire::FinishPage& page);
   void GrantCommits(const std::set<AttemptId>& granted);
   void CancelAttempt(const AttemptId& attempt, const std::string& why);
   void EndJob(JobId job);  // kills its attempts and stops its idle processes
@@ -74,7 +76,7 @@ class Attempts {
 
   void CheckTasks();  // kills those that have made no progress for too long
   void KillAll(const KillReason& reason);
-  void KillFetching(const KillReason& reason);  // those that wait for their plugin
+  void KillFetching(const KillReason& reason);  // those that have no process yet
   Time next_deadline() const;                   // of CheckTasks; Time::max() if none
 
   // ---- queries (attempts_inventory.cc)
@@ -86,9 +88,10 @@ class Attempts {
   bool working() const;
   // Whether no process waits for this worker soon, because all have enough to do.
   bool all_have_next() const;
-  bool awaits_sources() const;  // whether any reduce still has input to fetch
+  // Whether any reduce still has input to fetch, or a finish task lacks pages.
+  bool awaits_sources() const;
   void AddTo(wire::RegisterRequest& request) const;
-  void AddTo(wire::WorkRequest& request) const;  // the source position of each such reduce
+  void AddTo(wire::WorkRequest& request) const;  // the position of each such attempt
   // The attempts' progress, and at most `log_bytes` of their logs.
   void AddTo(wire::ReportRequest& request, uint64_t log_bytes) const;
   void DropSentLogs(const std::vector<wire::LogPiece>& pieces) { logs_.DropSent(pieces); }
@@ -98,7 +101,7 @@ class Attempts {
  private:
   enum class Stage : uint8_t {
     kIdle,
-    kFetching,  // the plugin is on its way
+    kFetching,  // the plugin is on its way, or the pages of a finish task
     kRunning,
     kWantsCommit,  // repeated in each report until granted
     kPublishing,
@@ -127,6 +130,7 @@ class Attempts {
     wire::AttemptProgress progress;
     bool awaits_sources = false;   // a reduce that has not fetched everything
     uint64_t source_position = 0;  // in the coordinator's updates about map outputs
+    FinishPages pages;
   };
 
   void Place(QueuedAttempt attempt);
@@ -141,6 +145,8 @@ class Attempts {
   void Conclude(uint32_t index, wire::AttemptOutcome outcome);
   static bool MustProgress(const Slot& slot);
   static bool AwaitsSources(const Slot& slot);
+  static bool AwaitsPages(const Slot& slot);
+  static bool AwaitsPlugin(const Slot& slot, const std::string& sha256);
   std::optional<uint32_t> ChooseSlot(JobId job) const;
   void Do(AgentAction action) { actions_.push_back(std::move(action)); }
 

@@ -34,14 +34,26 @@ bool Attempts::AwaitsSources(const Slot& slot) {
   return slot.stage == Stage::kRunning && slot.awaits_sources;
 }
 
+bool Attempts::AwaitsPages(const Slot& slot) {
+  return slot.stage == Stage::kFetching && slot.assignment->attempt.task.phase == Phase::kFinish;
+}
+
+bool Attempts::AwaitsPlugin(const Slot& slot, const std::string& sha256) {
+  return slot.stage == Stage::kFetching && !AwaitsPages(slot) &&
+         slot.config->plugin_sha256 == sha256;
+}
+
 bool Attempts::awaits_sources() const {
-  return std::any_of(slots_.begin(), slots_.end(), AwaitsSources);
+  return std::any_of(slots_.begin(), slots_.end(),
+                     [](const Slot& slot) { return AwaitsSources(slot) || AwaitsPages(slot); });
 }
 
 void Attempts::AddTo(wire::WorkRequest& request) const {
   for (const Slot& slot : slots_) {
     if (AwaitsSources(slot))
       request.waiting.push_back({slot.assignment->attempt, slot.source_position});
+    if (AwaitsPages(slot))
+      request.waiting.push_back({slot.assignment->attempt, slot.pages.offset()});
   }
 }
 

@@ -17,10 +17,10 @@ using testing::IsEmpty;
 // Partition i has i bytes and one record.
 MapResult ResultWith(size_t partitions) {
   MapResult result;
-  result.partition_bytes.resize(partitions);
-  std::iota(result.partition_bytes.begin(), result.partition_bytes.end(), 0);
-  result.partition_records.assign(partitions, 1);
-  result.partition_digests = result.partition_bytes;
+  result.partition_digests.resize(partitions);
+  std::iota(result.partition_digests.begin(), result.partition_digests.end(), 0);
+  result.partition_bytes = result.partition_digests;
+  result.partition_records = std::vector<uint64_t>(partitions, 1);
   return result;
 }
 
@@ -33,7 +33,7 @@ TEST(Bands, FewPartitions_StayAsTheyAre) {
 TEST(Bands, AnyNumberOfPartitions_KeepsItsSumInFewBands) {
   for (size_t count = 1; count <= kMaxReducers; count += 1 + count / 50) {
     const MapResult banded = Banded(ResultWith(count));
-    const std::vector<uint64_t>& bytes = banded.partition_bytes;
+    const std::vector<uint64_t> bytes = banded.partition_bytes.Values();
     ASSERT_LE(bytes.size(), kMaxBands);
     ASSERT_EQ(banded.partition_digests.size(), BandCount(count));
     ASSERT_EQ(std::accumulate(bytes.begin(), bytes.end(), uint64_t{0}), count * (count - 1) / 2);
@@ -55,7 +55,9 @@ TEST(Bands, Difference_NamesTheRange) {
   MapResult now = ResultWith(1000);
   EXPECT_THAT(DifferentPartitions(kept, now), IsEmpty());
   ++now.partition_digests[20];
-  ++now.partition_records[999];
+  std::vector<uint64_t> records = now.partition_records.Values();
+  ++records[999];
+  now.partition_records = records;
   const std::vector<PartitionDifference> differences = DifferentPartitions(kept, now);
   EXPECT_THAT(differences,
               ElementsAre(PartitionDifference{16, 16, 16, 16}, PartitionDifference{992, 8, 9, 8}));

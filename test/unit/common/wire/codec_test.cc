@@ -8,6 +8,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/wire/request_size.h"
 #include "test/support/one_of_each.h"
 #include "test/support/paths.h"
 
@@ -144,7 +145,7 @@ TEST(CodecLimits, MoreMemoryThanTheMessageMayTake_IsRefused) {
   submit.spec.config.range_bounds.resize(1'000'000);
   EXPECT_FALSE(Decode<Request>(Encode(RequestOf(submit))));
   GcRequest many;
-  many.claims.resize(300'000);
+  many.claims.assign(300'000, {7, ~uint64_t{0}});
   EXPECT_TRUE(Decode<Request>(Encode(RequestOf(many)))) << "a valid request must fit the budget";
 }
 
@@ -153,17 +154,45 @@ TEST(CodecLimits, InputPage_HoldsManyInputs) {
   EXPECT_EQ(Decode<InputPage>(Encode(page)), page);
 }
 
-// Nearly every partition of a sparse map is empty. It takes 1 byte in a message, and 8 in memory.
-TEST(CodecLimits, SparseResults_AreTaken) {
+TEST(CodecLimits, Memory_IsFourTimesTheMessagePlus1MiB) {
+  const auto is_taken = [](size_t empty_texts, size_t filler_bytes) {
+    SubmitJobRequest submit;
+    submit.spec.config.range_bounds.resize(empty_texts);
+    submit.spec.config.name.resize(filler_bytes);
+    return Decode<Request>(Encode(RequestOf(submit))).has_value();
+  };
+  constexpr size_t kFiller = 1u << 20;  // brings 4 MiB, and takes 1
+  constexpr size_t kMost = (4u << 20) / (sizeof(std::string) - 4);
+  EXPECT_TRUE(is_taken(kMost - 100, kFiller));
+  EXPECT_FALSE(is_taken(kMost + 100, kFiller));
+}
+
+TEST(CodecLimits, RequestThatIsLongerThanItsKindCanNeed_IsRefusedUnread) {
+  const auto refusal = [](RequestBody body) {
+    const Result<Request> decoded = Decode<Request>(Encode(RequestOf(std::move(body))));
+    return decoded ? "" : decoded.error().text;
+  };
+  EXPECT_EQ(refusal(KillRequest{{1, 2}, {}, std::string(60'000, 'x')}), "");
+  EXPECT_EQ(refusal(KillRequest{{1, 2}, {}, std::string(128u << 10, 'x')}),
+            "malformed message: Request.field 6: a KillRequest may have 64.0 KiB, and this one has "
+            "128.0 KiB");
+  EXPECT_EQ(refusal(PutBlobRequest{"", 0, 0, std::string(kBlobChunkBytes, 'x')}), "");
+  EXPECT_NE(refusal(PutBlobRequest{"", 0, 0, std::string(2 * kBlobChunkBytes, 'x')}), "");
+}
+
+// A report that the coordinator refuses would be sent again and again.
+TEST(CodecLimits, OutcomesThatHaveRoom_AreTakenHoweverShortTheyAre) {
+  AttemptOutcome counting, sparse;
+  for (char name = 'A'; name <= 'z'; ++name) counting.counters[std::string(1, name)] = 1;
   MapResult result;
-  result.partition_bytes.resize(10'000);
-  result.partition_records.resize(10'000);
-  result.partition_digests.resize(10'000);
-  AttemptOutcome outcome;
-  outcome.result = result;
-  ReportRequest report;
-  report.outcomes.assign(500, outcome);
-  EXPECT_TRUE(Decode<Request>(Encode(RequestOf(report))));
+  result.partition_bytes = result.partition_records = std::vector<uint64_t>(10'000);
+  sparse.result = result;
+  for (const AttemptOutcome& outcome : {counting, sparse}) {
+    ReportRequest report;
+    report.outcomes.assign(kMaxRequestBytes / 2 / RoomFor(outcome), outcome);
+    EXPECT_GE(report.outcomes.size(), 64u);
+    EXPECT_TRUE(Decode<Request>(Encode(RequestOf(report))));
+  }
 }
 
 // The coordinator writes records itself, so every written record must be readable.
@@ -173,7 +202,7 @@ TEST(CodecLimits, Records_HaveRoomForWhatARequestBrings) {
   EXPECT_TRUE(Decode<Record>(Encode(Record{changed})));
   EXPECT_FALSE(Decode<Record>(std::string(kMaxBytes<Record> + 1, 'x')));
   MapCompleted completed;
-  completed.result.partition_bytes.resize(2'000'000);
+  completed.result.partition_digests.resize(2'000'000);
   EXPECT_TRUE(Decode<Record>(Encode(Record{completed})))
       << "the reader has a limit that the writer lacks";
 }

@@ -32,7 +32,7 @@ TEST(DifferentPartitions, OfOtherRecords_NamesThePartitionAndBothCounts) {
               ElementsAre(PartitionDifference{0, 1204, 1204}));
   // A record that the digest does not see: its hash is 0.
   changed = TwoPartitions();
-  changed.partition_records[1] = 8;
+  changed.partition_records = {1204, 8};
   EXPECT_THAT(DifferentPartitions(TwoPartitions(), changed),
               ElementsAre(PartitionDifference{1, 7, 8}));
 }

@@ -20,11 +20,8 @@ wire::AttemptOutcome SkewedMap(const AttemptId& attempt) {
   outcome.counters["mr.map_output_records"] = 1000;
   outcome.counters["mr.map_output_bytes"] = 10'000;
   auto& result = std::get<wire::MapResult>(*outcome.result);
-  result.partition_bytes.assign(12, 10);
-  result.partition_records.assign(12, 1);
-  result.partition_bytes[2] = 5000;
-  result.partition_records[2] = 600;
-  result.partition_bytes[11] = 300;
+  result.partition_bytes = {10, 10, 5000, 10, 10, 10, 10, 10, 10, 10, 10, 300};
+  result.partition_records = {1, 1, 600, 1, 1, 1, 1, 1, 1, 1, 1, 1};
   result.groups.heavy = {{"the", 42, 500, 4000, 0, 2}};
   return outcome;
 }
@@ -59,9 +56,10 @@ TEST(JobDetails, ManyPartitions_AreSummedExactlyAndOnce) {
   const auto complete = [&] {
     wire::AttemptOutcome outcome = test::MakeSuccess(*parts.Ask(worker), 1000);
     auto& result = std::get<wire::MapResult>(*outcome.result);
-    result.partition_bytes.assign(1000, 10);
-    result.partition_records.assign(1000, 1);
-    result.partition_bytes[777] = 5000;
+    std::vector<uint64_t> bytes(1000, 10);
+    bytes[777] = 5000;
+    result.partition_bytes = bytes;
+    result.partition_records = std::vector<uint64_t>(1000, 1);
     parts.lifecycle.OnOutcome(parts.worker(worker), outcome);
     return outcome.attempt;
   };
@@ -69,7 +67,7 @@ TEST(JobDetails, ManyPartitions_AreSummedExactlyAndOnce) {
   complete();
   const AttemptId last = complete();
   const auto& kept = std::get<wire::MapResult>(parts.core.state().At(last.task).completion->result);
-  EXPECT_THAT(kept.partition_bytes, SizeIs(63));
+  EXPECT_EQ(kept.partition_bytes.size(), 63u);
 
   EXPECT_EQ(DecodeState(EncodeState(parts.core.state())).value(), parts.core.state());
   test::CoreParts next = test::CoreParts::AfterRestartOf(parts);

@@ -21,13 +21,16 @@ constexpr uint32_t kReducers = 10;
 // What a map of a real job leaves behind.
 TaskEntry MapEntry(uint32_t index) {
   wire::MapResult result;
+  std::vector<uint64_t> bytes, records;
   for (uint32_t i = 0; i < kReducers; ++i) {
     const uint64_t digest = Hash64(StrCat(index, " ", i));
-    result.partition_bytes.push_back(40'000 + digest % 10'000);
-    result.partition_records.push_back(900 + digest % 200);
+    bytes.push_back(40'000 + digest % 10'000);
+    records.push_back(900 + digest % 200);
     result.partition_digests.push_back(digest);
-    result.output_bytes += result.partition_bytes.back();
+    result.output_bytes += bytes.back();
   }
+  result.partition_bytes = bytes;
+  result.partition_records = records;
   TaskEntry entry;
   const int64_t start = 1'700'000'000'000 + index / 400 * 10'000;
   entry.completion = Completion{

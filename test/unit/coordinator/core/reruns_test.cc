@@ -62,7 +62,8 @@ TEST_F(DescribeForRerunTest, Reduce_HasItsPartitionOfEachMapOutput) {
   EXPECT_EQ(reduce.sources[0].output.endpoint, "tcp://w1");
   EXPECT_EQ(reduce.sources[0].input_bytes, 100u);
   const Completion& map = parts_.core.state().At(first.task).completion.value();
-  EXPECT_EQ(reduce.sources[0].bytes, std::get<wire::MapResult>(map.result).partition_bytes.at(2));
+  EXPECT_EQ(reduce.sources[0].bytes,
+            std::get<wire::MapResult>(map.result).partition_bytes.Values().at(2));
   EXPECT_FALSE(reduce.sources[1].held) << "this map has not run";
 }
 

@@ -9,7 +9,9 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 #include "test/unit/coordinator/support/script.h"
+#include "test/unit/coordinator/support/watched_store.h"
 
 namespace mr::coordinator {
 namespace {
@@ -19,25 +21,15 @@ using std::chrono::seconds;
 using ::testing::HasSubstr;
 
 // Keeps the last command written.
-class LastEntry final : public MemberStore {
- public:
-  explicit LastEntry(raft::EntryPtr& last) : last_(last) {}
-  Status Persist(const raft::Ready& ready) override {
-    for (const raft::EntryPtr& entry : ready.entries)
-      if (const raft::Entry* command = parts_.Add(*entry))
-        last_ = std::make_shared<const raft::Entry>(*command);
-    return {};
-  }
-  bool WantsSnapshot() const override { return false; }
-  Status SaveSnapshot(const raft::SnapshotMeta& /*meta*/, std::string_view /*bytes*/) override {
-    return {};
-  }
-  Status Idle() override { return {}; }
-
- private:
-  raft::EntryPtr& last_;
-  CommandParts parts_;
-};
+std::unique_ptr<MemberStore> StoreOfLastEntry(raft::EntryPtr& last) {
+  return std::make_unique<test::WatchedStore>(
+      [&last, parts = std::make_shared<CommandParts>()](const raft::Ready& ready) {
+        for (const raft::EntryPtr& entry : ready.entries)
+          if (const raft::Entry* command = parts->Add(*entry))
+            last = std::make_shared<const raft::Entry>(*command);
+        return Status();
+      });
+}
 
 class LeadingCoreTest : public ::testing::Test {
  protected:
@@ -78,7 +70,7 @@ class LeadingCoreTest : public ::testing::Test {
   CoordinatorState state_{/*alone=*/true};
   raft::EntryPtr last_entry_;
   std::unique_ptr<Replica> replica_ =
-      *Replica::Open({}, std::make_unique<LastEntry>(last_entry_), {}, state_, nullptr, nullptr,
+      *Replica::Open({}, StoreOfLastEntry(last_entry_), {}, state_, nullptr, nullptr,
                      [](uint64_t /*bound*/) { return uint64_t{0}; });
   std::map<std::string, wire::Response> answers_;
   uint64_t requests_ = 0;
@@ -193,7 +185,7 @@ wire::Request SubmitOf(uint64_t bytes) {
 
 TEST_F(LeadingCoreTest, LargestRequests_CanBeReadBackFromTheLog) {
   for (const uint64_t bytes :
-       {wire::kMaxMessageBytes - 8, wire::kMaxMessageBytes - 1, wire::kMaxMessageBytes}) {
+       {wire::kMaxRequestBytes - 8, wire::kMaxRequestBytes - 1, wire::kMaxRequestBytes}) {
     const std::string encoded = wire::Encode(SubmitOf(bytes));
     ASSERT_EQ(encoded.size(), bytes);
     auto request = wire::Decode<wire::Request>(encoded);
@@ -208,8 +200,8 @@ TEST_F(LeadingCoreTest, LargestRequests_CanBeReadBackFromTheLog) {
     ASSERT_TRUE(record.has_value()) << record.error().text;
     EXPECT_EQ(std::get<wire::JobSubmitted>(record->body).job, job);
   }
-  EXPECT_FALSE(
-      wire::Decode<wire::Request>(wire::Encode(SubmitOf(wire::kMaxMessageBytes + 1))).has_value());
+  EXPECT_FALSE(wire::Decode<wire::Request>(wire::Encode(SubmitOf(wire::kMaxRequestBytes + 100)))
+                   .has_value());
 }
 
 // ---- invalid entries ----------------------------------------------------------------------------

@@ -3,24 +3,25 @@
 #include <gtest/gtest.h>
 
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 
 namespace mr::coordinator {
 namespace {
 
-std::string KillWithReason(size_t bytes) {
+std::string UploadOf(size_t bytes) {
   wire::Request request;
-  request.body = wire::KillRequest{{1, 2}, {}, std::string(bytes, 'x')};
+  request.body = wire::PutBlobRequest{"", bytes, 0, std::string(bytes, 'x')};
   return wire::Encode(request);
 }
 
 TEST(ReadRequest, LongRequest_IsReadOnlyForThoseWhoNeedLongOnes) {
-  const std::string bytes = KillWithReason(kMaxQuestionBytes);
+  const std::string bytes = UploadOf(wire::kMaxQuestionBytes);
   for (const wire::Role role : {wire::Role::kSubmit, wire::Role::kOperate, wire::Role::kWorker})
     EXPECT_TRUE(ReadRequest(bytes, {"ada", {role}}).has_value());
   const wire::Principal viewer{"bob", {wire::Role::kView}};
   EXPECT_EQ(ReadRequest(bytes, viewer).error().code, ErrorCode::kPermission);
   EXPECT_EQ(ReadRequest(bytes, {}).error().code, ErrorCode::kPermission);
-  EXPECT_TRUE(ReadRequest(KillWithReason(1000), viewer).has_value());
+  EXPECT_TRUE(ReadRequest(UploadOf(1000), viewer).has_value());
 }
 
 TEST(ReadRequest, LongJunkOfAViewer_IsNotLookedAt) {

@@ -121,8 +121,8 @@ wire::AttemptOutcome MakeSuccess(const AttemptId& attempt, uint32_t reducers) {
   if (attempt.task.phase == Phase::kMap) {
     wire::MapResult result;
     result.output_bytes = 10 * reducers;
-    result.partition_bytes.assign(reducers, 10);
-    result.partition_records.assign(reducers, 1);
+    result.partition_bytes = std::vector<uint64_t>(reducers, 10);
+    result.partition_records = std::vector<uint64_t>(reducers, 1);
     result.partition_digests.assign(reducers, 7);
     if (reducers == 0)
       result.files.push_back({StrCat("part-m-0000", attempt.task.index), 10, 1, 7});

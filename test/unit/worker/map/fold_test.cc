@@ -146,7 +146,7 @@ TEST(Fold, KeysInTheInput_AreNotOfferedForDistinctKeys) {
   const auto result = RunMapAttempt(fixture.context, job,
                                     wire::MapWork{WriteInput(scratch / "in", text, 1u << 30)});
   ASSERT_TRUE(result.has_value()) << result.error().message;
-  EXPECT_EQ(result->partition_records.at(0), 90'000u);
+  EXPECT_EQ(result->partition_records.Values().at(0), 90'000u);
   ASSERT_GE(offers.size(), 2u);
   EXPECT_TRUE(offers.front());
   EXPECT_FALSE(offers.back());

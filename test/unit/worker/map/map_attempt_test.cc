@@ -55,8 +55,8 @@ std::vector<Records> ReadRun(const std::string& path, const wire::MapResult& res
     }
     EXPECT_TRUE(std::is_sorted(records.begin(), records.end(),
                                [](const auto& a, const auto& b) { return a.first < b.first; }));
-    EXPECT_EQ(result.partition_records[p], records.size());
-    EXPECT_EQ(result.partition_bytes[p], (*index)[p].bytes);
+    EXPECT_EQ(result.partition_records.Values()[p], records.size());
+    EXPECT_EQ(result.partition_bytes.Values()[p], (*index)[p].bytes);
     EXPECT_EQ(result.partition_digests[p], digest);
     partitions.push_back(std::move(records));
   }
@@ -307,7 +307,7 @@ TEST_F(MapAttemptTest, Output_EmptyInputGivesAnEmptyRun) {
   for (bool fold : {true, false}) {
     auto result = Run(WordCountJob(fold, true), {});
     ASSERT_TRUE(result.has_value());
-    EXPECT_EQ(result->partition_records, std::vector<uint64_t>(4, 0));
+    EXPECT_EQ(result->partition_records.Values(), std::vector<uint64_t>(4, 0));
     for (const Records& records : ReadRun(fixture_.context.map_output_path, *result)) {
       EXPECT_TRUE(records.empty());
     }

@@ -25,7 +25,7 @@ class RecordsTest : public testing::Test {
 TEST_F(RecordsTest, Validate_NamesTheBrokenRule) {
   const auto result = std::get<wire::MapResult>(*test::MakeSuccess(map_, 1).result);
   wire::MapResult wrong = result;
-  wrong.partition_bytes.push_back(1);
+  wrong.partition_bytes = {10, 1};
   EXPECT_EQ(Refusal(wire::MapCompleted{map_, {}, wrong, {}, {}}),
             "j1-m0.0 wrote 2 partitions instead of 1");
   EXPECT_EQ(Refusal(wire::MapCompleted{reduce_, {}, result, {}, {}}),

@@ -13,7 +13,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 void Owe(Results& results, wire::AttemptOutcome outcome) {
-  const uint64_t bytes = wire::EncodedBytes(outcome);
+  const uint64_t bytes = wire::RoomFor(outcome);
   results.Owe(std::move(outcome), true, bytes);
 }
 
@@ -50,6 +50,16 @@ TEST(Results, AddTo_LeavesLargeOutcomesForTheNextReport) {
   results.Record(Map(1));
   EXPECT_EQ(ReportOf(results).outcomes.size(), 1u);
   EXPECT_EQ(ReportOf(results).progress.size(), 0u);
+}
+
+TEST_F(AgentCoreTest, OutcomeThatNoReportHasRoomFor_FailsItsAttempt) {
+  Register();
+  wire::AttemptOutcome outcome = Good(Map(0));
+  outcome.counters[std::string(kMaxOutcomeBytes, 'x')] = 1;
+  Step(TaskReported{Run(Map(0)), std::move(outcome)});
+  const wire::AttemptOutcome reported = Sent<wire::ReportRequest>().value().outcomes.at(0);
+  EXPECT_FALSE(reported.result);
+  EXPECT_THAT(reported.failure.value().message, testing::HasSubstr("Use fewer counters"));
 }
 
 TEST(Results, Inventory_HasRoomForTheNewestOutputs) {

@@ -194,7 +194,7 @@ TEST_F(TaskProcessTest, Run_TwoAttemptsInOneProcessThenGoodbye) {
     const wire::AttemptOutcome outcome = WaitForOutcome();
     ASSERT_TRUE(outcome.result) << outcome.failure->message;
     const auto& result = std::get<wire::MapResult>(*outcome.result);
-    EXPECT_THAT(result.partition_records, ::testing::ElementsAre(4u));
+    EXPECT_THAT(result.partition_records.Values(), ::testing::ElementsAre(4u));
     EXPECT_TRUE(PosixEnv().Exists(RunFilePath(directory_, outcome.attempt)));
     EXPECT_FALSE(PosixEnv().Exists(JoinPath(directory_, "tmp/" + ToString(outcome.attempt))));
   }
