@@ -275,7 +275,8 @@ struct WorkerChanged {
   MR_FIELDS(WorkerChanged, worker, key, drained, reason, by, unix_ms, request)
 };
 
-// The requests of the latest JobChanged and WorkerChanged, oldest first. Only in snapshots.
+// Requests that must not be carried out again, oldest first: in the log, those that no JobChanged
+// or WorkerChanged names; in snapshots, the latest of all.
 struct ChangesRemembered {
   static constexpr uint8_t kTag = 24;
   std::vector<RequestKey> requests;

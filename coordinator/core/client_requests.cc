@@ -370,15 +370,15 @@ void ClientRequests::Handle(const Asker& asker, const wire::KillRequest& request
       return core_.AnswerError(
           asker, {ErrorCode::kNotFound, StrCat("there is no task ", ToString(*request.task))});
     }
+    const wire::KillResponse as_it_is{StateOf(*job, run), job->stage == JobStage::kEnded};
+    if (as_it_is.already_ended || IsRepeated(asker)) return core_.Answer(asker, as_it_is);
     if (job->stage == JobStage::kActive) KillTask(*request.task, request.reason);
     // kill --now abandons the cleanup, whether it runs or waits. A commit cannot be abandoned.
     if (request.task->phase == Phase::kFinish && job->stage == JobStage::kFinishing &&
-        !job->success) {
+        !job->success)
       lifecycle_.EndUncleaned(request.job, "a user cancelled the cleanup");
-      return core_.Answer(asker, wire::KillResponse{StateOf(*job, run), false});
-    }
-    return core_.Answer(asker,
-                        wire::KillResponse{StateOf(*job, run), job->stage == JobStage::kEnded});
+    Remember(asker);
+    return core_.Answer(asker, wire::KillResponse{StateOf(*job, run), false});
   }
   // The finish task may have published the job's success before its worker was lost. Users may have
   // seen the output, so it is too late to kill the job.

@@ -70,6 +70,8 @@ class ClientRequests {
   void ShowLastLines(const TaskId& task, wire::GetLogResponse& log) const;
   void KillTask(const TaskId& task, const std::string& reason);
   Status CheckChange(const wire::SetJobRequest& request, const JobEntry& job, bool same) const;
+  bool IsRepeated(const Asker& asker) const;
+  void Remember(const Asker& asker);
   bool IsResumed(JobId job) const;
   uint32_t ForgetEndedJobs(bool dry_run);
 

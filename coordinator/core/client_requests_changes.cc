@@ -31,7 +31,20 @@ std::string WhyNotContinue(const JobEntry& job, bool any_output,
       ". Submit a new job: mrsubmit run --like ", ToString(job.id), " PLUGIN -o OUTPUT");
 }
 
+wire::RequestKey KeyOf(const Asker& asker) { return {asker.client, asker.request_id}; }
+
 }  // namespace
+
+// The answer to an earlier copy of the request was lost, or this copy is late.
+bool ClientRequests::IsRepeated(const Asker& asker) const {
+  return core_.state().HasChangeOf(KeyOf(asker));
+}
+
+// Also for a request that has changed nothing: a later copy might.
+void ClientRequests::Remember(const Asker& asker) {
+  if (asker.client != 0 && !IsRepeated(asker))
+    core_.Commit(wire::ChangesRemembered{{KeyOf(asker)}});
+}
 
 // The worker keeps its running tasks and its map outputs, and gets no new tasks. This applies to
 // its name, whatever process has it, until the drain is undone.
@@ -42,8 +55,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::DrainRequest& reques
         asker, {ErrorCode::kNotFound, StrCat("there is no worker ", Printable(request.worker, 80),
                                              "; see mrsubmit workers")});
   }
-  const wire::RequestKey key{asker.client, asker.request_id};
-  if (core_.state().HasChangeOf(key))  // a retry after a lost answer
+  if (IsRepeated(asker))
     return core_.Answer(asker, wire::DrainResponse{MakeWorkerView(core_, *worker)});
   const std::string reason = request.undo ? "" : Printable(request.reason, kMaxReasonBytes);
   wire::WorkerChanged mark = RecordOf(core_.state(), request.worker);
@@ -52,9 +64,10 @@ void ClientRequests::Handle(const Asker& asker, const wire::DrainRequest& reques
     mark.reason = reason;
     mark.by = asker.principal.name;
     mark.unix_ms = core_.now.unix_ms;
-    mark.request = key;
+    mark.request = KeyOf(asker);
     core_.Commit(std::move(mark));
   }
+  Remember(asker);
   if (request.undo) {
     core_.health.Reset(worker->id);
     ++core_.supply;
@@ -97,10 +110,9 @@ void ClientRequests::Handle(const Asker& asker, const wire::SetJobRequest& reque
   if (job == nullptr) return core_.AnswerError(asker, NoSuchJob(request.job));
   JobRun& run = core_.RunOf(request.job);
   const wire::JobConfig& config = job->spec.config;
-  const wire::RequestKey key{asker.client, asker.request_id};
   const bool same_plugin =
       !request.plugin_sha256 || (*request.plugin_sha256 == config.plugin_sha256 && !job->paused());
-  const bool is_retry = core_.state().HasChangeOf(key);  // after a lost answer
+  const bool is_retry = IsRepeated(asker);
   const bool same =
       is_retry ||
       (same_plugin && (!request.max_running || *request.max_running == config.max_running) &&
@@ -113,7 +125,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::SetJobRequest& reque
     if (request.plugin_sha256) core_.plugins.Replaced(job->id, config.plugin_sha256);
     core_.Commit(wire::JobChanged{request.job, request.plugin_sha256, request.plugin_name,
                                   request.max_running, request.plugin_build, request.priority,
-                                  key});
+                                  KeyOf(asker)});
     if (request.plugin_sha256) {
       DCHECK(!job->paused()) << "a new plugin resumes " << ToString(job->id);
       core_.plugins.Submitted(*request.plugin_sha256);
@@ -125,6 +137,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::SetJobRequest& reque
     }
     run.News();
   }
+  Remember(asker);
   response.state = StateOf(*job, run);
   response.maps_kept = job->maps_completed;
   response.reduces_kept = job->reduces_completed;
@@ -157,6 +170,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::GcRequest& request) 
     const JobEntry* job = core_.state().Find(claim);
     response.claims.push_back({job != nullptr, job != nullptr && job->stage == JobStage::kEnded});
   }
+  if (IsRepeated(asker)) return core_.Answer(asker, std::move(response));
   for (Worker& worker : core_.workers.workers()) {
     std::set<JobId> jobs;
     for (const AttemptId& attempt : core_.takeovers.KeptBy(worker.id)) {
@@ -181,6 +195,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::GcRequest& request) 
     core_.Commit(wire::PluginRemoved{sha256});
     core_.actions.removed_plugins.push_back(sha256);
   }
+  if (!request.dry_run) Remember(asker);
   core_.Answer(asker, std::move(response));
 }
 

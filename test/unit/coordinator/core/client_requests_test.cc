@@ -71,6 +71,21 @@ TEST_F(ClientRequestsTest, RetryOfAChange_DoesNotUndoALaterOne) {
       std::holds_alternative<wire::DrainResponse>(next.core.actions.replies.back().response.body));
 }
 
+TEST_F(ClientRequestsTest, LateCopyOfARequestWithoutAnEffect_HasNoneEither) {
+  const JobId job = parts_.Submit(MakeSpec(1, 1));
+  const WorkerId worker = parts_.Register("w");
+  const auto change = [&](uint64_t client, uint32_t max, bool undo) {
+    parts_.clients.Handle({"token", client, 1}, wire::SetJobRequest{job, {}, "", max, {}});
+    parts_.clients.Handle({"token", client, 2}, wire::DrainRequest{"w", undo, ""});
+  };
+  constexpr uint64_t kAda = 11, kBob = 12;
+  change(kAda, 0, /*undo=*/true);
+  change(kBob, 7, /*undo=*/false);
+  change(kAda, 0, /*undo=*/true);
+  EXPECT_EQ(parts_.core.JobOf(job).spec.config.max_running, 7u);
+  EXPECT_TRUE(parts_.worker(worker).taken_out);
+}
+
 // A client that knows a job's nonce has seen the job.
 TEST_F(ClientRequestsTest, UnknownJob_SaysWhatMayHaveHappened) {
   parts_.Submit(MakeSpec(1, 1));

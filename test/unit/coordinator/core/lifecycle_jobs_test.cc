@@ -49,7 +49,7 @@ TEST_F(LifecycleJobsTest, JobWithTooManyOutputFiles_FailsWhileItsCleanupStillFit
             "limit of 32.0 MiB. Use fewer tasks or fewer named outputs, or split the job");
   EXPECT_EQ(parts_.Ask(a_)->task.phase, Phase::kFinish);
   EXPECT_LT(wire::Encode(parts_.core.actions.replies.back().response).size(),
-            wire::kMaxMessageBytes);
+            wire::kBlobChunkBytes);
 }
 
 TEST_F(LifecycleJobsTest, GcForget_SparesActiveJobsAndWhatTheyResume) {
@@ -66,6 +66,29 @@ TEST_F(LifecycleJobsTest, GcForget_SparesActiveJobsAndWhatTheyResume) {
   EXPECT_EQ(parts_.Send<wire::GcResponse>(wire::GcRequest{false, {}, true}).jobs, 1u);
   EXPECT_EQ(parts_.core.state().jobs.size(), 2u);
   EXPECT_EQ(parts_.core.state().Find(other), nullptr);
+}
+
+TEST_F(LifecycleJobsTest, RetryOfGcForget_SparesJobsThatHaveEndedSince) {
+  const auto forget = [this] {
+    parts_.clients.Handle({"token", 11, 1}, wire::GcRequest{false, {}, true});
+  };
+  const JobId job = parts_.Submit(test::MakeSpec(1, 1));
+  forget();
+  Kill(job);
+  forget();
+  EXPECT_NE(parts_.core.state().Find(job), nullptr);
+}
+
+TEST_F(LifecycleJobsTest, RetryOfKillingATask_SparesItsNextAttempt) {
+  const JobId job = parts_.Submit(test::MakeSpec(1, 1));
+  const TaskId task = parts_.Ask(a_)->task;
+  const auto kill = [&] {
+    parts_.clients.Handle({"token", 11, 1}, wire::KillRequest{job, task, ""});
+  };
+  kill();
+  const AttemptId next = parts_.Ask(b_).value();
+  kill();
+  EXPECT_TRUE(parts_.worker(b_).running.contains(next));
 }
 
 // The loser may still be writing to the output directory.
