@@ -160,6 +160,8 @@ class Replica {
   // Whether this member has heard from a majority recently, itself included. A leader that has not
   // is about to lose its role.
   bool hears_majority() const;
+  // The leader fell silent a moment ago, so the next one will probably be known soon.
+  bool awaits_election() const;
   // The status page of a member; empty if it has none, or is not known yet.
   std::string http_of(raft::NodeId node) const;
   // How long a member has been waiting for its disk; 0 if it has not said so recently.
@@ -275,6 +277,7 @@ class Replica {
   Time now_ MR_GUARDED_BY(mutex_){};  // of the last tick
   // when each member last sent a message
   std::map<raft::NodeId, Time> heard_ MR_GUARDED_BY(mutex_);
+  std::optional<Time> leader_heard_ MR_GUARDED_BY(mutex_);  // any leader but this member
   WorkerCount workers_ MR_GUARDED_BY(mutex_);
   // members with an unexpected disk; each is logged once
   std::set<raft::NodeId> strangers_ MR_GUARDED_BY(mutex_);

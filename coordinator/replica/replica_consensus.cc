@@ -303,6 +303,8 @@ void Replica::Notice() {
                   << " leads" << (noticed_leader_ == options_.self ? " (this member)" : "");
     }
   }
+  if (const auto heard = heard_.find(noticed_leader_); heard != heard_.end())
+    leader_heard_ = heard->second;
   noticed_role_ = role;
   noticed_term_ = core_->term();
 }

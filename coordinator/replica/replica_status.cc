@@ -85,6 +85,16 @@ bool Replica::hears_majority() const {
   return 2 * heard > options_.group.members.size();
 }
 
+// From three missing heartbeats until an election should be over.
+bool Replica::awaits_election() const {
+  if (leading()) return false;
+  const MutexLock lock(mutex_);
+  if (!leader_heard_) return false;
+  const Duration silence = now_ - *leader_heard_;
+  return silence > 3 * options_.heartbeat_ticks * options_.tick &&
+         silence <= 3 * options_.election_ticks * options_.tick;
+}
+
 std::string Replica::http_of(raft::NodeId node) const {
   if (node == options_.self) return options_.http;
   const MutexLock lock(mutex_);

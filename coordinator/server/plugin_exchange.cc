@@ -105,17 +105,15 @@ void PluginExchange::Ask(const std::string& sha256, Wanted& wanted, raft::NodeId
   (void)links_.Send(from, PluginAsk{sha256, wanted.offset});
 }
 
-// The next member that is known to have the plugin. If none is known, the next of all members.
+// First a member that is known to have the plugin, then all in turn: the known ones may be down.
 raft::NodeId PluginExchange::NextSource(const std::string& sha256, raft::NodeId after) const {
   const auto holders = holders_.find(sha256);
-  std::set<raft::NodeId> sources;
-  if (holders != holders_.end()) sources = holders->second;
-  if (sources.empty()) {
-    for (const GroupMember& member : group_.members)
-      if (member.node != self_) sources.insert(member.node);
-  }
-  const auto next = sources.upper_bound(after);
-  return next == sources.end() ? *sources.begin() : *next;
+  if (after.value == 0 && holders != holders_.end()) return *holders->second.begin();
+  std::set<raft::NodeId> others;
+  for (const GroupMember& member : group_.members)
+    if (member.node != self_) others.insert(member.node);
+  const auto next = others.upper_bound(after);
+  return next == others.end() ? *others.begin() : *next;
 }
 
 }  // namespace mr::coordinator

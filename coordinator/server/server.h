@@ -3,12 +3,10 @@
 //   poll → decode → Step for each request → propose the records → Pump (durable, committed) →
 //   send the replies
 //
-// LeadingCore keeps this order and follows the leadership; this class adds sockets, signals and
-// plugins.
+// Dispatcher and LeadingCore keep this order; this class adds sockets, signals and the web server.
 #pragma once
 
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,8 +27,7 @@
 #include "coordinator/replica/replica.h"
 #include "coordinator/server/blob_store.h"
 #include "coordinator/server/coordinator_state.h"
-#include "coordinator/server/leading_core.h"
-#include "coordinator/server/plugin_exchange.h"
+#include "coordinator/server/dispatcher.h"
 #include "coordinator/server/process.h"
 #include "coordinator/web/activity.h"
 #include "coordinator/web/http_server.h"
@@ -66,30 +63,9 @@ class Server {
   Status Run();
 
  private:
-  // A piece of a plugin that is waiting for an upload slot.
-  struct HeldPiece {
-    std::string token;
-    uint64_t client = 0;
-    uint64_t request_id = 0;
-    wire::PutBlobRequest piece;
-    Time until;
-    std::string sender;  // Principal::name
-  };
-  // A complete upload that no majority has yet.
-  struct WaitingPut {
-    std::string token;
-    uint64_t request_id = 0;
-    std::string sha256;
-    wire::PutBlobResponse response;
-    std::string sender;
-  };
-
   // server.cc
   Duration TimeToSleep() const;
   void HandleSignals();
-  bool HandleRequests();
-  void HandleRequest(const net::RequestServer::Incoming& incoming);
-  void Dispatch(const net::RequestServer::Incoming& incoming, wire::Request request);
   std::optional<Error> RefuseOneTooMany(const net::RequestServer::Incoming& incoming,
                                         const wire::RequestBody& body);
   std::optional<Error> RefuseNewcomer(const net::RequestServer::Incoming& incoming,
@@ -97,17 +73,10 @@ class Server {
   void WatchConnections(Time now);
   Status CheckState(Time now);
   void ReturnMemory();
-  void Put(HeldPiece piece);
-  void RetryHeldPieces();
-  Status Flush();
-  Status Tidy();
   void Send(const std::string& token, std::string_view response);
   void DumpState() const;
 
   // server_group.cc
-  Status HandlePeers();
-  void FinishPuts();
-  void KeepPlugins();
   void ShowMembers(wire::ClusterResponse& cluster) const;
   void ShowSilentDisks(wire::ClusterResponse& cluster) const;
 
@@ -121,12 +90,8 @@ class Server {
 
   ServerParts parts_;
   net::Poller poller_;
-  std::unique_ptr<PluginExchange> exchange_;  // null for a standalone coordinator
-  LeadingCore lead_;
-  std::list<HeldPiece> held_pieces_;
-  std::list<WaitingPut> waiting_puts_;
-  raft::Index applied_seen_;
-  Time idle_from_ = Time::max();  // when to call Replica::Idle, unless more entries are applied
+  Dispatcher dispatcher_;
+  LeadingCore& lead_ = dispatcher_.lead();
   const uint64_t open_file_limit_;
   uint64_t open_files_ = 0;  // counted when a new client's connection has a high descriptor
   Time open_files_counted_{};
@@ -138,8 +103,7 @@ class Server {
   size_t most_jobs_ = 0;          // in the state, since a snapshot was last asked for
   uint64_t accept_failures_ = 0;  // minutes in which connections could not be accepted
   LogPace log_pace_;
-  uint64_t malformed_ = 0;                   // requests, like the next
-  std::map<std::string, uint64_t> refused_;  // by kind as in the audit trail
+  std::map<std::string, uint64_t> refused_;  // requests, by kind as in the audit trail
   DurationHistogram turn_times_ =
       DurationHistogram::OfSteps();  // of the main loop, without waiting
 

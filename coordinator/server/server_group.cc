@@ -1,51 +1,10 @@
-// The part of the server that deals with the other members.
-#include <algorithm>
+// The part of the server that tells clients about the members.
 #include <utility>
 
-#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "coordinator/server/server.h"
 
 namespace mr::coordinator {
-
-Status Server::HandlePeers() {
-  if (!exchange_) return {};
-  CoordinatorCore* core = lead_.core();
-  if (core != nullptr && !core->settling())
-    parts_.replica.CountWorkers(core->workers().alive_count());
-  MR_ASSIGN_OR_RETURN(const std::vector<Replica::News> news, parts_.replica.Receive());
-  const Time now = parts_.clock.Read().mono;
-  for (const Replica::News& each : news)
-    std::visit([&](const auto& body) { exchange_->On(each.from, body, now); }, each.body);
-  // The core began before this member knew the count.
-  if (core != nullptr && core->settling() &&
-      core->options().expected_workers != parts_.replica.workers().alive) {
-    core->ExpectWorkers(parts_.replica.workers().alive);
-    lead_.set_next_deadline(now);
-  }
-  return {};
-}
-
-// Completes uploads that a majority has.
-void Server::FinishPuts() {
-  for (auto put = waiting_puts_.begin(); put != waiting_puts_.end();) {
-    if (exchange_ && !exchange_->HeldByMajority(put->sha256)) {
-      ++put;
-      continue;
-    }
-    lead_.Step(BlobStored{put->sha256, put->response.received_bytes, put->sender});
-    lead_.Reply(put->token, put->request_id, put->response);
-    put = waiting_puts_.erase(put);
-  }
-}
-
-// Fetches plugins that are in the log and removes those that are no longer there.
-void Server::KeepPlugins() {
-  const std::vector<std::string> removed = parts_.state.TakeRemovedPlugins();
-  if (!exchange_) return;
-  for (const std::string& sha256 : removed) exchange_->Remove(sha256, parts_.clock.Read().mono);
-  for (const auto& [sha256, bytes] : parts_.state.state().plugins) exchange_->Want(sha256);
-}
 
 // A disk that is silent now can only be another member's: this one would wait for its own. So the
 // own one is mentioned afterwards.

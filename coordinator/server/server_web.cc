@@ -70,7 +70,7 @@ void Server::PublishSnapshot() {
   snapshot->replica = ViewOfReplica();
   snapshot->accept_failures_total = accept_failures_;
   snapshot->refused_connections = parts_.requests.refused_connections();
-  snapshot->malformed_requests = malformed_;
+  snapshot->malformed_requests = dispatcher_.malformed_requests();
   snapshot->refused_requests = refused_;
   snapshot->turn_times = turn_times_;
   snapshot->cpu_ms = CpuMilliseconds();

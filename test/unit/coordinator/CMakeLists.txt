@@ -18,7 +18,7 @@ add_test(NAME compile_fail.request_without_rule COMMAND ${CMAKE_SOURCE_DIR}/test
   ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/core/compile_fail/request_without_rule.cc ${CMAKE_SOURCE_DIR})
 set_tests_properties(compile_fail.request_without_rule PROPERTIES LABELS unit TIMEOUT 120)
 mr_test(unit_coordinator_server
-  SOURCES server/blob_store_test.cc server/endpoints_test.cc server/group_commit_test.cc server/keys_test.cc server/leading_core_test.cc
+  SOURCES server/blob_store_test.cc server/dispatcher_test.cc server/endpoints_test.cc server/group_commit_test.cc server/keys_test.cc server/leading_core_test.cc
     server/plugin_exchange_test.cc server/read_request_test.cc server/released_state_test.cc server/server_group_test.cc server/server_options_test.cc
     server/state_restore_test.cc
   DEPS mr_coordinator_options mr_coordinator_server mr_test_coordinator mr_test_memory_group mr_test_support cppzmq TIMEOUT 240)

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "common/daemon/config_table.h"
+#include "test/support/log_lines.h"
 
 namespace mr {
 namespace {
@@ -208,17 +209,9 @@ TEST_F(Config, PrintConfig_SaysWhereEachValueComesFrom) {
 
 // Returns the log lines of ReadAgain.
 std::string ReadAgain(DaemonCommandLine& running, Daemon& daemon, bool expected) {
-  struct Lines final : google::LogSink {
-    void send(google::LogSeverity, const char*, const char*, int, const google::LogMessageTime&,
-              const char* message, size_t length) override {
-      text += std::string(message, length) + "\n";
-    }
-    std::string text;
-  } lines;
-  google::AddLogSink(&lines);
+  const test::LogLines lines;
   EXPECT_EQ(running.ReadAgain(daemon.Rows(), daemon.check), expected);
-  google::RemoveLogSink(&lines);
-  return lines.text;
+  return lines.text();
 }
 
 TEST_F(Config, ReadAgain_LogsWhatDiffersAndWhenItHolds) {

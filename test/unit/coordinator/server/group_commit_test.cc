@@ -13,6 +13,7 @@
 #include "coordinator/server/server.h"
 #include "test/support/memory_env.h"
 #include "test/unit/coordinator/support/script.h"
+#include "test/unit/coordinator/support/watched_store.h"
 
 namespace mr::coordinator {
 namespace {
@@ -23,11 +24,11 @@ constexpr size_t kRequests = kClients * kRequestsEach;
 
 // The first write of commands blocks until `go_on` is set. The first record after the `last`
 // allowed ones fails and so ends the server.
-class SlowStore final : public MemberStore {
+class SlowStore {
  public:
   SlowStore(size_t last, std::future<void> go_on, size_t& writes)
       : last_(last), go_on_(std::move(go_on)), writes_(writes) {}
-  Status Persist(const raft::Ready& ready) override {
+  Status operator()(const raft::Ready& ready) {
     const auto commands =
         std::count_if(ready.entries.begin(), ready.entries.end(),
                       [](const auto& entry) { return entry->kind == raft::EntryKind::kCommand; });
@@ -37,15 +38,10 @@ class SlowStore final : public MemberStore {
     if (records_ > last_) return Fail(ErrorCode::kIo, "enough");
     return {};
   }
-  bool WantsSnapshot() const override { return false; }
-  Status SaveSnapshot(const raft::SnapshotMeta& /*meta*/, std::string_view /*bytes*/) override {
-    return {};
-  }
-  Status Idle() override { return {}; }
 
  private:
   const size_t last_;
-  const std::future<void> go_on_;
+  const std::shared_future<void> go_on_;
   size_t records_ = 0;
   size_t& writes_;
 };
@@ -103,9 +99,9 @@ TEST(Server, Lesson23_ManyQueuedRequests_ShareFewSyncs) {
   ASSERT_TRUE(signals);
   std::promise<void> all_sent;
   size_t writes = 0;
-  auto replica =
-      Replica::Open({}, std::make_unique<SlowStore>(kRequests, all_sent.get_future(), writes), {},
-                    machine, nullptr, nullptr, [](uint64_t /*bound*/) { return uint64_t{0}; });
+  auto replica = Replica::Open(
+      {}, std::make_unique<test::WatchedStore>(SlowStore(kRequests, all_sent.get_future(), writes)),
+      {}, machine, nullptr, nullptr, [](uint64_t /*bound*/) { return uint64_t{0}; });
   ASSERT_TRUE(replica);
   const auto options = [] {
     CoreOptions core;

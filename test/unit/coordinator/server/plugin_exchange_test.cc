@@ -95,6 +95,13 @@ TEST_F(PluginExchangeTest, SlowLink_RequestsBackOff) {
   EXPECT_GE(requests_within(600), 12u);
 }
 
+TEST_F(PluginExchangeTest, OnlyKnownHolderIsSilent_AnotherMemberIsAsked) {
+  exchange_.On({2}, PluginOffer{Sha256Hex("abc"), false}, now_);
+  Pass(seconds(1));
+  ASSERT_EQ(sent_.messages.size(), 2u);
+  EXPECT_EQ(sent_.messages.back().first, raft::NodeId{3});
+}
+
 // Large messages must not delay heartbeats.
 TEST(PeerLanes, HeartbeatsTravelApartFromWhateverIsLarge) {
   const auto lane = [](auto body) { return LaneOf(raft::Message{{1}, {2}, {1}, std::move(body)}); };

@@ -4,6 +4,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "test/unit/coordinator/support/watched_store.h"
 
 namespace mr::coordinator::test {
 namespace {
@@ -59,26 +60,6 @@ class MemoryGroup::Links final : public PeerTransport {
   const uint64_t node_;
 };
 
-class MemoryGroup::Store final : public MemberStore {
- public:
-  Store(MemoryGroup& all, uint64_t node) : all_(all), node_(node) {}
-  Status Persist(const raft::Ready& ready) override {
-    const std::scoped_lock lock(all_.mutex_);
-    if (node_ == 2)
-      all_.stored_.insert(all_.stored_.end(), ready.entries.begin(), ready.entries.end());
-    return {};
-  }
-  bool WantsSnapshot() const override { return false; }
-  Status SaveSnapshot(const raft::SnapshotMeta& /*meta*/, std::string_view /*bytes*/) override {
-    return {};
-  }
-  Status Idle() override { return {}; }
-
- private:
-  MemoryGroup& all_;
-  const uint64_t node_;
-};
-
 MemoryGroup::MemoryGroup() : MemoryGroup(Stateless()) {}
 
 // Only member 1 gets ticks, so only it campaigns.
@@ -100,8 +81,13 @@ void MemoryGroup::Open(uint64_t node, StateMachine& machine) {
   ReplicaOptions options;
   options.self = {node};
   options.group = group_;
+  const auto store = [this, node](const raft::Ready& ready) {
+    const std::scoped_lock lock(mutex_);
+    if (node == 2) stored_.insert(stored_.end(), ready.entries.begin(), ready.entries.end());
+    return Status();
+  };
   replicas_[node] =
-      Replica::Open(options, std::make_unique<Store>(*this, node), std::move(restored), machine,
+      Replica::Open(options, std::make_unique<WatchedStore>(store), std::move(restored), machine,
                     std::make_unique<Links>(*this, node), DiskBook::Open(env_, directory).value(),
                     [](uint64_t /*bound*/) { return uint64_t{0}; })
           .value();

@@ -38,7 +38,6 @@ class MemoryGroup {
 
  private:
   class Links;
-  class Store;
   void Open(uint64_t node, StateMachine& machine);
   void Deliver(uint64_t from, uint64_t to, PeerBody body);
 
