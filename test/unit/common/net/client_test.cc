@@ -318,6 +318,23 @@ TEST(Client, Call_OnlyKnownMemberDies_AsksThoseItHasNamed) {
   EXPECT_EQ(WhoAnswers(**client), "second");
 }
 
+// An error suggests looking for dead members only if that may help.
+TEST(Client, Leaderless_IsFalseIfTheLeaderIsOnlySlow) {
+  NetContext context;
+  const ServerThread slow(context, kAnyPort,
+                          [](const std::string& /*bytes*/) { return std::nullopt; });
+  for (const std::string& leader : {slow.endpoint(), std::string()}) {
+    const ServerThread follower(context, kAnyPort, [&](const std::string& bytes) {
+      return Answer(Parse(bytes), wire::NotLeaderResponse{leader, 5});
+    });
+    auto client = MakeClient(context, follower.endpoint());
+    for (int call = 0; call < 100 && (call == 0 || (leader.empty() && !client->leaderless()));
+         ++call)
+      EXPECT_FALSE(client->Call(wire::GetClusterRequest{}, milliseconds(300)).has_value());
+    EXPECT_EQ(client->leaderless(), leader.empty());
+  }
+}
+
 // One request of each kind.
 template <size_t... I>
 std::vector<wire::RequestBody> EveryKind(std::index_sequence<I...>) {

@@ -199,6 +199,22 @@ TEST(FinishJob, Success_WithAMissingOrShortPart_IsRefusedAndWritesNoManifest) {
   EXPECT_FALSE(job.env().Exists("/out/_SUCCESS"));
 }
 
+// Each of them has a thread of its own.
+TEST(FinishJob, Success_WithLargeParts_FindsDamageInAnyOfThem) {
+  MemoryEnv env;
+  const wire::JobConfig config = MakeConfig("/out", false);
+  const std::string content(8u << 20, 'x');
+  std::vector<wire::OutputFile> files;
+  for (const uint32_t partition : {0u, 1u})
+    files.push_back(RunAttempt(env, config, MakeAttempt(0, partition), {{"", content}})->front());
+  for (const wire::OutputFile& file : files) {
+    env.Write("/out/" + file.name, content.substr(1) + "y");
+    EXPECT_EQ(FinishJob(env, kJob, config, Success(files)).error().code, ErrorCode::kDataLoss);
+    env.Write("/out/" + file.name, content);
+  }
+  EXPECT_TRUE(FinishJob(env, kJob, config, Success(files)).has_value());
+}
+
 // ---- other jobs, and files of other users -------------------------------------------------------
 
 // Network file systems may renumber a file. Then its bytes identify it, if no other job can have
