@@ -60,6 +60,11 @@ if(BUILD_TESTING)
   target_link_libraries(schedule_bench PRIVATE mr_flags mr_test_coordinator benchmark::benchmark)
   add_test(NAME schedule_bench.smoke COMMAND schedule_bench --benchmark_min_time=0.001 --benchmark_filter=idle:2000)
   set_tests_properties(schedule_bench.smoke PROPERTIES TIMEOUT 120 LABELS bench)
+  add_executable(step_bench step_bench.cc)
+  set_target_properties(step_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+  target_link_libraries(step_bench PRIVATE mr_flags mr_test_coordinator benchmark::benchmark)
+  add_test(NAME step_bench.smoke COMMAND step_bench --benchmark_min_time=0.001)
+  set_tests_properties(step_bench.smoke PROPERTIES TIMEOUT 120 LABELS bench)
   # Checks only that it runs. Its figures have no meaning here.
   add_test(NAME data_path_bench.smoke
     COMMAND data_path_bench --benchmark_min_time=0.001 --benchmark_filter=Hash|Codec|RunRead|ReadLines)

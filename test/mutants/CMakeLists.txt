@@ -44,8 +44,9 @@ set(LIBRARIES mr_test_coordinator mr_test_support mr_coordinator_raft mr_worker_
 # The simulation of whole clusters.
 mr_mutant_objects(mr_mutant_shell SOURCES test/sim/coordinator_node.cc LIBRARIES ${LIBRARIES})
 mr_mutant_room(mr_coordinator_replica)
+mr_mutant_room(mr_coordinator_server)
 add_executable(mutant_sim $<TARGET_OBJECTS:mr_test_sim> $<TARGET_OBJECTS:mr_mutant_shell> $<TARGET_OBJECTS:mr_coordinator_replica_mutants>
-  ${OBJECTS})
+  $<TARGET_OBJECTS:mr_coordinator_server_mutants> ${OBJECTS})
 target_link_libraries(mutant_sim PRIVATE mr_flags mr_test_group mr_test_other_version mr_test_linearizability mr_coordinator_server ${LIBRARIES} CLI11::CLI11)
 
 # The simulation of the consensus core.
@@ -76,7 +77,6 @@ target_link_libraries(mutant_cases PRIVATE mr_flags ${LIBRARIES} mr_worker_shuff
   mr_submit_settings zstd::libzstd_shared ZLIB::ZLIB GTest::gmock GTest::gtest_main)
 
 # The tests of the server and its replica. They need the whole web server, so they link the real one.
-mr_mutant_room(mr_coordinator_server)
 add_executable(mutant_server_cases ${OBJECTS} $<TARGET_OBJECTS:mr_coordinator_replica_mutants> $<TARGET_OBJECTS:mr_coordinator_server_mutants>
   ${UNIT}/coordinator/replica/replica_limits_test.cc ${UNIT}/coordinator/server/leading_core_test.cc
   ${UNIT}/coordinator/server/server_group_test.cc ${CMAKE_SOURCE_DIR}/test/sim/group/hand_over_test.cc

@@ -2,10 +2,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
 #include "coordinator/core/describe.h"
 #include "test/sim/cluster.h"
+#include "test/sim/plugins.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::sim {
@@ -22,6 +24,7 @@ Cluster::Wanted Cluster::PlanJob(uint32_t number) {
   job.maps = 1 + static_cast<uint32_t>(random.Below(options_.max_maps));
   const uint32_t reduces = static_cast<uint32_t>(random.Below(options_.max_reduces + 1));
   job.spec = coordinator::test::MakeSpec(job.maps, reduces, "");
+  job.spec.config.plugin_sha256 = kFaultyPlugin.sha256;
   const bool in_store = options_.in_store > 0 && random.Chance(options_.in_store);
   AimAt(job.spec.config, StrCat(in_store ? OutputFiles::kStore : "", "/out", number));
   job.spec.config.user = StrCat("user", number % 3);
@@ -55,21 +58,24 @@ bool Cluster::SharesOutput(const Wanted& job) const {
   });
 }
 
+// The map fails in the same way wherever it runs, so it uses up its attempts.
+void Cluster::Poison(Wanted& job, uint32_t map) {
+  const auto fault = static_cast<TaskFault>(world_.random().Below(kTaskFaults));
+  job.poisoned[map] = fault;
+  job.spec.config.max_attempts = 4;
+  if (fault == TaskFault::kHangs) job.spec.config.task_timeout_ms = 5000;
+  job.may_fail = true;
+}
+
 void Cluster::DrawKind(Wanted& job) {
   Random& random = world_.random();
   wire::JobConfig& config = job.spec.config;
-  const auto may_use_up_its_attempts = [&] {
-    config.max_attempts = 4;
-    job.may_fail = true;
-  };
   if (random.Chance(options_.may_fail)) {
     config.max_failed_permille = 500;
-    for (uint32_t map = 0; map < job.maps / 2; ++map) job.poisoned.insert(map);
-    may_use_up_its_attempts();
+    for (uint32_t map = 0; map < job.maps / 2; ++map) Poison(job, map);
   } else if (random.Chance(options_.pauses)) {
     config.on_failure = wire::OnFailure::kPause;
-    job.poisoned.insert(0);
-    may_use_up_its_attempts();
+    Poison(job, 0);
   }
   if (random.Chance(options_.tied))
     config.tie_ms = 5000 + static_cast<int64_t>(random.Below(10'000));
@@ -80,13 +86,10 @@ void Cluster::PlanJobs() {
   for (uint32_t i = 0; i < options_.jobs; ++i) {
     Wanted job = PlanJob(i);
     const bool last = i + 1 == options_.jobs;
-    if (last && options_.poisoned_job) {
-      job.poisoned.insert(0);
-      job.spec.config.max_attempts = 4;
-      job.may_fail = true;
-    } else {
+    if (last && options_.poisoned_job)
+      Poison(job, 0);
+    else
       DrawKind(job);
-    }
     if (i > 0 && world_.random().Chance(options_.shares_output)) ShareOutput(job.spec.config);
     if (world_.random().Chance(options_.kills_worker)) {
       job.killers.insert(job.maps - 1);
@@ -94,9 +97,13 @@ void Cluster::PlanJobs() {
     }
     for (uint32_t map = 0; options_.poison > 0 && map < job.maps; ++map) {
       if (!world_.random().Chance(options_.poison)) continue;
-      job.killers.insert(map);
       job.may_fail = true;
+      if (world_.random().Chance(0.3))
+        job.killers.insert(map);
+      else
+        Poison(job, map);
     }
+    if (world_.random().Chance(options_.paged_inputs)) PageInputs(job);
     Submit(std::move(job), world_.Uniform({}, seconds(5)));
     if (last && options_.killed_job)
       world_.After(world_.Uniform({}, options_.chaos), nullptr,
@@ -107,6 +114,7 @@ void Cluster::PlanJobs() {
 void Cluster::Submit(Wanted job, Duration when) {
   job.submit_request = next_request_++;
   job.nonce = 1000 + wanted_.size();
+  PlanUploads(job);
   const size_t index = wanted_.size();
   wanted_.push_back(std::move(job));
   world_.After(when, nullptr, [this, index] { Talk(index); });
@@ -119,24 +127,32 @@ void Cluster::Submit(Wanted job, Duration when) {
 
 // Sends the next request for this job, every kPatience until the job has ended.
 void Cluster::Talk(size_t index) {
+  if (wanted_[index].ended || wanted_[index].forgotten) return;
+  SendNext(index);
+  world_.After(kPatience, nullptr, [this, index] { Talk(index); });
+}
+
+void Cluster::SendNext(size_t index) {
   Wanted& job = wanted_[index];
-  if (job.ended || job.forgotten) return;
   if (world_.elapsed() < job.silent_until) {
     // The submitter is gone.
+  } else if (!job.uploads.empty()) {
+    SendUpload(index);
   } else if (!job.id) {
-    CallCoordinator(index, job.submit_request, wire::SubmitJobRequest{job.spec, false, job.nonce});
+    wire::SubmitJobRequest submit{job.spec, false, job.nonce};
+    for (const std::string& page : job.input_pages) submit.input_pages.push_back(Sha256Hex(page));
+    CallCoordinator(index, job.submit_request, std::move(submit));
   } else if (job.kill && !job.kill_heard) {
     CallCoordinator(index, next_request_++,
                     wire::KillRequest{*job.id, std::nullopt, "a change of mind"});
   } else if (job.paused) {
     job.change_request = next_request_;
     CallCoordinator(index, next_request_++,
-                    wire::SetJobRequest{*job.id, kMendedPlugin, "mended.so", std::nullopt,
+                    wire::SetJobRequest{*job.id, kMendedPlugin.sha256, "mended.so", std::nullopt,
                                         job.spec.config.plugin_build});
   } else {
     CallCoordinator(index, next_request_++, wire::WatchJobRequest{*job.id, "", job.version, 1000});
   }
-  world_.After(kPatience, nullptr, [this, index] { Talk(index); });
 }
 
 void Cluster::CallCoordinator(size_t index, uint64_t request_id, wire::RequestBody body) {
@@ -150,27 +166,20 @@ void Cluster::CallCoordinator(size_t index, uint64_t request_id, wire::RequestBo
   request.body = std::move(body);
   wanted_[index].asked = request_id;
   wanted_[index].answered = false;
-  if (std::holds_alternative<wire::SubmitJobRequest>(request.body))
-    history_.Submits(wanted_[index].nonce, world_.events());
-  const auto hear = [this, index, request_id, now = world_.events()](const std::string& bytes) {
+  history_.Asks(request, coordinator_->NameOf(kClientHost), world_.events());
+  const auto hear = [this, index, request, now = world_.events()](const std::string& bytes) {
     Result<wire::Response> response = wire::Decode<wire::Response>(bytes);
     if (!response)
       return world_.Blame(StrCat("an answer cannot be decoded: ", response.error().text));
     // A socket drops stale answers, and all but the first to one request.
-    if (wanted_[index].asked != request_id || wanted_[index].answered) return;
+    if (wanted_[index].asked != request.request_id || wanted_[index].answered) return;
     wanted_[index].answered = true;
-    Remember(response->body, now);
+    history_.Hears(request, response->body, now, world_.events());
+    if (std::holds_alternative<wire::PutBlobRequest>(request.body))
+      return HearUpload(index, response->body);
     Hear(index, *response);
   };
   Ask(kClientHost, wire::Encode(request), hear);
-}
-
-void Cluster::Remember(const wire::ResponseBody& body, uint64_t asked_at) {
-  if (options_.forgets) return;  // jobs may disappear
-  if (const auto* submitted = std::get_if<wire::SubmitJobResponse>(&body))
-    history_.Accepted(submitted->job, world_.events());
-  if (const auto* view = std::get_if<wire::JobResponse>(&body))
-    history_.Saw(view->job.id, view->job.state, asked_at, world_.events());
 }
 
 // Without a state directory the coordinator forgets jobs and submissions. A client that waits for a
@@ -193,6 +202,10 @@ void Cluster::HearRefusal(Wanted& job, const wire::ErrorResponse& error, uint64_
   // The coordinator knows that another job is writing there. The client asks again until that one
   // has ended. A late copy of the refusal may arrive after the job was accepted.
   if (error.code == ErrorCode::kAlreadyExists && SharesOutput(job)) return;
+  // The plugin or a page was never sent, or has been removed since.
+  if (error.code == ErrorCode::kNotFound && options_.members > 1 &&
+      (job.asked == job.submit_request || job.asked == job.change_request))
+    return PlanUploads(job);
   // The job may have ended since the client saw it paused.
   if (job.asked != job.change_request) world_.Blame(StrCat("the client was refused: ", error.text));
   job.paused = false;
@@ -276,7 +289,8 @@ void Cluster::SubmitAgain(const Wanted& job) {
   again.spec = job.spec;
   again.maps = job.maps;
   again.spec.config.resume_from = *job.id;
-  again.spec.config.plugin_sha256 = kMendedPlugin;
+  again.spec.config.plugin_sha256 = kMendedPlugin.sha256;
+  again.input_pages = job.input_pages;
   again.spec.config.max_attempts = 100;
   again.spec.config.tie_ms = 0;
   Submit(std::move(again), world_.Uniform({}, seconds(5)));
@@ -319,7 +333,9 @@ void Cluster::CheckEnd(const Wanted& job) {
 
 void Cluster::CheckEnds() {
   coordinator_->CheckAtEnd();
-  if (const std::string problem = history_.FindContradiction(); !problem.empty())
+  // Without a state directory, jobs may disappear.
+  const std::string problem = options_.forgets ? "" : history_.FindContradiction();
+  if (!problem.empty())
     world_.Blame(StrCat("no single coordinator would answer like this: ", problem));
   output_files_.CheckReceipts();
   std::set<JobId> succeeded;

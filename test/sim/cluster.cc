@@ -8,6 +8,7 @@
 #include "coordinator/core/describe.h"
 #include "test/sim/coordinator_group.h"
 #include "test/sim/coordinator_node.h"
+#include "test/sim/plugins.h"
 
 namespace mr::sim {
 namespace {
@@ -81,7 +82,7 @@ Verdict Cluster::Run() {
           backups_won_,
           output_files_.refused(),
           output_files_.replaced(),
-          history_.operations()};
+          options_.forgets ? std::vector<test::Operation>() : history_.operations()};
 }
 
 Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
@@ -96,17 +97,19 @@ Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
   return Fetched::kSilence;  // the process of this endpoint has ended
 }
 
-bool Cluster::IsPoisoned(const wire::Assignment& assignment) const {
+std::optional<TaskFault> Cluster::FaultOf(const wire::Assignment& assignment) const {
+  if (assignment.config.plugin_sha256 == kMendedPlugin.sha256) return std::nullopt;
   const TaskId& task = assignment.attempt.task;
-  return assignment.config.plugin_sha256 != kMendedPlugin &&
-         std::any_of(wanted_.begin(), wanted_.end(), [&](const Wanted& job) {
-           return job.nonce == task.job.nonce && job.poisoned.contains(task.index);
-         });
+  for (const Wanted& job : wanted_) {
+    if (job.nonce == task.job.nonce && job.poisoned.contains(task.index))
+      return job.poisoned.at(task.index);
+  }
+  return std::nullopt;
 }
 
 bool Cluster::KillsWorker(const wire::Assignment& assignment) {
   const TaskId& task = assignment.attempt.task;
-  return assignment.config.plugin_sha256 != kMendedPlugin &&
+  return assignment.config.plugin_sha256 != kMendedPlugin.sha256 &&
          std::any_of(wanted_.begin(), wanted_.end(), [&](const Wanted& job) {
            return job.nonce == task.job.nonce && job.killers.contains(task.index) &&
                   world_.random().Chance(options_.kills_chance);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -60,14 +61,16 @@ class Cluster final : public Surroundings {
     uint64_t change_request = 0;  // the last request that changed the plugin
     bool kill = false;
     bool kill_heard = false;
-    std::set<uint32_t> poisoned;  // maps that fail with the first version of the plugin
-    std::set<uint32_t> killers;   // maps that kill their workers
-    bool convicted = false;       // it failed because a task killed its workers
-    bool sent_away = false;       // it failed because another job held its output directory
-    bool may_fail = false;        // a failure of this job is not a bug
-    Duration silent_until{};      // the submitter is gone until then
-    uint64_t epoch = 0;           // the epoch of the last answer about this job
-    bool forgotten = false;       // by the coordinator; how it ended is unknown
+    std::map<uint32_t, TaskFault> poisoned;  // maps that fail with the first version of the plugin
+    std::deque<wire::PutBlobRequest> uploads;  // to send before any other request
+    std::vector<std::string> input_pages;      // encoded; they continue spec.inputs
+    std::set<uint32_t> killers;                // maps that kill their workers
+    bool convicted = false;                    // it failed because a task killed its workers
+    bool sent_away = false;   // it failed because another job held its output directory
+    bool may_fail = false;    // a failure of this job is not a bug
+    Duration silent_until{};  // the submitter is gone until then
+    uint64_t epoch = 0;       // the epoch of the last answer about this job
+    bool forgotten = false;   // by the coordinator; how it ended is unknown
   };
 
   void Ask(HostId from, std::string bytes, std::function<void(std::string)> arrived) override {
@@ -79,22 +82,23 @@ class Cluster final : public Surroundings {
   bool WasGranted(const AttemptId& attempt) const override {
     return coordinator_->WasGranted(attempt);
   }
-  bool IsPoisoned(const wire::Assignment& assignment) const override;
+  std::optional<TaskFault> FaultOf(const wire::Assignment& assignment) const override;
   bool KillsWorker(const wire::Assignment& assignment) override;
   void RestartLater(HostId worker) override;
 
   // client.cc
   void PlanJobs();
   Wanted PlanJob(uint32_t number);
+  void Poison(Wanted& job, uint32_t map);
   void DrawKind(Wanted& job);
   void AimAt(wire::JobConfig& config, std::string directory);
   void ShareOutput(wire::JobConfig& config);
   bool SharesOutput(const Wanted& job) const;
   void Submit(Wanted job, Duration when);
   void Talk(size_t job);
+  void SendNext(size_t job);
   void CallCoordinator(size_t job, uint64_t request_id, wire::RequestBody body);
   void Hear(size_t job, const wire::Response& response);
-  void Remember(const wire::ResponseBody& body, uint64_t asked_at);
   void Follow(Wanted& job, const wire::JobView& view);
   void HearRefusal(Wanted& job, const wire::ErrorResponse& error, uint64_t epoch);
   void SubmitAgain(const Wanted& job);
@@ -104,13 +108,19 @@ class Cluster final : public Surroundings {
   void ExplainOpenJobs();
   void CheckEnd(const Wanted& job);
 
+  // client_uploads.cc
+  void PageInputs(Wanted& job);
+  void PlanUploads(Wanted& job);
+  void SendUpload(size_t job);
+  void HearUpload(size_t job, const wire::ResponseBody& answer);
+
   // operator.cc
   void Tell(wire::RequestBody body, bool until_answered);
   void TellAgain(uint64_t request_id, const wire::RequestBody& body);
   void Drain();
   void PutBack(const std::string& worker);
   void KillAttempt();
-  void SetMaxRunning();
+  void Set();
   void Look();
   const Wanted* AnyJob();
 

@@ -12,9 +12,6 @@
 
 namespace mr::sim {
 
-// The hash of the fixed plugin. coordinator::test::PluginHash() is the faulty version.
-inline const std::string kMendedPlugin(64, 'b');
-
 class Coordinator {
  public:
   // Gets an encoded response.
@@ -28,6 +25,8 @@ class Coordinator {
 
   // Sends a request over the network, which may lose it or its answer.
   virtual void Ask(HostId from, std::string bytes, Answer answer) = 0;
+  // The name under which the coordinator knows the programs of this host; empty: its owner.
+  virtual std::string NameOf(HostId host) const = 0;
   // The core that decides at the moment; null: there is none.
   virtual const coordinator::CoordinatorCore* core() const = 0;
   // The newest known state, also while no core runs.

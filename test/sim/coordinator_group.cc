@@ -21,6 +21,7 @@ coordinator::CoreOptions CoreOptionsOf(const Options& options) {
   core.lease = options.lease;
   core.cluster = "sim";
   core.keep_failed = options.keep_failed;
+  core.finish_page_bytes = options.finish_page_bytes;
   core.user_weights = {{"user1", 2}};
   if (options.history_age > Duration{}) core.history_age = options.history_age;
   return core;
@@ -191,8 +192,14 @@ void CoordinatorGroup::CheckMemberAtEnd(uint64_t node) {
   if (!member.up())
     return world_.Blame(StrCat("member ", node, " has ended and was not started again"));
   const uint64_t leader = group_.leader();
-  if (AreConnected(node, leader) && member.applied() != group_.member(leader).applied())
+  if (!AreConnected(node, leader)) return;
+  if (member.applied() != group_.member(leader).applied())
     world_.Blame(StrCat("member ", node, " has only applied entry ", member.applied().value));
+  for (const auto& [sha256, plugin] : member.state().state().plugins) {
+    if (member.disk().HasPlugin(sha256) || !group_.member(leader).disk().HasPlugin(sha256))
+      continue;
+    world_.Blame(StrCat("member ", node, " has not fetched the plugin ", sha256));
+  }
 }
 
 }  // namespace mr::sim

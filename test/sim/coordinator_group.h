@@ -22,6 +22,7 @@ class CoordinatorGroup final : public Coordinator {
   CoordinatorGroup(World& world, Network& network, const Options& options);
 
   void Ask(HostId from, std::string bytes, Answer answer) override;
+  std::string NameOf(HostId host) const override { return PrincipalOn(host).name; }
   const coordinator::CoordinatorCore* core() const override;
   const coordinator::State& state() const override;
   bool WasGranted(const AttemptId& attempt) const override;
@@ -64,6 +65,8 @@ class CoordinatorGroup final : public Coordinator {
   void Freeze(uint64_t node, Duration at_most);
   void HandOver();
   void PlanUpgrade();
+  void JumpClock();
+  void SetClockSpeed(int64_t percent);
   void CutLink();
   void CutForGood();
   void ConfineWorker(uint64_t node);

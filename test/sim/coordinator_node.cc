@@ -6,7 +6,7 @@
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
 #include "coordinator/core/describe.h"
-#include "test/unit/coordinator/support/script.h"
+#include "test/sim/plugins.h"
 
 namespace mr::sim {
 namespace {
@@ -47,14 +47,15 @@ void CoordinatorNode::Start() {
   core_options.forgets = options_.forgets;
   core_options.cluster = "sim";
   core_options.keep_failed = options_.keep_failed;
+  core_options.finish_page_bytes = options_.finish_page_bytes;
   core_options.user_weights = {{"user1", 2}};
   if (options_.history_age > Duration{}) core_options.history_age = options_.history_age;
   world_.Note(StrCat("coordinator starts, epoch ", opened->epoch));
   core_ = std::make_unique<coordinator::CoordinatorCore>(core_options, LocalNow(),
                                                          std::move(opened->state));
   Recover();
-  Step(coordinator::BlobStored{coordinator::test::PluginHash(), 10});
-  Step(coordinator::BlobStored{kMendedPlugin, 10});
+  for (const Plugin& plugin : {kFaultyPlugin, kMendedPlugin})
+    Step(coordinator::BlobStored{plugin.sha256, plugin.bytes.size()});
   Flush();
   ScheduleTick();
 }

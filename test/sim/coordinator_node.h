@@ -23,6 +23,7 @@ class CoordinatorNode final : public Coordinator {
   CoordinatorNode(World& world, Network& network, const Options& options);
 
   void Ask(HostId from, std::string bytes, Answer answer) override;
+  std::string NameOf(HostId /*host*/) const override { return ""; }
   const coordinator::CoordinatorCore* core() const override { return up() ? core_.get() : nullptr; }
   const coordinator::State& state() const override { return core_->state(); }
   bool WasGranted(const AttemptId& attempt) const override { return granted_.contains(attempt); }

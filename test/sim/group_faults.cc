@@ -1,5 +1,5 @@
-// The faults of a group's members, their disks and their links, and the check that the group makes
-// progress in spite of them.
+// The faults of a group's members, their clocks, disks and links, and the check that the group
+// makes progress in spite of them.
 #include <algorithm>
 #include <utility>
 
@@ -32,6 +32,10 @@ std::vector<Coordinator::Fault> CoordinatorGroup::Faults() {
          group_.member(node).LosePower();
        }},
       {options_.pause_coordinator, [this] { Freeze(AnyNode(), 2 * options_.lease); }},
+      {options_.coordinator_clock_jump, [this] { JumpClock(); }},
+      {options_.drift_clock,
+       [this] { SetClockSpeed(25 + static_cast<int64_t>(world_.random().Below(376))); }},
+      {options_.stop_clock, [this] { SetClockSpeed(0); }},
       {options_.cut_members, [this] { CutLink(); }},
       {options_.slow_link, [this] { ThrottleLink(); }},
       {options_.stall_disk, [this] { StallDisk(); }},
@@ -108,6 +112,24 @@ void CoordinatorGroup::PlanUpgrade() {
       StopForAWhile(node);
     });
   }
+}
+
+// ---- clocks -------------------------------------------------------------------------------------
+
+void CoordinatorGroup::JumpClock() {
+  const uint64_t node = AnyNode();
+  world_.Note(StrCat("the wall clock of member ", node, " jumps"));
+  group_.member(node).JumpWallClock(world_.Uniform(-seconds(7200), seconds(7200)));
+}
+
+void CoordinatorGroup::SetClockSpeed(int64_t percent) {
+  const uint64_t node =
+      group_.leader() != 0 && world_.random().Chance(0.5) ? group_.leader() : AnyNode();
+  world_.Note(StrCat("the clocks of member ", node, " run at ", percent, " % of their speed"));
+  GroupMember& member = group_.member(node);
+  member.SetClockSpeed(percent);
+  world_.After(world_.Uniform(milliseconds(100), seconds(20)), nullptr,
+               [&member] { member.SetClockSpeed(MemberClock::kRightSpeed); });
 }
 
 // ---- links --------------------------------------------------------------------------------------
@@ -286,6 +308,7 @@ void CoordinatorGroup::Mend() {
   links_.UnthrottleAll();
   for (const uint64_t node : group_.nodes()) {
     group_.member(node).set_slowest_sync(milliseconds(1));
+    group_.member(node).SetClockSpeed(MemberClock::kRightSpeed);
     group_.member(node).disk().Mend();
   }
 

@@ -96,7 +96,8 @@ void Cluster::BreakSomething() {
       {options_.kill_task, [this] { AnyWorker().KillOneTask(); }},
       {options_.drain, [this] { Drain(); }},
       {options_.kill_attempt, [this] { KillAttempt(); }},
-      {options_.set_max_running, [this] { SetMaxRunning(); }},
+      {options_.set, [this] { Set(); }},
+      {options_.gc, [this] { Tell(wire::GcRequest{}, false); }},
       {options_.look, [this] { Look(); }},
   };
   faults.insert(faults.end(), others.begin(), others.end());

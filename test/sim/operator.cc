@@ -1,4 +1,4 @@
-// The operators: they query the cluster, drain workers, kill attempts and change limits.
+// The operators: they query the cluster, drain workers, kill attempts and change settings.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -26,12 +26,13 @@ void Cluster::TellAgain(uint64_t request_id, const wire::RequestBody& body) {
   request.client = kOperator;
   request.request_id = request_id;
   request.body = body;
-  const auto hear = [this, request_id, now = world_.events()](const std::string& bytes) {
+  history_.Asks(request, coordinator_->NameOf(kOperatorHost), world_.events());
+  const auto hear = [this, request, now = world_.events()](const std::string& bytes) {
     Result<wire::Response> response = wire::Decode<wire::Response>(bytes);
     if (!response)
       return world_.Blame(StrCat("an answer cannot be decoded: ", response.error().text));
-    Remember(response->body, now);
-    told_.insert(request_id);
+    history_.Hears(request, response->body, now, world_.events());
+    told_.insert(request.request_id);
   };
   Ask(kOperatorHost, wire::Encode(request), hear);
   if (told_.contains(request_id)) return;
@@ -76,13 +77,18 @@ void Cluster::KillAttempt() {
   Tell(wire::KillRequest{*job->id, task, "it takes too long"}, false);
 }
 
-void Cluster::SetMaxRunning() {
+void Cluster::Set() {
   const Wanted* job = AnyJob();
   if (job == nullptr) return;
-  Tell(
-      wire::SetJobRequest{
-          *job->id, std::nullopt, "", static_cast<uint32_t>(world_.random().Below(4)), {}},
-      false);
+  wire::SetJobRequest request;
+  request.job = *job->id;
+  if (world_.random().Chance(0.5))
+    request.max_running = static_cast<uint32_t>(world_.random().Below(4));
+  else
+    request.priority = static_cast<wire::Priority>(world_.random().Below(3));
+  Tell(request, world_.random().Chance(0.5));
+  world_.After(world_.Uniform({}, std::chrono::seconds(10)), nullptr,
+               [this, id = *job->id] { Tell(wire::GetSpecRequest{id}, false); });
 }
 
 void Cluster::Look() {

@@ -9,7 +9,6 @@
 namespace mr::sim {
 namespace {
 
-using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -48,6 +47,8 @@ constexpr FaultField kFaultFields[] = {
     {"cut_members", &Options::cut_members},
     {"slow_link", &Options::slow_link},
     {"stall_disk", &Options::stall_disk},
+    {"drift_clock", &Options::drift_clock},
+    {"stop_clock", &Options::stop_clock},
     {"intrude", &Options::intrude},
     {"stop_all", &Options::stop_all},
     {"hang_disk", &Options::hang_disk},
@@ -56,7 +57,8 @@ constexpr FaultField kFaultFields[] = {
     {"slow_step_ms", &Options::slow_step_ms},
     {"drain", &Options::drain},
     {"kill_attempt", &Options::kill_attempt},
-    {"set_max_running", &Options::set_max_running},
+    {"set", &Options::set},
+    {"gc", &Options::gc},
     {"look", &Options::look},
     {"user_failure", &Options::user_failure},
     {"hang", &Options::hang},
@@ -69,6 +71,7 @@ constexpr FaultField kFaultFields[] = {
     {"tied", &Options::tied},
     {"kills_worker", &Options::kills_worker},
     {"poison", &Options::poison},
+    {"paged_inputs", &Options::paged_inputs},
     {"shares_output", &Options::shares_output},
     {"in_store", &Options::in_store},
     {"finishes_again", &Options::finishes_again},
@@ -138,7 +141,7 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
   o.coordinator_clock_jump = weight(1);
   o.drain = weight(2);
   o.kill_attempt = weight(2);
-  o.set_max_running = weight(1);
+  o.set = weight(2);
   o.look = weight(2);
   o.finish_error = rate(0.3);
   o.may_fail = rate(0.5);
@@ -161,17 +164,23 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
     o.crash_coordinator += 2;
   }
   o.in_store = rate(1.0);
+  if (random.Chance(0.5)) o.finish_page_bytes = up_to(200, 2000);
+  if (!o.forgets && random.Chance(0.2)) o.poison = rate(0.1);
   if (members == 1) return o;
   o.members = members;
   o.forgets = false;  // members need their logs
   const auto slowness = static_cast<int64_t>(random.Chance(0.5) ? up_to(1, 50) : 1);
-  o.step_cost = {slowness * microseconds(20), slowness * microseconds(20),
-                 slowness * microseconds(5)};
+  o.step_cost = {slowness * kMeasuredCost.request, slowness * kMeasuredCost.kilobyte,
+                 slowness * kMeasuredCost.record};
   o.crash_coordinator = weight(4);
   o.cut_members = weight(4);
   o.slow_link = weight(3);
   o.stall_disk = weight(2);
   o.intrude = weight(3);
+  o.drift_clock = weight(2);
+  o.stop_clock = weight(1);
+  o.gc = weight(1);
+  o.paged_inputs = rate(1.0);
   o.hand_over = rate(0.1);
   o.stop_all = rate(0.02);
   o.hang_disk = rate(0.02);

@@ -60,6 +60,9 @@ struct Options {
   uint32_t cut_members = 0;  // one link, in one or both directions
   uint32_t slow_link = 0;    // 1 to 64 KiB/s
   uint32_t stall_disk = 0;   // syncs take up to 5 s, for a while
+  uint32_t drift_clock = 0;  // a quarter to four times its speed, for a while
+  uint32_t stop_clock = 0;   // for a while
+  uint32_t gc = 0;           // an operator removes unused plugins and kept map outputs
   uint32_t intrude = 0;      // a request by a sender without the right
   // The same, as probabilities per second.
   double hand_over = 0;  // SIGTERM of the leader
@@ -76,8 +79,8 @@ struct Options {
   // What operators do, also as weights.
   uint32_t drain = 0;         // and undo it later
   uint32_t kill_attempt = 0;  // by a kill request
-  uint32_t set_max_running = 0;
-  uint32_t look = 0;  // ls, tasks, explain, …
+  uint32_t set = 0;           // --max-running or --priority
+  uint32_t look = 0;          // ls, tasks, explain, …
 
   // Attempts, as probabilities.
   double user_failure = 0;
@@ -97,7 +100,9 @@ struct Options {
   // one map task kills its worker, with probability `kills_chance` each time it runs
   double kills_worker = 0;
   double kills_chance = 0;
-  double poison = 0;  // the same, but a probability for each map task
+  // For each map task: it kills its worker in this way, or always has one of the TaskFaults.
+  double poison = 0;
+  double paged_inputs = 0;  // some of the inputs are sent in pages
   // uses the output directory of the previous job, possibly under another name
   double shares_output = 0;
   double in_store = 0;   // writes to an object store
@@ -110,6 +115,7 @@ struct Options {
 
   // The coordinator.
   Duration keep_failed{};
+  uint64_t finish_page_bytes = 1u << 20;
   Duration history_age{};  // 0 = the core's default
   bool forgets = false;    // no state directory: each start is empty and begins with job 1
 

@@ -28,10 +28,10 @@ const CLI::Validator& ToNanoseconds() {
 
 // Everything that justifies an election.
 void KeepMembersHealthy(Options& options) {
-  for (const char* fault :
-       {"lose", "delay", "crash_coordinator", "crash_everything", "lose_power", "fill_disk",
-        "break_disk", "pause_coordinator", "hand_over", "stop_all", "cut_members", "asym",
-        "slow_link", "stall_disk", "hang_disk", "corrupt", "slow_step_ms"})
+  for (const char* fault : {"lose", "delay", "crash_coordinator", "crash_everything", "lose_power",
+                            "fill_disk", "break_disk", "pause_coordinator", "hand_over", "stop_all",
+                            "cut_members", "asym", "slow_link", "stall_disk", "hang_disk",
+                            "corrupt", "slow_step_ms", "drift_clock", "stop_clock"})
     options.TurnOff(fault);
   options.sync_time = std::min<Duration>(options.sync_time, std::chrono::milliseconds(10));
 }
@@ -73,7 +73,9 @@ void Overrides::AddTo(CLI::App& app) {
   Add<uint32_t>(app, "--workers", "how many workers", [](Options& o, uint32_t count) {
     o.workers = count;
   })->check(CLI::Range(1, 900));
-  Add<double>(app, "--poison", "probability that a map task kills every worker that runs it",
+  Add<double>(app, "--poison",
+              "probability that a map task always kills its worker, hangs, crashes, fills its "
+              "memory or breaks its link",
               [](Options& o, double chance) {
                 o.poison = chance;
                 o.kills_chance = 1;

@@ -15,4 +15,9 @@ struct StepCost {
   uint64_t submission_bytes = 0;  // a new job's request counts as this much larger
 };
 
+// As test/bench/step_bench measures them in an optimised build, rounded up. Each seed multiplies
+// them by 1 to 50.
+inline constexpr StepCost kMeasuredCost{std::chrono::microseconds(2), std::chrono::microseconds(5),
+                                        std::chrono::microseconds(3)};
+
 }  // namespace mr::sim

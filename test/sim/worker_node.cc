@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/abi/mr_abi.h"
+#include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
 
@@ -49,6 +50,8 @@ void WorkerNode::Start() {
   config.drain_timeout_ms = 5000;
   core_ = std::make_unique<worker::AgentCore>(config, LocalNow());
   tasks_.assign(options_.slots, {});
+  wanted_plugins_.clear();
+  survivors_ = 0;
   run_files_.clear();  // scratch is swept at the start
   world_.Note(StrCat(endpoint_, " starts", slow_ ? ", slow" : ""));
   Feed(worker::Ticked{});
@@ -194,15 +197,46 @@ void WorkerNode::Perform(const worker::SendRequest& action) {
       });
 }
 
+// Only a group serves the bytes.
 void WorkerNode::Perform(const worker::FetchPlugin& action) {
-  world_.After(
-      world_.Uniform(milliseconds(1), milliseconds(50)), life_, [this, sha256 = action.sha256] {
-        if (around_.chaos() && world_.random().Chance(options_.disk_full)) {
-          return Feed(
-              worker::PluginUnavailable{sha256, {ErrorCode::kNoSpace, "no space for the plugin"}});
-        }
-        Feed(worker::PluginArrived{sha256});
-      });
+  wanted_plugins_.insert(action.sha256);
+  if (options_.members > 1) return AskForPlugin(action.sha256);
+  world_.After(world_.Uniform(milliseconds(1), milliseconds(50)), life_,
+               [this, sha256 = action.sha256] { TakePlugin(sha256); });
+}
+
+void WorkerNode::AskForPlugin(const std::string& sha256) {
+  if (!wanted_plugins_.contains(sha256)) return;
+  wire::Request request;
+  request.client = client_;
+  request.request_id = ++plugin_requests_;
+  request.body = wire::GetBlobRequest{sha256, 0};
+  around_.Ask(host_, wire::Encode(request), [this, life = life_, sha256](const std::string& bytes) {
+    world_.After({}, life, [=, this] {
+      HearPlugin(sha256, wire::Decode<wire::Response>(bytes).value().body);
+    });
+  });
+  world_.After(seconds(2), life_, [this, sha256] { AskForPlugin(sha256); });
+}
+
+void WorkerNode::HearPlugin(const std::string& sha256, const wire::ResponseBody& answer) {
+  if (!wanted_plugins_.contains(sha256)) return;
+  if (const auto* error = std::get_if<wire::ErrorResponse>(&answer)) {
+    if (error->code == ErrorCode::kUnavailable) return;
+    wanted_plugins_.erase(sha256);
+    return Feed(worker::PluginUnavailable{sha256, {error->code, "the coordinator refuses"}});
+  }
+  if (Sha256Hex(std::get<wire::GetBlobResponse>(answer).bytes) != sha256)
+    world_.Blame(StrCat(endpoint_, " got other bytes than those of the plugin ", sha256));
+  TakePlugin(sha256);
+}
+
+void WorkerNode::TakePlugin(const std::string& sha256) {
+  wanted_plugins_.erase(sha256);
+  if (around_.chaos() && world_.random().Chance(options_.disk_full))
+    return Feed(
+        worker::PluginUnavailable{sha256, {ErrorCode::kNoSpace, "no space for the plugin"}});
+  Feed(worker::PluginArrived{sha256});
 }
 
 void WorkerNode::Perform(const worker::StartAttempt& action) {

@@ -20,6 +20,17 @@ namespace mr::sim {
 // Prefix of the message of an output failure. The name of its ErrorCode follows.
 inline constexpr char kOutputFailure[] = "cannot use the output directory: ";
 
+// How a task fails each time it runs.
+enum class TaskFault : uint8_t {
+  kThrows,
+  kCrashes,
+  kHangs,
+  kFillsMemory,
+  kBreaksLink,      // writes garbage to it
+  kLeavesSurvivor,  // crashes, and its child outlives SIGKILL for a while
+};
+inline constexpr uint64_t kTaskFaults = 6;
+
 // The rest of the cluster, as a worker sees it.
 class Surroundings {
  public:
@@ -34,8 +45,8 @@ class Surroundings {
   virtual bool chaos() const = 0;
   // Whether the coordinator has ever durably granted this attempt its commit.
   virtual bool WasGranted(const AttemptId& attempt) const = 0;
-  // Whether this map task's user code always fails.
-  virtual bool IsPoisoned(const wire::Assignment& map) const = 0;
+  // None: the map's user code works.
+  virtual std::optional<TaskFault> FaultOf(const wire::Assignment& map) const = 0;
   // Whether this attempt kills its worker. If so, the caller must call RestartLater.
   virtual bool KillsWorker(const wire::Assignment& map) = 0;
   virtual void RestartLater(HostId worker) = 0;
@@ -104,12 +115,18 @@ class WorkerNode {
   template <class Other>
   void Perform(const Other&) {}
 
+  void AskForPlugin(const std::string& sha256);
+  void HearPlugin(const std::string& sha256, const wire::ResponseBody& answer);
+  void TakePlugin(const std::string& sha256);
+
   void BeginAttempt(uint32_t slot, wire::Assignment assignment);
   void RunTask(uint32_t slot);
   void RunFinish(uint32_t slot);
   void Begin(uint32_t slot);
   bool TakeOver(uint32_t slot);
   void RunMap(uint32_t slot);
+  void Suffer(uint32_t slot, TaskFault fault);
+  void LeaveSurvivor();
   void LearnSources(TaskProcess& task, const std::vector<wire::MapOutput>& sources, bool complete);
   void FetchNext(uint32_t slot);
   void WriteOutput(uint32_t slot);
@@ -135,6 +152,9 @@ class WorkerNode {
   bool scratch_full_ = false;
   Duration unix_offset_{};
   uint64_t tick_number_ = 0;
+  uint64_t plugin_requests_ = 0;
+  std::set<std::string> wanted_plugins_;
+  uint32_t survivors_ = 0;
   std::vector<TaskProcess> tasks_;       // by slot
   std::map<AttemptId, bool> run_files_;  // true = damaged
 };

@@ -96,8 +96,7 @@ void WorkerNode::RunMap(uint32_t slot) {
     Crash();
     return around_.RestartLater(host_);
   }
-  if (around_.IsPoisoned(assignment))
-    return FailTask(slot, wire::FailureCause::kException, "poisoned record");
+  if (const auto fault = around_.FaultOf(assignment)) return Suffer(slot, *fault);
   if (around_.chaos() && random.Chance(options_.user_failure)) {
     if (random.Chance(0.5)) return KillProcess(slot, {}, SIGSEGV, MR_PHASE_MAP);
     return FailTask(slot, wire::FailureCause::kException, "bad luck");
@@ -116,6 +115,38 @@ void WorkerNode::RunMap(uint32_t slot) {
   result.partition_records = std::vector<uint64_t>(reducers, 1);
   result.partition_digests.assign(reducers, attempt.task.index + 1);
   Succeed(slot, std::move(result));
+}
+
+// Except for an exception, it is the worker that notices, and ends the process.
+void WorkerNode::Suffer(uint32_t slot, TaskFault fault) {
+  const auto notice = [&](worker::AgentEvent event) {
+    world_.After(milliseconds(1), life_, [this, slot, life = tasks_[slot].life, event] {
+      if (tasks_[slot].life == life) Feed(event);
+    });
+  };
+  switch (fault) {
+    case TaskFault::kThrows:
+      return FailTask(slot, wire::FailureCause::kException, "poisoned record");
+    case TaskFault::kHangs:
+      return;
+    case TaskFault::kFillsMemory:
+      return notice(worker::TaskOutgrewLimit{slot, {.bytes = uint64_t{2} << 30}});
+    case TaskFault::kBreaksLink:
+      return notice(worker::TaskBrokeLink{slot, tasks_[slot].assignment->attempt, "garbage"});
+    case TaskFault::kLeavesSurvivor:
+      world_.After({}, life_, [this] { LeaveSurvivor(); });
+      [[fallthrough]];
+    case TaskFault::kCrashes:
+      return KillProcess(slot, {}, SIGSEGV, MR_PHASE_MAP);
+  }
+}
+
+// It occupies a slot until it ends.
+void WorkerNode::LeaveSurvivor() {
+  if (survivors_ == options_.slots) return;
+  Feed(worker::SlotsStuck{++survivors_});
+  world_.After(world_.Uniform(milliseconds(100), std::chrono::seconds(10)), life_,
+               [this] { Feed(worker::SlotsStuck{--survivors_}); });
 }
 
 void WorkerNode::LearnSources(TaskProcess& task, const std::vector<wire::MapOutput>& sources,

@@ -4,6 +4,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
+#include "test/sim/plugins.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::sim {
@@ -60,10 +61,12 @@ void Caller::Hear(const std::string& bytes) {
 
 void JobClient::SubmitNext() {
   if (!submits_) return;
+  job_ = JobId{};
+  if (!has_sent_plugin_) return SendPlugin();
   output_ = StrCat("/out-", number_, "-", ++submitted_);
   wire::JobSpec spec = coordinator::test::MakeSpec(3, 0, output_);
+  spec.config.plugin_sha256 = kFaultyPlugin.sha256;
   spec.config.max_attempts = 100;
-  job_ = JobId{};
   caller_.Call(
       0, wire::SubmitJobRequest{spec, false, group_.world().random().Next() | 1},
       [this](const wire::Response& response) {
@@ -73,6 +76,17 @@ void JobClient::SubmitNext() {
         job_ = submitted->job;
         Watch();
       });
+}
+
+// Again after an error of the leader's disk.
+void JobClient::SendPlugin() {
+  const auto& [bytes, sha256] = kFaultyPlugin;
+  caller_.Call(0, wire::PutBlobRequest{sha256, bytes.size(), 0, bytes},
+               [this](const wire::Response& response) {
+                 has_sent_plugin_ = std::holds_alternative<wire::PutBlobResponse>(response.body);
+                 job_.reset();
+                 SubmitNext();
+               });
 }
 
 void JobClient::Watch() {

@@ -46,12 +46,14 @@ class JobClient {
   void Stop() { caller_.Stop(); }
 
  private:
+  void SendPlugin();
   void Watch();
 
   GroupWorld& group_;
   Caller caller_;
   const uint64_t number_;
   bool submits_ = true;
+  bool has_sent_plugin_ = false;
   std::optional<JobId> job_;
   std::string output_;
   uint64_t submitted_ = 0;

@@ -59,7 +59,16 @@ void GroupRules::OnApplied(const raft::Entry& entry) {
   if (!record)
     return world_.Blame(StrCat("a committed record is unreadable: ", record.error().text));
   world_.Note(StrCat("  + ", coordinator::Brief(*record)));
+  if (const auto* plugin = std::get_if<wire::PluginStored>(&record->body))
+    CheckMajorityHas(*plugin);
   committed_.push_back(std::move(*record));
+}
+
+void GroupRules::CheckMajorityHas(const wire::PluginStored& plugin) {
+  size_t holders = 0;
+  for (const MemberDisk* disk : disks_) holders += disk->HasPlugin(plugin.sha256) ? 1 : 0;
+  if (2 * holders <= members_)
+    world_.Blame(StrCat("a plugin is in the log, but only ", holders, " members have its bytes"));
 }
 
 // ---- the group ----------------------------------------------------------------------------------
@@ -114,7 +123,7 @@ void GroupWorld::Post(uint64_t from, uint64_t to, Duration leaves_in, std::strin
   const auto arrive = [this, to, message = std::move(message)] { member(to).Receive(message); };
   if (carry_)
     return world_.After(leaves_in, nullptr, [=, this] { carry_(from, to, bytes, arrive); });
-  if (world_.random().Chance(0.005)) return;
+  if (loses_ && world_.random().Chance(0.005)) return;
   world_.After(leaves_in + world_.Uniform(microseconds(50), milliseconds(2)), nullptr, arrive);
 }
 

@@ -1,6 +1,6 @@
-// A replicated coordinator in virtual time: the real core on the real log, consensus and storage of
-// each member, on slow disks in memory, while clients submit jobs, workers run them, and members
-// are stopped, frozen and killed. Everything follows from one seed.
+// A replicated coordinator in virtual time: the real request path and core on the real log,
+// consensus and storage of each member, on slow disks in memory, while clients submit jobs, workers
+// run them, and members are stopped, frozen and killed. Everything follows from one seed.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,8 @@
 
 #include "common/wire/records.h"
 #include "coordinator/replica/replica.h"
-#include "coordinator/server/leading_core.h"
+#include "coordinator/server/dispatcher.h"
+#include "test/sim/group/member_clock.h"
 #include "test/sim/group/member_disk.h"
 #include "test/sim/step_cost.h"
 #include "test/sim/world.h"
@@ -29,6 +30,7 @@ class GroupMember;
 class GroupRules {
  public:
   GroupRules(World& world, size_t members) : world_(world), members_(members) {}
+  void AddDisk(const MemberDisk& disk) { disks_.push_back(&disk); }
   // A core starts. Returns the number by which these rules identify it.
   uint64_t AddCore(uint64_t member, uint64_t term);
   void OnAnswer(uint64_t core, const wire::Response& response);
@@ -41,8 +43,11 @@ class GroupRules {
   const std::vector<wire::Record>& committed() const { return committed_; }
 
  private:
+  void CheckMajorityHas(const wire::PluginStored& plugin);
+
   World& world_;
   const size_t members_;
+  std::vector<const MemberDisk*> disks_;
   raft::Index applied_;  // by any member
   std::vector<wire::Record> committed_;
   uint64_t cores_ = 0;
@@ -99,6 +104,7 @@ class GroupWorld {
   void Ask(uint64_t node, std::string request, Answer answer);
   void Post(uint64_t from, uint64_t to, Duration leaves_in, std::string message);
 
+  void StopLosingMessages() { loses_ = false; }  // between members
   void RunFor(Duration duration);
   bool RunUntil(Duration at_most, const std::function<bool()>& done);
 
@@ -110,6 +116,7 @@ class GroupWorld {
   const Carry carry_;
   const GroupSetup setup_;
   GroupRules rules_;
+  bool loses_ = true;
   std::vector<uint64_t> nodes_;
   coordinator::Group group_;
   std::map<uint64_t, std::unique_ptr<GroupMember>> members_;
@@ -128,18 +135,22 @@ class GroupMember {
   void Freeze(Duration duration);            // SIGSTOP, and SIGCONT after it
   // The main loop's next request takes this much longer.
   void SlowDownNextStep(Duration extra) { extra_cost_ = extra; }
+  void SetClockSpeed(int64_t percent);
+  void JumpWallClock(Duration by) { clock_.JumpWallClock(by); }
   MemberDisk& disk() { return disk_; }
   const MemberDisk& disk() const { return disk_; }
   void set_slowest_sync(Duration slowest) { slowest_sync_ = slowest; }
   // The protocol version that this member has from its next start on: 1.`minor`.
   void Install(uint32_t minor) { installed_ = minor; }
 
-  bool up() const { return lead_ != nullptr; }
+  bool up() const { return dispatcher_ != nullptr; }
   // It ended, or did not start, with an error of its disk.
   bool has_failed() const { return has_failed_; }
+  // The log has done its deferred work since the last entry.
+  bool is_log_tidy() const { return is_log_tidy_; }
   // It runs, and is fast enough to take part in an election.
   bool is_healthy() const;
-  const coordinator::LeadingCore* lead() const { return lead_.get(); }
+  const coordinator::LeadingCore* lead() const { return up() ? &dispatcher_->lead() : nullptr; }
   const coordinator::CoordinatorState& state() const { return *state_; }
   raft::Index applied() const { return replica_->applied(); }
 
@@ -149,12 +160,17 @@ class GroupMember {
  private:
   class Mail;
   class SlowStore;
-  class LocalClock;
   class KnownFields;
   // Work of the main loop that takes longer than a tick. Consensus continues meanwhile.
   struct LongStep {
     Time begin;
     Time end;
+  };
+  // What was true before the request that is being handled.
+  struct Handled {
+    size_t bytes = 0;
+    uint64_t last_job = 0;
+    std::optional<std::string> state;  // only for a forbidden request
   };
 
   Status Open();
@@ -163,10 +179,12 @@ class GroupMember {
   void Wake(Duration in);
   void Turn();
   Status Work();
-  void Handle(const std::string& token, const Incoming& incoming);
+  std::optional<coordinator::Dispatcher::Incoming> NextRequest();
+  void EndRequest();
+  void WakeForTheNextTick();
   void Spend(Duration cost);
   Status RunConsensusAlone();
-  Status FinishStep();
+  Status FinishStep(bool heard_everybody);
   Duration DiskTime();
   Time now() const { return all_.world().now().mono + busy_; }
 
@@ -181,19 +199,23 @@ class GroupMember {
   Duration worked_{};   // the main loop's part of busy_
   Duration extra_cost_{};
   std::optional<LongStep> long_step_;
+  std::optional<Handled> handled_;
+  Time tick_at_{};  // a turn is scheduled for then
   bool told_to_end_ = false;
   bool has_failed_ = false;
+  bool is_log_tidy_ = true;
   uint64_t life_ = 0;
   uint64_t core_ = 0;  // of its newest core
   uint64_t next_token_ = 0;
   std::deque<std::string> mail_;
   std::deque<std::pair<std::string, Incoming>> requests_;  // with their tokens
   std::map<std::string, GroupWorld::Answer> askers_;
-  std::unique_ptr<LocalClock> clock_;
+  MemberClock clock_;
+  std::optional<coordinator::BlobStore> blobs_;
   std::unique_ptr<coordinator::CoordinatorState> state_;
   std::unique_ptr<KnownFields> reader_;
   std::unique_ptr<coordinator::Replica> replica_;
-  std::unique_ptr<coordinator::LeadingCore> lead_;
+  std::unique_ptr<coordinator::Dispatcher> dispatcher_;
 };
 
 }  // namespace mr::sim

@@ -1,13 +1,12 @@
-// One member of a simulated group: the real replica and core, in a model of the server's loop.
+// One member of a simulated group: the real replica and Dispatcher, in a model of the server's
+// loop.
 #include <algorithm>
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
 #include "coordinator/replica/disk_book.h"
-#include "test/sim/coordinator.h"
 #include "test/sim/group/group.h"
 #include "test/support/other_version.h"
-#include "test/unit/coordinator/support/script.h"
 
 namespace mr::sim {
 
@@ -53,6 +52,7 @@ class GroupMember::SlowStore final : public coordinator::MemberStore {
     if (ready.hard_state || ready.snapshot || !ready.entries.empty())
       member_.busy_ += member_.DiskTime();
     MR_RETURN_IF_ERROR(disk_->Persist(ready));
+    if (!ready.entries.empty()) member_.is_log_tidy_ = false;
     for (const raft::EntryPtr& entry : ready.entries)
       member_.all_.rules().OnStored(member_.node_, *entry);
     return {};
@@ -65,20 +65,14 @@ class GroupMember::SlowStore final : public coordinator::MemberStore {
   Status AdoptSnapshot(const raft::SnapshotMeta& meta, uint64_t bytes) override {
     return disk_->AdoptSnapshot(meta, bytes);
   }
-  Status Idle() override { return disk_->Idle(); }
+  Status Idle() override {
+    member_.is_log_tidy_ = true;
+    return disk_->Idle();
+  }
 
  private:
   GroupMember& member_;
   const std::unique_ptr<coordinator::DiskStore> disk_;
-};
-
-class GroupMember::LocalClock final : public Clock {
- public:
-  explicit LocalClock(const GroupMember& member) : member_(member) {}
-  Now Read() const override { return {member_.now(), member_.all_.world().now().unix_ms}; }
-
- private:
-  const GroupMember& member_;
 };
 
 // What a member reads of the log: a program skips the fields that came after its version.
@@ -118,7 +112,11 @@ raft::StorageOptions StorageOf(uint64_t node, const GroupSetup& setup) {
 
 // Creates the directory in the same way as 'mrcoordinator bootstrap'.
 GroupMember::GroupMember(GroupWorld& all, uint64_t node)
-    : all_(all), node_(node), disk_(all.world()), clock_(std::make_unique<LocalClock>(*this)) {
+    : all_(all), node_(node), disk_(all.world()), clock_([this] {
+        return Now{now(), all_.world().now().unix_ms};
+      }) {
+  all.rules().AddDisk(disk_);
+  clock_.Skew(all.world().Uniform({}, std::chrono::hours(1000)));
   raft::StorageOptions storage = StorageOf(node, all.setup());
   storage.cluster = coordinator::GroupIdOf("", all.group(), "");
   raft::Recovered recovered;
@@ -137,29 +135,36 @@ Duration GroupMember::DiskTime() { return all_.world().Uniform({}, slowest_sync_
 
 bool GroupMember::is_healthy() const {
   const bool is_frozen = free_at_ > all_.world().now().mono + kHealthySync;
-  return up() && disk_.is_healthy() && slowest_sync_ <= kHealthySync && !is_frozen;
+  return up() && disk_.is_healthy() && slowest_sync_ <= kHealthySync && !is_frozen &&
+         clock_.speed_percent() == MemberClock::kRightSpeed;
+}
+
+// The last turn has read the clock up to the end of its work.
+void GroupMember::SetClockSpeed(int64_t percent) {
+  if (percent == clock_.speed_percent()) return;
+  clock_.SetSpeed(percent, std::max(now(), free_at_));
+  if (up()) Wake({});
 }
 
 void GroupMember::Start() {
   test::own_minor = minor_ = installed_;
   if (const Status opened = Open(); !opened) return EndWith(opened.error());
   disk_.OnStarted();
-  lead_ = std::make_unique<coordinator::LeadingCore>(coordinator::LeadingCore::Parts{
-      .clock = *clock_,
+  dispatcher_ = std::make_unique<coordinator::Dispatcher>(coordinator::Dispatcher::Parts{
+      .clock = clock_,
       .replica = *replica_,
       .state = *state_,
+      .blobs = *blobs_,
       .options =
           [this] {
             core_ = all_.rules().AddCore(node_, replica_->term().value);
             return all_.setup().core;
           },
-      .send = [this](const std::string& token, std::string_view bytes) { Reply(token, bytes); },
-      .complete = nullptr,
-      .remove_plugin = nullptr,
-      .found = {{coordinator::test::PluginHash(), 10}, {kMendedPlugin, 10}}});
+      .send = [this](const std::string& token, std::string_view bytes) { Reply(token, bytes); }});
   told_to_end_ = has_failed_ = false;
   ++life_;
   free_at_ = all_.world().now().mono;
+  tick_at_ = {};
   Wake({});
 }
 
@@ -169,6 +174,8 @@ Status GroupMember::Open() {
   MR_ASSIGN_OR_RETURN(auto opened,
                       coordinator::DiskStore::Open(disk_.env(), kMemberDirectory, storage));
   MR_ASSIGN_OR_RETURN(auto book, coordinator::DiskBook::Open(disk_.env(), kMemberDirectory));
+  MR_ASSIGN_OR_RETURN(
+      blobs_, coordinator::BlobStore::Open(disk_.env(), kPluginDirectory, /*durable=*/true));
   // A write that was reported as failed may have succeeded.
   for (const raft::EntryPtr& entry : opened.restored.entries) all_.rules().OnStored(node_, *entry);
 
@@ -212,7 +219,8 @@ void GroupMember::EndWith(const Error& error) {
 
 void GroupMember::Kill() {
   if (!up()) return;
-  lead_.reset();
+  dispatcher_.reset();
+  blobs_.reset();
   replica_.reset();
   reader_.reset();
   state_.reset();
@@ -263,40 +271,62 @@ void GroupMember::Turn() {
   const Duration busy = std::exchange(busy_, {});
   free_at_ = std::max(free_at_, all_.world().now().mono + busy);
   if (!done) return EndWith(done.error());
-  if (lead_->done()) Kill();
+  if (disk_.has_blocked()) return EndWith({ErrorCode::kIo, "the disk hangs"});
+  if (lead()->done()) Kill();
 }
 
 Status GroupMember::Work() {
-  MR_RETURN_IF_ERROR(replica_->Receive());
-  while (!requests_.empty() && !long_step_) {
-    const auto [token, incoming] = std::move(requests_.front());
-    requests_.pop_front();
-    Handle(token, incoming);
-  }
-  if (now() >= replica_->next_tick()) Wake(busy_ + kReplicaDefaults.tick);
-  replica_->Tick(now());
-
   const raft::Index before = replica_->applied();
-  MR_RETURN_IF_ERROR(long_step_ && now() < long_step_->end ? RunConsensusAlone() : FinishStep());
+  if (long_step_ && now() < long_step_->end) {
+    MR_RETURN_IF_ERROR(RunConsensusAlone());
+  } else if (std::exchange(long_step_, std::nullopt)) {
+    MR_RETURN_IF_ERROR(FinishStep(/*heard_everybody=*/requests_.empty()));
+  } else {
+    MR_RETURN_IF_ERROR(dispatcher_->HandlePeers());
+    const bool heard_everybody = dispatcher_->HandleRequests([this] { return NextRequest(); });
+    EndRequest();
+    if (!long_step_) MR_RETURN_IF_ERROR(FinishStep(heard_everybody));
+  }
+  WakeForTheNextTick();
   if (replica_->applied() != before) all_.rules().OnState(node_, replica_->applied(), *state_);
   return {};
 }
 
-void GroupMember::Handle(const std::string& token, const Incoming& incoming) {
-  auto request = wire::Decode<wire::Request>(incoming.bytes);
-  if (!request) return all_.world().Blame(request.error().text);
-  const coordinator::CoordinatorCore* core = lead_->core();
-  const bool is_checked = incoming.is_forbidden && core != nullptr;
-  const std::string before = is_checked ? coordinator::EncodeState(core->state()) : "";
-  const uint64_t last_job = core == nullptr ? 0 : core->state().last_job;
+void GroupMember::WakeForTheNextTick() {
+  const Time due = clock_.WhenItShows(replica_->next_tick());
+  if (std::exchange(tick_at_, due) == due || due == Time::max()) return;
+  Wake(std::max(due, now()) - all_.world().now().mono);
+}
 
-  lead_->OnRequest({token, std::move(*request), incoming.sender});
+// The dispatcher asks for this when it has handled the request before.
+std::optional<coordinator::Dispatcher::Incoming> GroupMember::NextRequest() {
+  EndRequest();
+  if (requests_.empty() || long_step_) return std::nullopt;
+  auto [token, incoming] = std::move(requests_.front());
+  requests_.pop_front();
 
-  if (is_checked && coordinator::EncodeState(core->state()) != before)
-    all_.world().Blame(StrCat("a forbidden request of ", incoming.sender.name, " had an effect"));
+  handled_ = Handled{.bytes = incoming.bytes.size(), .state = {}};
+  if (const coordinator::CoordinatorCore* core = lead()->core()) {
+    handled_->last_job = core->state().last_job;
+    if (incoming.is_forbidden) handled_->state = coordinator::EncodeState(core->state());
+  }
+  return coordinator::Dispatcher::Incoming{.token = {token},
+                                           .bytes = std::move(incoming.bytes),
+                                           .principal = std::move(incoming.sender),
+                                           .address = ""};
+}
+
+void GroupMember::EndRequest() {
+  const std::optional<Handled> handled = std::exchange(handled_, std::nullopt);
+  if (!handled) return;
+  const coordinator::CoordinatorCore* core = lead()->core();
+  if (dispatcher_->malformed_requests() > 0) all_.world().Blame("a request cannot be decoded");
+  if (handled->state && coordinator::EncodeState(core->state()) != *handled->state)
+    all_.world().Blame("a forbidden request had an effect");
+
   const StepCost& cost = all_.setup().cost;
-  const bool has_new_job = core != nullptr && core->state().last_job != last_job;
-  const uint64_t bytes = incoming.bytes.size() + (has_new_job ? cost.submission_bytes : 0);
+  const bool has_new_job = core != nullptr && core->state().last_job != handled->last_job;
+  const uint64_t bytes = handled->bytes + (has_new_job ? cost.submission_bytes : 0);
   Spend(cost.request + cost.kilobyte * static_cast<int64_t>(bytes) / 1024 +
         std::exchange(extra_cost_, {}));
 }
@@ -314,22 +344,24 @@ void GroupMember::Spend(Duration cost) {
   Wake(busy_ + cost);
 }
 
-// Models Replica::WatchOwner, which needs a real thread and a real clock.
+// Models the thread of consensus, and Replica::WatchOwner, which needs a real clock. News about
+// plugins is lost meanwhile, and is repeated.
 Status GroupMember::RunConsensusAlone() {
+  MR_RETURN_IF_ERROR(replica_->Receive());
+  replica_->Tick(clock_.Read().mono);
   if (now() - long_step_->begin >= kReplicaDefaults.absent_owner && !replica_->handing_over())
     replica_->HandOver();
   return replica_->Pump();
 }
 
-Status GroupMember::FinishStep() {
-  long_step_.reset();
-  if (std::exchange(told_to_end_, false)) lead_->End();
-  lead_->Tick(/*heard_everybody=*/requests_.empty());
-  const uint64_t records = lead_->records_total();
-  MR_RETURN_IF_ERROR(lead_->Flush());
-  if (lead_->records_total() > records)
-    Spend(all_.setup().cost.record * static_cast<int64_t>(lead_->records_total() - records));
-  if (!requests_.empty()) Wake({});
+Status GroupMember::FinishStep(bool heard_everybody) {
+  if (std::exchange(told_to_end_, false)) dispatcher_->lead().End();
+  dispatcher_->Tick(heard_everybody);
+  const uint64_t records = lead()->records_total();
+  MR_RETURN_IF_ERROR(dispatcher_->Flush());
+  if (lead()->records_total() > records)
+    Spend(all_.setup().cost.record * static_cast<int64_t>(lead()->records_total() - records));
+  if ((!requests_.empty() && dispatcher_->listens()) || !mail_.empty()) Wake({});
   return {};
 }
 

@@ -54,7 +54,10 @@ void MemberDisk::Mend() {
 
 void MemberDisk::Hang() {
   hangs_ = true;
-  env_.SetPlan([](const test::FaultCall& /*call*/) { return test::Fault::kFail; });
+  env_.SetPlan([this](const test::FaultCall& /*call*/) {
+    has_blocked_ = true;
+    return test::Fault::kFail;
+  });
 }
 
 std::string MemberDisk::Corrupt() {
@@ -96,10 +99,14 @@ std::string MemberDisk::Corrupt() {
 }
 
 void MemberDisk::Replace() {
-  hangs_ = false;
+  hangs_ = has_blocked_ = false;
   Mend();
   if (intact_) files_.Write(intact_->path, intact_->bytes);
   intact_.reset();
+}
+
+bool MemberDisk::HasPlugin(const std::string& sha256) const {
+  return files_.Stat(JoinPath(kPluginDirectory, sha256)).has_value();
 }
 
 bool MemberDisk::Explains(const Error& error) const {

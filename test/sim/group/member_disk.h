@@ -11,6 +11,7 @@
 namespace mr::sim {
 
 inline const std::string kMemberDirectory = "/coord";
+inline const std::string kPluginDirectory = "/plugins";
 
 class MemberDisk {
  public:
@@ -39,6 +40,9 @@ class MemberDisk {
   // Whether the faults above justify that the member ends with this error.
   bool Explains(const Error& error) const;
 
+  bool has_blocked() const { return has_blocked_; }  // a call was made that would hang
+  bool HasPlugin(const std::string& sha256) const;
+
   // The member cannot run until Replace.
   bool is_lost() const { return hangs_ || intact_.has_value(); }
   bool is_healthy() const { return !is_lost() && !fails_; }
@@ -50,10 +54,11 @@ class MemberDisk {
   };
 
   World& world_;
-  test::MemoryEnv files_;
+  mutable test::MemoryEnv files_;
   test::FaultEnv env_{files_};
   bool fails_ = false;
   bool hangs_ = false;
+  bool has_blocked_ = false;
   std::optional<File> intact_;  // the damaged file as it was, until the member starts without it
 };
 

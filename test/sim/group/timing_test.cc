@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/logging.h"
+#include "common/wire/codec.h"
 #include "test/sim/group/load.h"
 
 namespace mr::sim {
@@ -87,11 +88,46 @@ TEST(GroupTiming, LeaderFrozenFor5s_IsReplacedWithin2sAndRejoins) {
   });
 }
 
+// So its sender need not ask again and again, with pauses that delay the next assignment.
+TEST(GroupTiming, RequestDuringAnElection_IsAnsweredWhenItIsOver) {
+  ForEachSeed([](Cast& cast, uint64_t seed) {
+    cast.group.StopLosingMessages();
+    cast.group.member(cast.first).Kill();
+    cast.group.RunFor(milliseconds(250));
+
+    std::optional<wire::ResponseBody> answer;
+    cast.group.member(cast.follower(seed))
+        .Receive({wire::Encode(wire::Request{})}, [&](const std::string& bytes) {
+          answer = wire::Decode<wire::Response>(bytes).value().body;
+        });
+
+    ASSERT_TRUE(cast.group.RunUntil(seconds(1), [&] { return answer.has_value(); }));
+    const auto* elsewhere = std::get_if<wire::NotLeaderResponse>(&*answer);
+    EXPECT_TRUE(elsewhere == nullptr || !elsewhere->endpoint.empty());
+    EXPECT_TRUE(elsewhere == nullptr || !elsewhere->endpoint.ends_with(std::to_string(cast.first)));
+  });
+}
+
+TEST(GroupTiming, MemberWithoutAMajority_SoonSaysThatThereIsNoLeader) {
+  ForEachSeed([](Cast& cast, uint64_t seed) {
+    cast.group.member(cast.first).Kill();
+    cast.group.member(cast.follower(seed + 1)).Kill();
+    cast.group.RunFor(milliseconds(250));
+
+    bool is_answered = false;
+    cast.group.member(cast.follower(seed))
+        .Receive({wire::Encode(wire::Request{})}, [&](const std::string&) { is_answered = true; });
+
+    EXPECT_TRUE(cast.group.RunUntil(milliseconds(1100), [&] { return is_answered; }));
+  });
+}
+
 // In an idle group, a dead member's log is as long as any. A hand-over to it would time out.
 TEST(GroupTiming, HandOver_SkipsAMemberThatDoesNotAnswer) {
   ForEachSeed([](Cast& cast, uint64_t seed) {
     cast.load.End();
     cast.group.RunFor(seconds(30));  // the leases of the stopped workers expire
+    cast.group.StopLosingMessages();
     cast.group.member(cast.follower(seed)).Kill();
     cast.group.RunFor(seconds(1));
 
@@ -101,6 +137,28 @@ TEST(GroupTiming, HandOver_SkipsAMemberThatDoesNotAnswer) {
     ASSERT_TRUE(cast.group.RunUntil(milliseconds(200), [&] { return !first.up(); }));
     first.Start();  // the new leader needs it for a majority
     EXPECT_TRUE(cast.ElectsAnother(milliseconds(200)));
+  });
+}
+
+// Otherwise damage to a follower's last entries would look like a torn write.
+TEST(GroupTiming, IdleGroup_EachMemberWritesTheFenceOfItsLog) {
+  ForEachSeed([](Cast& cast, uint64_t /*seed*/) {
+    cast.load.End();
+    cast.group.RunFor(seconds(30));  // the leases of the stopped workers expire
+    for (const uint64_t node : cast.group.nodes())
+      EXPECT_TRUE(cast.group.member(node).is_log_tidy()) << node;
+  });
+}
+
+TEST(GroupTiming, LeaderWhoseClockStands_IsReplacedWithin2sAndRejoins) {
+  ForEachSeed([](Cast& cast, uint64_t /*seed*/) {
+    cast.load.End();
+    cast.group.member(cast.first).SetClockSpeed(0);
+
+    ASSERT_TRUE(cast.ElectsAnother(seconds(2)));
+
+    cast.group.member(cast.first).SetClockSpeed(MemberClock::kRightSpeed);
+    EXPECT_TRUE(cast.FirstRejoins(seconds(1)));
   });
 }
 
