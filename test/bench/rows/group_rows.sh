@@ -64,7 +64,7 @@ await_assignment_after() {
 # fail_over idle|busy: how long it takes from the leader's death to the next assignment. busy: while a
 # client submits a large job.
 fail_over() {
-  local killed begun job submission
+  local killed begun job submission pages page _
   ((++outputs))
   # One short task after the other, so that there is always one to assign.
   job=$("$bin/mrsubmit" run --no-config -q -c "$endpoint" --detach grep "$work/group-input" \
@@ -72,9 +72,9 @@ fail_over() {
   find_leader
   await_assignment_after $((term - 1))
   if [[ $1 == busy ]]; then
-    "$peers/big_submission" "$endpoint" "$large" >"$work/submission.log" 2>&1 &
+    exec {pages}< <(exec "$peers/big_submission" "$endpoint" "$large" --alone 2>"$work/submission.log")
     submission=$!
-    sleep "0.$((RANDOM % 9 + 1))"  # at any point of it
+    for ((page = RANDOM % (large / 4096); page >= 0; --page)); do read -r -u "$pages" _; done # at any point of it
   fi
   killed=$leader
   ! assigned_after "$term" || stop "B9: the leader has changed by itself" 1
@@ -82,7 +82,10 @@ fail_over() {
   kill -KILL -- "-${members[killed]}"
   await_assignment_after "$term"
   sample B9 "$1" "$(seconds_since "$begun")"
-  [[ $1 != busy ]] || wait "$submission" || stop "B9: the submission was lost: $(tail -1 "$work/submission.log")" 1
+  if [[ $1 == busy ]]; then
+    wait "$submission" || stop "B9: the submission was lost: $(tail -1 "$work/submission.log")" 1
+    exec {pages}<&-
+  fi
   start_member "$killed"
   "$bin/mrsubmit" kill --no-config -q -c "$endpoint" "$job" >/dev/null 2>&1 </dev/null || true
 }
@@ -90,7 +93,7 @@ fail_over() {
 row_B9() {
   local count seconds=5 times=$((runs * 4)) rounds=$runs round figures name outputs=0 large=500000
   local -a members
-  [[ $size != quick ]] || seconds=2 times=4 rounds=1 large=50000
+  [[ $size != quick ]] || seconds=2 times=2 rounds=1 large=50000
   for count in 1 3 5; do
     for ((round = 1; round <= rounds; ++round)); do
       rm -rf "$work/replicas" && mkdir "$work/replicas"
@@ -108,8 +111,8 @@ row_B9() {
     fail_over idle
   done
   stop_cluster
-  for ((round = 1; round <= rounds; ++round)); do
-    say "B9: fail-over during a submission, $round of $rounds"
+  for ((round = 1; round <= times; ++round)); do
+    say "B9: fail-over during a submission, $round of $times"
     rm -rf "$work"/state-* "$work"/cluster-*.json "$work"/group-out-*
     start_group
     fail_over busy
