@@ -10,6 +10,13 @@ constexpr Duration kFetchAnswerTimeout = std::chrono::seconds(3);
 constexpr Duration kRefusedPause = std::chrono::milliseconds(5);
 constexpr Duration kErrorPause = std::chrono::milliseconds(200);
 
+// If the member does not lead, the worker's other requests find the one that does.
+bool IsTemporary(const wire::ResponseBody& response) {
+  const auto* error = std::get_if<wire::ErrorResponse>(&response);
+  if (error == nullptr) return std::holds_alternative<wire::NotLeaderResponse>(response);
+  return error->code == ErrorCode::kUnavailable || error->code == ErrorCode::kTimeout;
+}
+
 }  // namespace
 
 std::optional<wire::GetBlobRequest> PluginFetcher::Next(Time now) {
@@ -38,13 +45,12 @@ std::optional<PluginFetcher::Finished> PluginFetcher::OnResponse(
   if (waiting_.empty() || !asked_) return std::nullopt;
   asked_ = false;
   ask_at_ = now;
-  if (const auto* error = std::get_if<wire::ErrorResponse>(&response)) {
-    if (error->code == ErrorCode::kUnavailable || error->code == ErrorCode::kTimeout) {
-      ask_at_ = now + kErrorPause;
-      return std::nullopt;
-    }
-    return Finish(Fail(error->code, error->text));
+  if (IsTemporary(response)) {
+    ask_at_ = now + kErrorPause;
+    return std::nullopt;
   }
+  if (const auto* error = std::get_if<wire::ErrorResponse>(&response))
+    return Finish(Fail(error->code, error->text));
   const auto* piece = std::get_if<wire::GetBlobResponse>(&response);
   if (piece == nullptr)
     return Finish(Fail(ErrorCode::kInternal,

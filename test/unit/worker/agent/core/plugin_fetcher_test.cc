@@ -30,6 +30,9 @@ TEST(PluginFetcher, OnResponse_ErrorsEndOrRetry) {
   EXPECT_FALSE(fetcher.OnResponse(now, wire::ErrorResponse{ErrorCode::kUnavailable, "later"}));
   now += std::chrono::seconds(1);
   ASSERT_TRUE(fetcher.Next(now));
+  EXPECT_FALSE(fetcher.OnResponse(now, wire::NotLeaderResponse{}));
+  now += std::chrono::seconds(1);
+  ASSERT_TRUE(fetcher.Next(now));
   const auto finished = fetcher.OnResponse(now, wire::ErrorResponse{ErrorCode::kNotFound, "none"});
   ASSERT_TRUE(finished);
   EXPECT_EQ(finished->bytes.error().code, ErrorCode::kNotFound);
