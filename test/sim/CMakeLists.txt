@@ -31,7 +31,7 @@ mr_simulate(all_disks_damaged --members 3 --workers 4 --corrupt 3)
 mr_simulate(hand_overs --members 3 --hand-over 0.2 --stop-all 0.05)
 mr_simulate(upgrade --members 3 --mix old=1.0,new=HEAD --upgrade rolling)
 # This run must fail: a leader that is busy for 8 s hands over. No other fault is needed for that.
-add_test(NAME simulation_shrinks COMMAND mr_sim --members 3 --slow-step 8s --expect-terms 1 --seeds 5 --failures 1)
+add_test(NAME simulation_shrinks COMMAND mr_sim --members 3 --slow-step 8s --expect-terms 1 --first 2 --seeds 5 --failures 1)
 set_tests_properties(simulation_shrinks PROPERTIES LABELS "scenario" TIMEOUT 600
   PASS_REGULAR_EXPRESSION "smallest: [^\n]* --slow-step 8s --only slow_step_ms --seed")
 
