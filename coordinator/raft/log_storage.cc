@@ -223,11 +223,8 @@ Status LogStorage::RecoverTail(const ScannedLog& log, Recovered& recovered) {
   }
   // What was read may exist only in the page cache.
   unsynced_ = true;
-  if (recovered.snapshot.index.value > 0 && !Has(recovered.snapshot)) {
-    RestartAt(recovered.snapshot);
-    MR_RETURN_IF_ERROR(AppendMark(RecordType::kSnapshotMark, kRestartMark, recovered.snapshot));
-  }
-  return {};
+  if (recovered.snapshot.index.value == 0 || Has(recovered.snapshot)) return {};
+  return RestartAt(recovered.snapshot);
 }
 
 // Removes temporary files that a crash left.
@@ -403,10 +400,9 @@ Status LogStorage::AdoptSnapshot(const SnapshotMeta& meta, uint64_t bytes) {
   // The leader has sent a newer one while this one was written.
   if (!snapshots_.empty() && meta.index < snapshots_.back().index)
     return Keep(env_.RemoveFile(JoinPath(Path("snap"), SnapshotName(meta))));
-  const bool restart = !Has(meta);
-  if (restart) RestartAt(meta);
-  MR_RETURN_IF_ERROR(Keep(
-      AppendMark(RecordType::kSnapshotMark, restart ? kRestartMark : EntryKind::kCommand, meta)));
+  MR_RETURN_IF_ERROR(Keep(Has(meta)
+                              ? AppendMark(RecordType::kSnapshotMark, EntryKind::kCommand, meta)
+                              : RestartAt(meta)));
   MR_RETURN_IF_ERROR(Sync());
   if (snapshots_.empty() || snapshots_.back() != meta) snapshots_.push_back(meta);
   snapshot_bytes_ = bytes;
@@ -442,10 +438,13 @@ void LogStorage::NoteEntry(Index index, Term term) {
   last_term_ = term;
 }
 
-void LogStorage::RestartAt(const SnapshotMeta& meta) {
+// The mark comes first: if it begins a segment, that segment's header must name the old last entry.
+Status LogStorage::RestartAt(const SnapshotMeta& meta) {
+  MR_RETURN_IF_ERROR(AppendMark(RecordType::kSnapshotMark, kRestartMark, meta));
   last_index_ = meta.index;
   last_term_ = meta.term;
   terms_ = {{meta.index, meta.term}};
+  return {};
 }
 
 bool LogStorage::Has(const SnapshotMeta& meta) const {

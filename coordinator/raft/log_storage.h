@@ -99,7 +99,7 @@ class LogStorage {
   Status WriteBuffer();
   Status CollectGarbage();
   void NoteEntry(Index index, Term term);
-  void RestartAt(const SnapshotMeta& meta);
+  Status RestartAt(const SnapshotMeta& meta);
   bool Has(const SnapshotMeta& meta) const;
   Status Keep(Status status);  // makes the first error sticky
   uint32_t NextSalt();

@@ -516,5 +516,29 @@ TEST(LogFormat, GoldenBytes) {
             "state");
 }
 
+// The snapshot's mark may be the record that begins a new segment. After a crash, it is the next
+// start that writes the mark.
+TEST(LogStorage, SnapshotFromBeyondTheLog_IsReadBackHoweverFullTheSegmentIs) {
+  const SnapshotMeta meta{{40}, {4}};
+  for (const bool crashes : {false, true}) {
+    for (size_t filler = 700; filler < 900; filler += 8) {
+      SCOPED_TRACE(StrCat("crashes ", crashes, ", filler ", filler));
+      MemoryEnv env;
+      Recovered found;
+      {
+        const auto storage = LogStorage::Open(env, kDirectory, Small(), found).value();
+        ASSERT_TRUE(AppendStep(MakeEntries(1, 1, 1, std::string(filler, 'x'))).run(*storage));
+        ASSERT_TRUE(crashes ? storage->WriteSnapshot(meta, "state")
+                            : storage->SaveSnapshot(meta, "state"));
+      }
+      for (int start = 0; start < 2; ++start) {
+        const auto storage = LogStorage::Open(env, kDirectory, Small(), found);
+        ASSERT_TRUE(storage.has_value()) << storage.error().text;
+        EXPECT_EQ(found.snapshot, meta);
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace mr::raft
