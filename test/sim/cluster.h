@@ -119,6 +119,7 @@ class Cluster final : public Surroundings {
   void TellAgain(uint64_t request_id, const wire::RequestBody& body);
   void Drain();
   void PutBack(const std::string& worker);
+  void WatchDrain(const std::string& worker);
   void KillAttempt();
   void Set();
   void Look();

@@ -53,17 +53,20 @@ void Cluster::Drain() {
                [this, worker] { PutBack(worker); });
 }
 
-// Looks at the result later: a late copy of the first request may have taken the worker out again.
 void Cluster::PutBack(const std::string& worker) {
   Tell(wire::DrainRequest{worker, true, ""}, true);
+  WatchDrain(worker);
+}
+
+// The request to drain may still be on its way, and take effect after the undo. The operator then
+// asks for the workers first, so that the judge can tell this from an undo that was lost.
+void Cluster::WatchDrain(const std::string& worker) {
   world_.After(std::chrono::seconds(10), nullptr, [this, worker] {
-    const std::vector<wire::WorkerView> workers = coordinator_->core() != nullptr
-                                                      ? coordinator_->core()->ClusterView().workers
-                                                      : std::vector<wire::WorkerView>();
-    const bool back = std::any_of(workers.begin(), workers.end(), [&](const auto& view) {
-      return view.name == worker && !view.taken_out;
-    });
-    if (!back) PutBack(worker);
+    const auto& marks = coordinator_->state().workers;
+    const auto mark = marks.find(worker);
+    if (mark == marks.end() || !mark->second.drained) return WatchDrain(worker);
+    Tell(wire::GetClusterRequest{}, true);
+    world_.After(kPatience, nullptr, [this, worker] { PutBack(worker); });
   });
 }
 
