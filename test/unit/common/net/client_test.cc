@@ -184,8 +184,12 @@ TEST(Client, Call_OutlivesAServerThatDiesWithTheRequest) {
   const std::string endpoint = first->endpoint();
   auto client = MakeClient(context, endpoint);
   Result<wire::ResponseBody> answer;
-  std::thread caller([&] { answer = client->Call(wire::GetClusterRequest{}, kPatience); });
-  while (!taken) std::this_thread::yield();
+  std::atomic<bool> returned{false};
+  std::thread caller([&] {
+    answer = client->Call(wire::GetClusterRequest{}, kPatience);
+    returned = true;
+  });
+  while (!taken && !returned) std::this_thread::yield();
   first.reset();
 
   ServerThread second(context, endpoint, [](const std::string& bytes) {
