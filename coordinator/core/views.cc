@@ -34,16 +34,24 @@ uint64_t FractionOf(uint64_t whole, uint64_t done, uint64_t total) {
                                (static_cast<double>(done) / static_cast<double>(total)));
 }
 
+// The input of the completed reduces. The tasks of an ended job are packed, and a list of jobs
+// should not unpack them: so this looks at them only if some are completed and some are not.
+uint64_t ReducedBytes(const JobEntry& job) {
+  if (job.reduces_completed == 0) return 0;
+  if (job.reduces_completed == job.reduces.size()) return job.partitions.all_bytes;
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < job.reduces.size(); ++i) {
+    if (job.reduces[i].completion) bytes += job.partitions.bytes[i];
+  }
+  return bytes;
+}
+
 void FillBytes(const JobEntry& job, const JobRun& run, wire::JobView& view) {
   view.map.bytes_total = run.input_bytes;
   view.map.bytes_done = run.input_bytes_done;
   view.shuffle.bytes_total = job.partitions.all_bytes;
   view.reduce.bytes_total = job.partitions.all_bytes;
-  for (size_t i = 0; i < job.reduces.size(); ++i) {
-    if (!job.reduces[i].completion) continue;
-    view.shuffle.bytes_done += job.partitions.bytes[i];
-    view.reduce.bytes_done += job.partitions.bytes[i];
-  }
+  view.shuffle.bytes_done = view.reduce.bytes_done = ReducedBytes(job);
   for (const TaskId& id : run.pool.running_tasks()) {
     if (id.phase == Phase::kFinish) continue;
     // If a task has two attempts, the one with more progress counts.

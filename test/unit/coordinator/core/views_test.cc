@@ -56,6 +56,21 @@ TEST_F(ViewsTest, JobView_CountsAtMostThePartitionAsFetched) {
   EXPECT_EQ(View().reduce.bytes_done, 30u);
 }
 
+TEST(Views, JobView_CountsTheInputOfCompletedReduces_WithoutUnpackingThemAtTheEnd) {
+  test::CoreParts parts;
+  const JobId id = parts.Submit(test::MakeSpec(1, 2));
+  const WorkerId a = parts.Register("a");
+  parts.Succeed(*parts.Ask(a));  // 10 bytes for each reduce
+  parts.Succeed(*parts.Ask(a));
+  EXPECT_EQ(MakeJobView(parts.core, id, false).reduce.bytes_done, 10u);
+  parts.Succeed(*parts.Ask(a));
+
+  const auto& reduces = parts.core.JobOf(id).reduces;
+  reduces.Pack();
+  EXPECT_EQ(MakeJobView(parts.core, id, false).reduce.bytes_done, 20u);
+  EXPECT_EQ(reduces.Pack(), 0u) << "the view has unpacked the tasks";
+}
+
 TEST_F(ViewsTest, JobView_QueuedJob_NamesTheLargestWorkerThatIsLeft) {
   wire::JobSpec wide = test::MakeSpec(1, 1);
   wide.config.slots_per_task = 16;
