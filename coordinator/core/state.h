@@ -198,7 +198,7 @@ struct State {
   std::map<JobId, JobEntry> jobs;
   // (client, request id), while in history
   std::map<std::pair<uint64_t, uint64_t>, JobId> by_request;
-  // The latest requests that have changed a job or drained a worker, oldest first.
+  // The latest requests that must not act twice (set, drain, kill, gc), oldest first.
   static constexpr size_t kRememberedChanges = 1000;
   std::vector<wire::RequestKey> changes;
   uint64_t last_job = 0;

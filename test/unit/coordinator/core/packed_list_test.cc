@@ -15,6 +15,23 @@
 namespace mr::coordinator {
 namespace {
 
+// Counts its copies.
+struct Counted {
+  static inline size_t copies = 0;
+  Counted() = default;
+  Counted(const Counted&) { ++copies; }
+  Counted& operator=(const Counted&) = default;
+};
+
+}  // namespace
+
+template <>
+std::vector<Counted> UnpackElements(std::string_view) {
+  return {};  // never packed
+}
+
+namespace {
+
 constexpr size_t kSize = 2 * PackedList<TaskEntry>::kBlock + 7;
 constexpr uint32_t kReducers = 10;
 
@@ -92,6 +109,20 @@ TEST(PackedList, Copy_CanBeReadWhileTheOriginalChanges) {
   for (TaskEntry& entry : list) entry = {};
   list = PackedList<TaskEntry>();
   reader.join();
+}
+
+// A new leader copies the whole state before it answers anybody.
+TEST(PackedList, Copy_TakesOnlyTheBlocksThatAreUsed) {
+  constexpr size_t kBlock = PackedList<Counted>::kBlock;
+  PackedList<Counted> list;
+  list.resize(100 * kBlock);
+  Counted::copies = 0;
+
+  const PackedList<Counted> copy = list;
+  EXPECT_EQ(Counted::copies, 0u);
+  (void)copy[0];
+  (void)list[kBlock];
+  EXPECT_EQ(Counted::copies, 2 * kBlock);
 }
 
 // References into it must remain valid.
