@@ -1,5 +1,7 @@
 #include "test/sim/network.h"
 
+#include <utility>
+
 namespace mr::sim {
 
 using std::chrono::microseconds;
@@ -15,8 +17,9 @@ void Network::Send(HostId from, HostId to, std::function<void()> arrive) {
     const Duration on_the_way = random.Chance(delay)
                                     ? world_.Uniform(milliseconds(10), milliseconds(5000))
                                     : world_.Uniform(microseconds(100), milliseconds(3));
-    world_.After(on_the_way, nullptr, [this, from, to, arrive] {
-      if (Reaches(from, to)) arrive();
+    auto message = copy + 1 < copies ? arrive : std::exchange(arrive, nullptr);
+    world_.After(on_the_way, nullptr, [this, from, to, message = std::move(message)] {
+      if (Reaches(from, to)) message();
     });
   }
 }

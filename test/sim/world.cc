@@ -1,5 +1,6 @@
 #include "test/sim/world.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
@@ -14,13 +15,15 @@ constexpr size_t kProblemsKept = 20;
 }  // namespace
 
 void World::After(Duration delay, const LifePtr& life, std::function<void()> what) {
-  due_.push({elapsed_ + delay, scheduled_++, life, std::move(what)});
+  due_.push_back({elapsed_ + delay, scheduled_++, life, std::move(what)});
+  std::push_heap(due_.begin(), due_.end());
 }
 
 bool World::Step() {
   if (due_.empty()) return false;
-  Due due = due_.top();
-  due_.pop();
+  std::pop_heap(due_.begin(), due_.end());
+  Due due = std::move(due_.back());
+  due_.pop_back();
   elapsed_ = due.at;
   ++events_;
   if (due.life == nullptr) {

@@ -7,7 +7,6 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <queue>
 #include <string>
 #include <vector>
 
@@ -79,7 +78,7 @@ class World {
   uint64_t scheduled_ = 0;
   uint64_t events_ = 0;
   uint64_t trace_hash_ = 0;
-  std::priority_queue<Due> due_;
+  std::vector<Due> due_;  // a heap; a priority_queue would copy each event with its message
   std::vector<std::string> problems_;
 };
 

@@ -6,9 +6,8 @@
 
 namespace mr::coordinator::test {
 
-void Invariants::Require(bool holds, const std::string& rule) {
-  if (!holds) problems_.push_back(rule);
-}
+// A macro, so that the text is made only if the rule is broken: the checks run after every step.
+#define REQUIRE(holds, text) ((holds) ? void() : problems_.push_back(text))
 
 void Invariants::Check(const Actions& actions, const CoordinatorCore& core) {
   for (const wire::Record& record : actions.records) OnRecord(record);
@@ -22,7 +21,7 @@ void Invariants::Check(const Actions& actions, const CoordinatorCore& core) {
   CheckShares(core);
   CheckDeaths();
   const std::string idle = core.FindIdleMatch();
-  Require(idle.empty(), idle);
+  REQUIRE(idle.empty(), idle);
 }
 
 // Each granted change leaves one line. A job that is killed twice leaves only one.
@@ -48,7 +47,7 @@ void Invariants::CheckTrail(const Actions& actions) {
         return line.refusal.empty() && line.request != "gc" && !line.request.ends_with(" plugin");
       });
   const auto changes = submissions + answers;
-  Require(lines >= changes && lines <= changes + kills,
+  REQUIRE(lines >= changes && lines <= changes + kills,
           StrCat("the audit trail has ", lines, " lines for ", changes, " changes and ", kills,
                  " kills"));
 }
@@ -78,7 +77,7 @@ bool Invariants::MustFail(const TaskId& task) const {
 void Invariants::CheckDeaths() {
   for (const TaskId& task : std::exchange(just_died_, {})) {
     const JobModel& job = jobs_.at(task.job);
-    Require(!MustFail(task) || convicted_.contains(task) || job.ended || job.unsuccessful,
+    REQUIRE(!MustFail(task) || convicted_.contains(task) || job.ended || job.unsuccessful,
             StrCat(ToString(task), " was not failed for the deaths of its workers"));
   }
 }
@@ -87,12 +86,12 @@ void Invariants::CheckReplay(const CoordinatorCore& core) {
   State replayed;
   for (const wire::Record& record : records_) {
     const Status valid = Validate(replayed, record);
-    Require(valid.has_value(), StrCat("replay refuses ", Brief(record)));
+    REQUIRE(valid.has_value(), StrCat("replay refuses ", Brief(record)));
     if (valid) Apply(replayed, record);
   }
-  Require(replayed == core.state(), "the replayed records give a different state");
+  REQUIRE(replayed == core.state(), "the replayed records give a different state");
   const Result<State> copy = DecodeState(EncodeState(core.state()));
-  Require(copy && *copy == core.state(), "a decoded snapshot gives a different state");
+  REQUIRE(copy && *copy == core.state(), "a decoded snapshot gives a different state");
 }
 
 void Invariants::OnRecord(const wire::Record& record) {
@@ -114,9 +113,9 @@ void Invariants::OnRecord(const wire::Record& record) {
   } else if (const auto* map = std::get_if<wire::MapCompleted>(&record.body)) {
     const TaskId task = map->attempt.task;
     JobModel& job = jobs_[task.job];
-    Require(!job.ended && !job.map_winner.contains(task.index), StrCat("a second winner: ", text));
+    REQUIRE(!job.ended && !job.map_winner.contains(task.index), StrCat("a second winner: ", text));
     if (job.reduces == 0) {
-      Require(granted_[task] == map->attempt, StrCat("committed without the grant: ", text));
+      REQUIRE(granted_[task] == map->attempt, StrCat("committed without the grant: ", text));
       ++commits_[task];
     }
     job.map_winner[task.index] = map->attempt;
@@ -125,29 +124,29 @@ void Invariants::OnRecord(const wire::Record& record) {
     deaths_from_[task] = deaths_.size();
   } else if (const auto* lost = std::get_if<wire::MapOutputLost>(&record.body)) {
     JobModel& job = jobs_[lost->attempt.task.job];
-    Require(job.map_winner[lost->attempt.task.index] == lost->attempt,
+    REQUIRE(job.map_winner[lost->attempt.task.index] == lost->attempt,
             StrCat("lost an output that had not won: ", text));
-    Require(job.reduces > 0, StrCat("a published output was lost: ", text));
+    REQUIRE(job.reduces > 0, StrCat("a published output was lost: ", text));
     job.map_winner.erase(lost->attempt.task.index);
     job.lost[lost->attempt.task.index] = {lost->attempt, job.counters[lost->attempt]};
     job.counters.erase(lost->attempt);
   } else if (const auto* grant = std::get_if<wire::CommitGrantedRecord>(&record.body)) {
-    Require(!granted_.contains(grant->attempt.task), StrCat("granted twice: ", text));
+    REQUIRE(!granted_.contains(grant->attempt.task), StrCat("granted twice: ", text));
     granted_[grant->attempt.task] = grant->attempt;
   } else if (const auto* revoked = std::get_if<wire::CommitRevoked>(&record.body)) {
-    Require(commits_[revoked->attempt.task] == 0, StrCat("revoked after the commit: ", text));
+    REQUIRE(commits_[revoked->attempt.task] == 0, StrCat("revoked after the commit: ", text));
     granted_.erase(revoked->attempt.task);
   } else if (const auto* reduce = std::get_if<wire::ReduceCommitted>(&record.body)) {
     const TaskId task = reduce->attempt.task;
     JobModel& job = jobs_[task.job];
-    Require(!job.ended && !job.reduce_winner.contains(task.index),
+    REQUIRE(!job.ended && !job.reduce_winner.contains(task.index),
             StrCat("a second winner: ", text));
-    Require(granted_[task] == reduce->attempt, StrCat("committed without the grant: ", text));
+    REQUIRE(granted_[task] == reduce->attempt, StrCat("committed without the grant: ", text));
     job.reduce_winner[task.index] = reduce->attempt;
     job.counters[reduce->attempt] = reduce->counters;
     ++commits_[task];
   } else if (const auto* paused = std::get_if<wire::JobPaused>(&record.body)) {
-    Require(!jobs_[paused->job].paused, StrCat("paused twice: ", text));
+    REQUIRE(!jobs_[paused->job].paused, StrCat("paused twice: ", text));
     jobs_[paused->job].paused = true;
   } else if (const auto* changed = std::get_if<wire::JobChanged>(&record.body)) {
     if (!changed->plugin_sha256) return;
@@ -158,7 +157,7 @@ void Invariants::OnRecord(const wire::Record& record) {
       }
     }
   } else if (const auto* died = std::get_if<wire::WorkerDied>(&record.body)) {
-    Require(!died->alone || died->tasks.size() == 1,
+    REQUIRE(!died->alone || died->tasks.size() == 1,
             StrCat("alone, but with several tasks: ", text));
     deaths_.push_back(*died);
     just_died_ = died->tasks;
@@ -169,20 +168,20 @@ void Invariants::OnRecord(const wire::Record& record) {
     }
   } else if (const auto* failed = std::get_if<wire::AttemptFailed>(&record.body)) {
     if (failed->failure.cause != wire::FailureCause::kKilledWorker) return;
-    Require(MustFail(failed->attempt.task), StrCat("convicted without enough deaths: ", text));
+    REQUIRE(MustFail(failed->attempt.task), StrCat("convicted without enough deaths: ", text));
     convicted_.insert(failed->attempt.task);
   } else if (const auto* ended = std::get_if<wire::JobEnded>(&record.body)) {
-    Require(!jobs_[ended->job].ended, StrCat("ended twice: ", text));
+    REQUIRE(!jobs_[ended->job].ended, StrCat("ended twice: ", text));
     jobs_[ended->job].ended = true;
   } else if (const auto* given_up = std::get_if<wire::TaskGivenUp>(&record.body)) {
     const TaskId task = given_up->task;
     JobModel& job = jobs_[task.job];
-    Require(!job.ended && job.given_up.insert(task).second, StrCat("given up twice: ", text));
-    Require(!granted_.contains(task), StrCat("given up with a grant: ", text));
-    Require(!(task.phase == Phase::kMap ? job.map_winner : job.reduce_winner).contains(task.index),
+    REQUIRE(!job.ended && job.given_up.insert(task).second, StrCat("given up twice: ", text));
+    REQUIRE(!granted_.contains(task), StrCat("given up with a grant: ", text));
+    REQUIRE(!(task.phase == Phase::kMap ? job.map_winner : job.reduce_winner).contains(task.index),
             StrCat("a winner is given up: ", text));
     const uint64_t all = task.phase == Phase::kMap ? job.maps : job.reduces;
-    Require(job.GivenUp(task.phase) * 1000 <= all * job.max_failed_permille,
+    REQUIRE(job.GivenUp(task.phase) * 1000 <= all * job.max_failed_permille,
             StrCat("more tasks are given up than allowed: ", text));
   } else if (const auto* finishing = std::get_if<wire::JobFinishing>(&record.body)) {
     JobModel& job = jobs_[finishing->job];
@@ -191,7 +190,7 @@ void Invariants::OnRecord(const wire::Record& record) {
     const bool all = job.reduces == 0
                          ? job.map_winner.size() + job.GivenUp(Phase::kMap) == job.maps
                          : job.reduce_winner.size() + job.GivenUp(Phase::kReduce) == job.reduces;
-    Require(!finishing->success || all, StrCat("success before every task was completed: ", text));
+    REQUIRE(!finishing->success || all, StrCat("success before every task was completed: ", text));
     if (!finishing->success) return;
     for (const auto& [map, winner] : job.lost) {
       job.map_winner[map] = winner.first;
@@ -203,7 +202,7 @@ void Invariants::OnRecord(const wire::Record& record) {
 
 void Invariants::OnReply(const wire::Response& response, const CoordinatorCore& core) {
   if (const auto* work = std::get_if<wire::WorkResponse>(&response.body)) {
-    Require(!work->assignments.empty() == (work->verdict == wire::WorkVerdict::kAssigned),
+    REQUIRE(!work->assignments.empty() == (work->verdict == wire::WorkVerdict::kAssigned),
             "the verdict does not match the assignment");
     for (const wire::Assignment& assignment : work->assignments) OnAssignment(assignment);
     for (const wire::SourceUpdate& update : work->updates)
@@ -212,7 +211,7 @@ void Invariants::OnReply(const wire::Response& response, const CoordinatorCore& 
   } else if (const auto* report = std::get_if<wire::ReportResponse>(&response.body)) {
     for (const AttemptId& attempt : report->commit_granted) {
       const auto granted = granted_.find(attempt.task);
-      Require(granted != granted_.end() && granted->second == attempt,
+      REQUIRE(granted != granted_.end() && granted->second == attempt,
               StrCat(ToString(attempt), " got a grant that is not recorded"));
     }
   }
@@ -221,25 +220,25 @@ void Invariants::OnReply(const wire::Response& response, const CoordinatorCore& 
 void Invariants::OnAssignment(const wire::Assignment& assignment) {
   const AttemptId& id = assignment.attempt;
   JobModel& job = jobs_[id.task.job];
-  Require(!job.ended, StrCat(ToString(id), " was assigned after the end of its job"));
+  REQUIRE(!job.ended, StrCat(ToString(id), " was assigned after the end of its job"));
   // A repeated assignment after a lost answer is not a new start; a backup may have started since.
   if (started_.insert(id).second) {
     just_started_.push_back(id);
     const auto newest = newest_.find(id.task);
-    Require(newest == newest_.end() || std::pair(id.epoch, id.number) >
+    REQUIRE(newest == newest_.end() || std::pair(id.epoch, id.number) >
                                            std::pair(newest->second.epoch, newest->second.number),
             StrCat(ToString(id), " was started after a later attempt"));
-    Require(!job.paused, StrCat(ToString(id), " was started while its job was paused"));
+    REQUIRE(!job.paused, StrCat(ToString(id), " was started while its job was paused"));
     newest_[id.task] = id;
   }
-  Require(!job.given_up.contains(id.task),
+  REQUIRE(!job.given_up.contains(id.task),
           StrCat(ToString(id), " was assigned after its task was given up"));
   if (assignment.earlier) OnEarlier(id, *assignment.earlier);
   if (id.task.phase == Phase::kMap) {
-    Require(!job.map_winner.contains(id.task.index),
+    REQUIRE(!job.map_winner.contains(id.task.index),
             StrCat(ToString(id), " was assigned for a completed task"));
   } else if (const auto* work = std::get_if<wire::ReduceWork>(&assignment.work)) {
-    Require(!job.reduce_winner.contains(id.task.index),
+    REQUIRE(!job.reduce_winner.contains(id.task.index),
             StrCat(ToString(id), " was assigned for a completed task"));
     heard_[id].clear();
     OnSources(id, work->sources.list(), work->complete);
@@ -253,15 +252,15 @@ void Invariants::OnSources(const AttemptId& reduce, const std::vector<wire::MapO
   JobModel& job = jobs_[reduce.task.job];
   for (const wire::MapOutput& source : sources) {
     const auto winner = job.map_winner.find(source.attempt.task.index);
-    Require(winner != job.map_winner.end() && source.attempt == winner->second,
+    REQUIRE(winner != job.map_winner.end() && source.attempt == winner->second,
             StrCat(ToString(reduce), " fetches from a loser"));
     heard_[reduce].insert(source.attempt.task.index);
   }
   if (!complete) return;
-  Require(job.map_winner.size() + job.GivenUp(Phase::kMap) == job.maps,
+  REQUIRE(job.map_winner.size() + job.GivenUp(Phase::kMap) == job.maps,
           StrCat(ToString(reduce), " was told too early that all maps are completed"));
   for (const auto& [map, winner] : job.map_winner)
-    Require(heard_[reduce].contains(map), StrCat(ToString(reduce), " was never told of map ", map));
+    REQUIRE(heard_[reduce].contains(map), StrCat(ToString(reduce), " was never told of map ", map));
 }
 
 // No other attempt may run during a cleanup, because it could still write files.
@@ -269,7 +268,7 @@ void Invariants::CheckCleanup(const wire::Assignment& assignment, const Coordina
   const auto* finish = std::get_if<wire::FinishWork>(&assignment.work);
   if (finish == nullptr || finish->success) return;
   const auto run = core.runs().find(assignment.attempt.task.job);
-  Require(run == core.runs().end() || run->second.pool.attempt_count() <= 1,
+  REQUIRE(run == core.runs().end() || run->second.pool.attempt_count() <= 1,
           StrCat(ToString(assignment.attempt), " cleans up while attempts run"));
 }
 
@@ -279,24 +278,24 @@ void Invariants::OnEarlier(const AttemptId& id, const wire::EarlierOutput& earli
   const TaskId& source = earlier.attempt.task;
   JobModel& old = jobs_[source.job];
   const std::string what = StrCat(ToString(id), " takes over ", ToString(earlier.attempt));
-  Require(id.task.phase == Phase::kMap && source.phase == Phase::kMap,
+  REQUIRE(id.task.phase == Phase::kMap && source.phase == Phase::kMap,
           StrCat(what, ", which is not a map"));
-  Require(source.job == job.resumes, StrCat(what, " of a job that it does not resume"));
-  Require(old.ended && old.unsuccessful, StrCat(what, " of a job that may still need it"));
+  REQUIRE(source.job == job.resumes, StrCat(what, " of a job that it does not resume"));
+  REQUIRE(old.ended && old.unsuccessful, StrCat(what, " of a job that may still need it"));
   const auto winner = old.map_winner.find(source.index);
-  Require(winner != old.map_winner.end() && winner->second == earlier.attempt,
+  REQUIRE(winner != old.map_winner.end() && winner->second == earlier.attempt,
           StrCat(what, ", a loser"));
-  Require(source.index < old.plan.size() && id.task.index < job.plan.size() &&
+  REQUIRE(source.index < old.plan.size() && id.task.index < job.plan.size() &&
               old.plan[source.index] == job.plan[id.task.index] && job.reduces == old.reduces,
           StrCat(what, ", made from different input"));
 }
 
 void Invariants::CheckBounds(const CoordinatorCore& core) {
   for (const auto& [id, run] : core.runs()) {
-    Require(run.warnings.size() <= kMaxWarnings,
+    REQUIRE(run.warnings.size() <= kMaxWarnings,
             StrCat(ToString(id), " has ", run.warnings.size(), " warnings"));
   }
-  Require(core.logs().total_bytes() <= AttemptLogs::kMaxBytes,
+  REQUIRE(core.logs().total_bytes() <= AttemptLogs::kMaxBytes,
           StrCat(core.logs().total_bytes(), " bytes of logs are kept"));
 }
 
@@ -310,26 +309,26 @@ void Invariants::CheckQueues(const CoordinatorCore& core) {
   for (const Worker& worker : core.workers().workers()) {
     const auto queued = static_cast<uint32_t>(
         std::count_if(worker.running.begin(), worker.running.end(), is_queued));
-    Require(queued == worker.queued,
+    REQUIRE(queued == worker.queued,
             StrCat(worker.info.name, " has ", queued, " queued attempts, not ", worker.queued));
-    Require(queued <= 64 * worker.info.slots,
+    REQUIRE(queued <= 64 * worker.info.slots,
             StrCat("the queue of ", worker.info.name, " is long"));
   }
   for (const AttemptId& attempt : just_started_) {
     if (!core.runs().contains(attempt.task.job) || !is_queued(attempt)) continue;
     const std::string what = StrCat(ToString(attempt), " is queued");
     const JobEntry& job = core.state().At(attempt.task.job);
-    Require(attempt.task.phase == Phase::kMap, StrCat(what, ", but is not a map"));
-    Require(job.spec.config.max_running == 0, StrCat(what, " in spite of --max-running"));
+    REQUIRE(attempt.task.phase == Phase::kMap, StrCat(what, ", but is not a map"));
+    REQUIRE(job.spec.config.max_running == 0, StrCat(what, " in spite of --max-running"));
     for (const WorkerDeath& death : core.state().deaths) {
       for (const TaskId& task : death.tasks)
-        Require(task.job != job.id, StrCat(what, " while ", ToString(task), " is accused"));
+        REQUIRE(task.job != job.id, StrCat(what, " while ", ToString(task), " is accused"));
     }
     for (const Worker& worker : core.workers().workers()) {
       const bool can = worker.takes_tasks() && worker.trouble.empty() &&
                        worker.info.abi_major == 0 &&
                        core.runs().at(job.id).failure_groups.List(job).empty();
-      Require(!can || !worker.held || worker.held->free_slots == 0,
+      REQUIRE(!can || !worker.held || worker.held->free_slots == 0,
               StrCat(what, " while ", worker.info.name, " has nothing to do"));
     }
   }
@@ -382,7 +381,7 @@ void Invariants::CheckShares(const CoordinatorCore& core) {
                           run.failure_groups.List(other).empty() && core.state().deaths.empty() &&
                           options.max_slots_per_user == 0 &&
                           other.SlotsOf(Phase::kMap) <= job.SlotsOf(attempt.task.phase);
-      Require(!simple || slots[user_of(id)] / weight(user_of(id)) >= before,
+      REQUIRE(!simple || slots[user_of(id)] / weight(user_of(id)) >= before,
               StrCat(ToString(attempt), " gets a slot above the share of ", user, ", and ",
                      ToString(id), " waits"));
     }
@@ -394,12 +393,12 @@ void Invariants::CheckKept(const CoordinatorCore& core) {
   std::set<AttemptId> all;
   for (const Worker& worker : core.workers().workers()) {
     const std::set<AttemptId>& kept = core.takeovers().KeptBy(worker.id);
-    Require(worker.alive || kept.empty(),
+    REQUIRE(worker.alive || kept.empty(),
             StrCat("lost worker ", worker.info.name, " keeps outputs"));
     for (const AttemptId& attempt : kept) {
       const JobModel& job = jobs_[attempt.task.job];
-      Require(job.unsuccessful, StrCat(ToString(attempt), " is kept, though its job did not fail"));
-      Require(all.insert(attempt).second && !worker.map_outputs.contains(attempt),
+      REQUIRE(job.unsuccessful, StrCat(ToString(attempt), " is kept, though its job did not fail"));
+      REQUIRE(all.insert(attempt).second && !worker.map_outputs.contains(attempt),
               StrCat(ToString(attempt), " is kept twice"));
     }
   }
@@ -411,16 +410,16 @@ void Invariants::CheckBackups(const CoordinatorCore& core) {
   std::map<TaskId, std::set<WorkerId>> runs;
   for (const Worker& worker : core.workers().workers()) {
     for (const AttemptId& attempt : worker.running)
-      Require(runs[attempt.task].insert(worker.id).second,
+      REQUIRE(runs[attempt.task].insert(worker.id).second,
               StrCat(ToString(attempt.task), " runs twice on one worker"));
   }
   for (const auto& [task, workers] : runs) {
     const JobModel& job = jobs_[task.job];
     const auto& winners = task.phase == Phase::kMap ? job.map_winner : job.reduce_winner;
     const bool may = job.backup && task.phase != Phase::kFinish;
-    Require(workers.size() <= (may ? 2u : 1u),
+    REQUIRE(workers.size() <= (may ? 2u : 1u),
             StrCat(ToString(task), " has ", workers.size(), " running attempts"));
-    Require(task.phase == Phase::kFinish || job.ended || !winners.contains(task.index),
+    REQUIRE(task.phase == Phase::kFinish || job.ended || !winners.contains(task.index),
             StrCat(ToString(task), " is completed, but still runs"));
   }
 }
@@ -434,18 +433,18 @@ void Invariants::CheckViews(const CoordinatorCore& core) {
     const uint32_t finishing = run.pool.attempt_count(Phase::kFinish);
     running += (run.pool.attempt_count() - run.pool.queued_count() - finishing) * slots + finishing;
   }
-  Require(busy == running, StrCat(busy, " slots are busy, running attempts need ", running));
+  REQUIRE(busy == running, StrCat(busy, " slots are busy, running attempts need ", running));
   for (const wire::JobView& view : core.JobViews({})) {
     JobModel& job = jobs_[view.id];
-    Require(view.map.done == job.map_winner.size(),
+    REQUIRE(view.map.done == job.map_winner.size(),
             StrCat(ToString(view.id), " shows a wrong number of maps done"));
-    Require(view.reduce.done == job.reduce_winner.size(),
+    REQUIRE(view.reduce.done == job.reduce_winner.size(),
             StrCat(ToString(view.id), " shows a wrong number of reduces done"));
-    Require(view.map.failed == job.GivenUp(Phase::kMap),
+    REQUIRE(view.map.failed == job.GivenUp(Phase::kMap),
             StrCat(ToString(view.id), " shows a wrong number of maps given up"));
-    Require(view.map.done + view.map.failed + view.map.running <= view.map.total,
+    REQUIRE(view.map.done + view.map.failed + view.map.running <= view.map.total,
             StrCat(ToString(view.id), " runs more maps than it has"));
-    Require(
+    REQUIRE(
         view.map.backups_won <= view.map.backups && view.reduce.backups_won <= view.reduce.backups,
         StrCat(ToString(view.id), " had more backup attempts win than it started"));
     wire::Counters sum;
@@ -454,7 +453,7 @@ void Invariants::CheckViews(const CoordinatorCore& core) {
     }
     for (const auto& [name, value] : sum) {
       const auto shown = view.counters.find(name);
-      Require(shown != view.counters.end() && shown->second == value,
+      REQUIRE(shown != view.counters.end() && shown->second == value,
               StrCat(ToString(view.id), " counts ", name, " wrong"));
     }
   }

@@ -64,7 +64,6 @@ class Invariants {
   bool MustFail(const TaskId& task) const;
   void CheckDeaths();
 
-  void Require(bool holds, const std::string& rule);
   void OnRecord(const wire::Record& record);
   void OnReply(const wire::Response& response, const CoordinatorCore& core);
   void CheckTrail(const Actions& actions);
