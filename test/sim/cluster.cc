@@ -16,7 +16,8 @@ namespace {
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-// Every job must end within this time after the last fault.
+// Every job must end within this time after the last fault. A task that kills its worker is a fault
+// too; Invariants::CheckDeaths makes sure that it cannot go on doing so.
 constexpr Duration kHealingTime = minutes(10);
 constexpr uint64_t kMaxEvents = 3'000'000;
 
@@ -59,20 +60,20 @@ void Cluster::ExplainOpenJobs() {
 Verdict Cluster::Run() {
   ScheduleFault();
   world_.After(options_.chaos, nullptr, [this] { MendEverything(); });
-  const auto go_until = [&](Duration limit, const auto& done) {
-    while (world_.elapsed() < limit && !done() && world_.problems().empty() &&
-           world_.events() < kMaxEvents)
-      world_.Step();
+  const auto go_until = [&](const auto& done) {
+    while (!done() && world_.problems().empty() && world_.events() < kMaxEvents) world_.Step();
   };
-  const Duration limit = options_.chaos + kHealingTime;
-  go_until(limit, [&] { return !chaos_ && AllEnded(); });
+  go_until([&] {
+    const Duration limit = std::max(options_.chaos, last_death_) + kHealingTime;
+    return world_.elapsed() >= limit || (!chaos_ && AllEnded());
+  });
   if (world_.problems().empty() && !AllEnded()) {
     world_.Blame(StrCat("not every job ended within ",
                         std::chrono::duration_cast<seconds>(kHealingTime).count(), " s (",
                         world_.events(), " events) after the last fault"));
     ExplainOpenJobs();
   }
-  go_until(world_.elapsed() + kTidyTime, [] { return false; });
+  go_until([this, end = world_.elapsed() + kTidyTime] { return world_.elapsed() >= end; });
   if (world_.problems().empty()) CheckEnds();
   return {world_.problems(),
           world_.events(),
@@ -117,6 +118,7 @@ bool Cluster::KillsWorker(const wire::Assignment& assignment) {
 }
 
 void Cluster::RestartLater(HostId host) {
+  last_death_ = world_.elapsed();
   world_.After(world_.Uniform(std::chrono::milliseconds(50), seconds(20)), nullptr, [this, host] {
     WorkerNode& worker = *workers_[host - 1];
     if (!worker.up()) worker.Start();

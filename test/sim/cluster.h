@@ -136,6 +136,7 @@ class Cluster final : public Surroundings {
   Network network_;
   OutputFiles output_files_;
   bool chaos_ = true;
+  Duration last_death_{};  // of a worker that a task has killed
   std::unique_ptr<Coordinator> coordinator_;
   std::vector<std::unique_ptr<WorkerNode>> workers_;
   std::deque<Wanted> wanted_;
