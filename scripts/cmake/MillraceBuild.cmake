@@ -104,7 +104,7 @@ function(mr_test NAME)
   add_executable(${NAME} ${ARG_SOURCES})
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   target_include_directories(${NAME} PRIVATE ${CMAKE_BINARY_DIR}/generated)
-  target_link_libraries(${NAME} PRIVATE mr_flags ${ARG_DEPS} GTest::gmock GTest::gtest_main)
+  target_link_libraries(${NAME} PRIVATE mr_flags mr_test_own_state ${ARG_DEPS} GTest::gmock GTest::gtest_main)
   # Only one variable, because gtest_discover_tests takes no list here.
   set(ENVIRONMENT "ASAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/test/support/asan.supp")
   if(MR_SANITIZE MATCHES "thread")
