@@ -7,6 +7,7 @@
 #include "common/net/zmq_socket.h"
 #include "common/socket/endpoint.h"
 #include "common/wire/codec.h"
+#include "common/wire/request_size.h"
 
 namespace mr::net {
 namespace {
@@ -32,6 +33,16 @@ Duration HeldFor(const wire::RequestBody& body) {
     return milliseconds(watch->wait_ms);
   if (const auto* work = std::get_if<wire::WorkRequest>(&body)) return milliseconds(work->hold_ms);
   return Duration::zero();
+}
+
+// The coordinator would refuse the request too, but only as a malformed message.
+Status CheckLength(const wire::RequestBody& body, size_t bytes) {
+  const uint64_t limit =
+      std::visit([]<class Body>(const Body&) { return wire::kMaxBytesOf<Body>; }, body);
+  if (bytes <= limit) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("the request has ", FormatSize(bytes), ", which is above the limit of ",
+                     FormatSize(limit), ": shorten the longest argument or option"));
 }
 
 Time SteadyNow() { return SystemClock().Read().mono; }
@@ -97,7 +108,7 @@ Status Client::OnRefused() {
               StrCat("coordinator ", where,
                      " belongs to another account, or wants a key. Ask its operator for one, made "
                      "with 'mrsubmit config grant', and give it with --key-file",
-                     contact_.ignored.empty() ? "" : StrCat(" (", contact_.ignored, ")")));
+                     contact_.hint.empty() ? "" : StrCat(" (", contact_.hint, ")")));
 }
 
 std::optional<Result<wire::ResponseBody>> Client::TakeAnswer(uint64_t request_id) {
@@ -147,6 +158,7 @@ Result<wire::ResponseBody> Client::Call(wire::RequestBody body, Duration timeout
                         .epoch = epoch_,
                         .body = std::move(body)};
   const std::string bytes = wire::Encode(request);
+  MR_RETURN_IF_ERROR(CheckLength(request.body, bytes.size()));
   if (interrupt_fd >= 0) poller_.AddFd(interrupt_fd, kInterruptKey);
   struct Remover {
     Poller& poller;

@@ -15,27 +15,32 @@ constexpr Duration kNextLook = std::chrono::milliseconds(20);
 constexpr std::string_view kFile = "file:";
 
 // An address, with the coordinator's keys if it has left them for this account.
-Result<Rendezvous> LookUpAddress(const std::string& text, bool has_keys, std::string& ignored) {
+Result<Rendezvous> LookUpAddress(const std::string& text, bool has_keys, std::string& hint) {
   const KeyedEndpoint keyed = SplitServerKey(text);
   MR_ASSIGN_OR_RETURN(const Endpoint endpoint, ParseEndpoint(keyed.endpoint));
   Rendezvous found;
   found.control = keyed.endpoint;
   found.server_key = keyed.server_key;
   if (has_keys) return found;
-  Result<Rendezvous> credentials = FindCredentials(endpoint);
+  Result<Credentials> credentials = FindCredentials(endpoint);
   if (!credentials) {
-    if (credentials.error().code != ErrorCode::kNotFound) ignored = credentials.error().text;
+    if (credentials.error().code != ErrorCode::kNotFound) hint = credentials.error().text;
     return found;
   }
-  if (!keyed.server_key.empty() && keyed.server_key != credentials->server_key) return found;
-  found.server_key = credentials->server_key;
-  found.client = std::move(credentials->client);
+  Rendezvous& left = credentials->content;
+  if (!keyed.server_key.empty() && keyed.server_key != left.server_key) return found;
+  found.server_key = left.server_key;
+  found.client = std::move(left.client);
+  // A coordinator that is killed leaves its file behind. Connecting without keys after a refusal is
+  // no remedy: any account could then pose as the coordinator.
+  hint = StrCat("the keys in ", credentials->path,
+                " were refused; if the coordinator that wrote this file has ended, remove it");
   return found;
 }
 
 Result<Rendezvous> LookUp(const std::string& text, Duration timeout, bool has_keys,
-                          std::string& ignored) {
-  if (!text.starts_with(kFile)) return LookUpAddress(text, has_keys, ignored);
+                          std::string& hint) {
+  if (!text.starts_with(kFile)) return LookUpAddress(text, has_keys, hint);
   const std::string path = text.substr(kFile.size());
   if (path.empty())
     return Fail(ErrorCode::kInvalidArgument, "file: needs the path of a rendezvous file after it");
@@ -55,7 +60,7 @@ Result<Contact> FindCoordinator(const std::string& coordinator, Duration timeout
       const bool last_look = clock.Read().mono >= deadline;
       auto found = LookUp(std::string(Trim(part)),
                           parts.size() == 1 && !last_look ? timeout : Duration::zero(), has_keys,
-                          contact.ignored);
+                          contact.hint);
       if (found) {
         contact.endpoints.push_back(KeyedControl(*found));
         if (!has_keys && !found->client.empty()) contact.keys = std::move(found->client);

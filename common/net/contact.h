@@ -15,7 +15,9 @@ struct Contact {
   std::vector<std::string> endpoints;  // for RequestChannel::Connect; at least one
   // This account's keys. None: connect with the keys of the key file, or without any.
   std::optional<wire::KeyPair> keys;
-  std::string ignored;  // why a credential file was ignored, for the user; empty: none was
+  // For the user, if the connection is refused: which credential file was used, or why it was
+  // ignored. Empty: there is none.
+  std::string hint;
   friend bool operator==(const Contact&, const Contact&) = default;
 };
 

@@ -128,7 +128,7 @@ void CredentialFiles::RemoveOld(const std::vector<std::string>& endpoints) {
   }
 }
 
-Result<Rendezvous> FindCredentials(const Endpoint& endpoint) {
+Result<Credentials> FindCredentials(const Endpoint& endpoint) {
   const std::string name = CredentialName(endpoint, MachineName());
   std::optional<Error> ignored;
   for (const std::string& directory : CredentialDirectories()) {
@@ -139,7 +139,7 @@ Result<Rendezvous> FindCredentials(const Endpoint& endpoint) {
       found = Fail(safe.error());
     else
       found = ReadPrivateRendezvous(path);
-    if (found) return found;
+    if (found) return Credentials{path, std::move(*found)};
     if (found.error().code != ErrorCode::kNotFound) ignored = found.error();
   }
   if (ignored) return Fail(ErrorCode::kPermission, StrCat("ignored ", name, ": ", ignored->text));

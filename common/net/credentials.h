@@ -47,8 +47,12 @@ class CredentialFiles {
   Rendezvous content_;
 };
 
+struct Credentials {
+  std::string path;
+  Rendezvous content;
+};
 // What a coordinator of this account has written for `endpoint`. Errors: kNotFound if there is
 // nothing; kPermission, with the reason, if others could have changed it.
-Result<Rendezvous> FindCredentials(const Endpoint& endpoint);
+Result<Credentials> FindCredentials(const Endpoint& endpoint);
 
 }  // namespace mr::net

@@ -267,6 +267,7 @@ int Serve(const WorkerOptions& options, DaemonCommandLine& command_line, Service
   settings.cluster = options.cluster;
   settings.keys = contact->keys ? contact->keys : security.own;
   settings.keys_are_found = FindsKeys(options);
+  settings.keys_hint = contact->hint;
   settings.mrtask_path = *mrtask;
   settings.scratch = DisksOf(env, *scratch, options.scratch_reserve);
   settings.memory = memory;

@@ -36,7 +36,8 @@ struct AgentSettings {
   // `keys` come from the coordinator's files, not from --key-file. They may change while the agent
   // runs.
   bool keys_are_found = false;
-  std::string cluster;  // must be the coordinator's; empty = any
+  std::string keys_hint;  // net::Contact::hint
+  std::string cluster;    // must be the coordinator's; empty = any
   std::string mrtask_path;
   wire::TaskSandbox sandbox;
   // A user of this system; or kRunAsSubmitter: whoever has submitted the job. Empty: the worker's.

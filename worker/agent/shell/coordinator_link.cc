@@ -185,6 +185,7 @@ void CoordinatorLink::OnContact(Result<net::Contact> contact) {
   looks_ = false;
   if (contact) {
     if (settings_.keys_are_found) settings_.keys = std::move(contact->keys);
+    settings_.keys_hint = std::move(contact->hint);
     finder_.SetGiven(std::move(contact->endpoints));
   }
   if (finder_.current() == endpoint_) {
@@ -203,10 +204,12 @@ void CoordinatorLink::OnKeysRefused() {
   const Time now = clock_.Read().mono;
   if (!refused_since_) refused_since_ = now;
   if (answered_ || now - *refused_since_ < kRefusedTime) return;
+  const std::string& hint = settings_.keys_hint;
   Feed(KeysRefused{StrCat("coordinator ", endpoint(),
                           settings_.keys_are_found
                               ? " belongs to another account, or wants a key: give --key-file"
-                              : " does not accept the key in the key file")});
+                              : " does not accept the key in the key file",
+                          hint.empty() ? "" : StrCat(" (", hint, ")"))});
 }
 
 // Logs it only once, because the worker may keep trying for a long time.

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <set>
 
+#include "common/net/credentials.h"
 #include "common/net/rendezvous.h"
 #include "common/wire/codec.h"
 #include "net_testing.h"
@@ -293,6 +294,37 @@ TEST(Client, Call_RefusedConnectionsAreAnErrorSoon) {
   ASSERT_TRUE(client.has_value()) << client.error().text;
   EXPECT_THAT(WhoAnswers(**client), testing::HasSubstr("does not accept the key"));
   EXPECT_LT(SteadyNow() - started, kPatience) << "it waited for an answer";
+}
+
+TEST(Client, Call_KeysOfAKilledCoordinatorAreRefused_NamesTheirFile) {
+  NetContext context;
+  const ServerThread successor(context, kAnyPort, Named("without keys"));
+  Rendezvous killed = RendezvousAt(successor.endpoint());
+  killed.server_key = MakeKeyPair()->public_key;
+  killed.client_name = "me";
+  killed.client = *MakeKeyPair();
+  const auto files = CredentialFiles::Write({successor.endpoint()}, killed);
+  ASSERT_TRUE(files.has_value()) << files.error().text;
+  const std::string path = FindCredentials(*ParseEndpoint(successor.endpoint()))->path;
+  auto client = MakeClient(context, successor.endpoint());
+
+  EXPECT_THAT(WhoAnswers(*client), testing::HasSubstr("the keys in " + path + " were refused"));
+
+  ASSERT_TRUE(PosixEnv().RemoveTree(path).has_value());  // as the text advises
+  EXPECT_EQ(WhoAnswers(*MakeClient(context, successor.endpoint())), "without keys");
+}
+
+TEST(Client, Call_RequestIsTooLongForItsKind_SaysWhatToDo) {
+  NetContext context;
+  const ServerThread server(context, kAnyPort, Named("server"));
+  const wire::KillRequest request{{}, std::nullopt, std::string(70 << 10, 'x')};
+
+  const auto answer = MakeClient(context, server.endpoint())->Call(request, kPatience);
+
+  ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(answer.error().text,
+            "the request has 70.0 KiB, which is above the limit of 64.0 KiB: shorten the longest "
+            "argument or option");
 }
 
 TEST(Client, Call_HostHasAnotherAddress_GoesThere) {

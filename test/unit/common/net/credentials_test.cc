@@ -79,7 +79,7 @@ TEST_F(CredentialsTest, FilesThatOthersCouldHaveChangedAreIgnored) {
   const Contact found = Find("tcp://127.0.0.1:4610");
   EXPECT_THAT(found.endpoints, ElementsAre("tcp://127.0.0.1:4610"));
   EXPECT_FALSE(found.keys.has_value());
-  EXPECT_THAT(found.ignored, HasSubstr("open to other users"));
+  EXPECT_THAT(found.hint, HasSubstr("open to other users"));
   EXPECT_FALSE(CredentialFiles::Write({"tcp://127.0.0.1:1"}, At("tcp://127.0.0.1:1")).has_value());
 }
 
