@@ -23,7 +23,8 @@ mr_test(unit_coordinator_server
     server/state_restore_test.cc
   DEPS mr_coordinator_options mr_coordinator_server mr_test_coordinator mr_test_memory_group mr_test_support cppzmq TIMEOUT 240)
 mr_test(unit_coordinator_replica
-  SOURCES replica/command_parts_test.cc replica/disk_watch_test.cc replica/group_test.cc replica/peer_links_test.cc replica/peer_message_test.cc
+  SOURCES replica/command_parts_test.cc replica/disk_watch_test.cc replica/group_test.cc replica/member_store_test.cc
+    replica/peer_links_test.cc replica/peer_message_test.cc
     replica/replica_limits_test.cc replica/replica_test.cc
   DEPS mr_coordinator_replica mr_test_memory_group mr_test_support)
 mr_test(unit_coordinator_web
