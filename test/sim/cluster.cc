@@ -17,7 +17,7 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 
 // Every job must end within this time after the last fault. A task that kills its worker is a fault
-// too; Invariants::CheckDeaths makes sure that it cannot go on doing so.
+// too; Invariants::CheckDeaths makes sure that it cannot do so forever.
 constexpr Duration kHealingTime = minutes(10);
 constexpr uint64_t kMaxEvents = 3'000'000;
 
