@@ -55,8 +55,7 @@ case_memory_that_no_process_maps() {
 # Gives the group to an ordinary user, as a service manager does. The rest runs as that user.
 delegate_group() {
   chown 54321 "$group" "$group"/cgroup.{procs,threads,subtree_control}
-  chown -R 54321:54321 "$work"
-  within=(setpriv --reuid=54321 --regid=54321 --clear-groups --)
+  as_ordinary_user
 }
 case_delegated_group() {
   make_group

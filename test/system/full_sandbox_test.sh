@@ -4,14 +4,6 @@
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-# As root, everything from here on runs as an ordinary user.
-as_ordinary_user() {
-  ((EUID == 0)) || return 0
-  command -v setpriv >/dev/null || skip 'no setpriv'
-  chown -R 54321:54321 "$work"
-  within=(setpriv --reuid=54321 --regid=54321 --clear-groups --)
-}
-
 start_full_worker() {
   start_worker w1 --sandbox full "$@"
   wait_for 20 'the worker is ready, or has exited' worker_has_decided

@@ -267,8 +267,8 @@ case_output_that_cannot_be_written() {
 
 # Only the workers lack the permission to write there. One task reports this once, and no map runs.
 case_output_closed_to_the_workers() {
-  [[ $(id -u) == 0 ]] || return 0
-  command -v setpriv >/dev/null || return 0
+  ((EUID == 0)) || skip 'becoming another user needs root'
+  share_programs
   echo a >a.txt
   mkdir closed theirs never
   chmod 755 . closed

@@ -81,6 +81,7 @@ make_node() {
   unshare --net --mount sh -c 'mount -t tmpfs mr-test "$0" && mkdir "$0/a" "$0/b" "$0/c" &&
     mount -t overlay mr-test "$0/a" -o "lowerdir=/,upperdir=$0/b,workdir=$0/c"' "$work/tmp" 2>/dev/null ||
     skip 'this account cannot make namespaces, or this kernel cannot overlay the root directory'
+  share_programs
   render "$1" >manifests.yaml
   : >hosts
   spawn hub unshare --net sleep infinity

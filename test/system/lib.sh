@@ -21,6 +21,7 @@ work=
 groups=()   # process groups that this test started, newest last
 within=()   # the prefix of each command that spawn or mr runs: nsenter … --
 mounts=()   # file systems that this test mounted
+program_copies=  # the directory that share_programs has made
 
 fail() {
   echo "FAILED: $*" >&2
@@ -32,6 +33,28 @@ skip() {
   exit "$skipped_code"
 }
 skipped_code=77  # ctest knows it too
+
+# share_programs: for a case in which other accounts, or other mount namespaces, run the programs.
+# They cannot reach a build below /root or /tmp, so $bin and $plugins then name copies.
+share_programs() {
+  ((EUID == 0)) && [[ -z $program_copies ]] || return 0
+  command -v setpriv >/dev/null || skip 'there is no setpriv'
+  if [[ $build_dir != /tmp/* ]] && setpriv --reuid=54321 --regid=54321 --clear-groups test -x "$bin/mrsubmit"; then
+    return 0
+  fi
+  program_copies=$(mktemp -d /var/tmp/mr-test.XXXXXX)
+  cp -r "$bin" "$plugins" "$program_copies"
+  chmod -R a+rX "$program_copies"
+  bin=$program_copies/bin plugins=$program_copies/plugins
+}
+
+# As root, everything from here on runs as an ordinary user.
+as_ordinary_user() {
+  ((EUID == 0)) || return 0
+  share_programs
+  chown -R 54321:54321 "$work"
+  within=(setpriv --reuid=54321 --regid=54321 --clear-groups --)
+}
 
 # ---- processes -----------------------------------------------------------------------------------
 
@@ -347,7 +370,7 @@ end_case() {
   kill_everything
   cd /
   for mount in "${mounts[@]}"; do umount -l "$mount"; done
-  rm -rf "$work" || true
+  rm -rf "$work" ${program_copies:+"$program_copies"} || true
   exit "$status"
 }
 

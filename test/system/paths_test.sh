@@ -202,6 +202,7 @@ case_links() {
 
 case_closed_directories() {
   ((EUID == 0)) || skip 'becoming another user needs root'
+  share_programs
   mkdir -p g/x g/y
   echo one >g/x/a.txt
   echo two >g/y/a.txt

@@ -4,14 +4,6 @@
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-# As root, everything from here on runs as an ordinary user.
-as_ordinary_user() {
-  ((EUID == 0)) || return 0
-  command -v setpriv >/dev/null || { echo 'skipped: no setpriv'; exit 0; }
-  chown -R 54321:54321 "$work"
-  within=(setpriv --reuid=54321 --regid=54321 --clear-groups --)
-}
-
 # has MECHANISM: whether this system offers it, as the worker w1 has found out.
 has() { sed -n 's/.*sandbox basic: \([^;]*\).*/\1/p' w1.log | grep -qE "(^| )$1(,|$)"; }
 

@@ -27,6 +27,7 @@ start_hosts() {
   ((EUID == 0)) || skip 'only root can make network namespaces'
   [[ -x /usr/sbin/sshd ]] || skip 'there is no /usr/sbin/sshd'
   unshare --net --uts --mount --pid --fork true 2>/dev/null || skip 'this machine does not allow namespaces'
+  share_programs
   mkdir -p "$work/shared/a tree/bin"
   ln -s "$bin"/mr{coordinator,worker,task,submit} "$work/shared/a tree/bin"
   cp "$source_dir/packaging/cluster/mr-cluster" "$work/shared/a tree/bin"
@@ -53,7 +54,7 @@ start_host() {
   printf 'Host %s\nHostName 10.99.0.%d\n' "$name" "$number" >>'ssh config'
   within=()
   spawn "$name" unshare --net --uts --mount --pid --fork --kill-child --mount-proc \
-    bash -c "$boot" "$name" "$account" "$work/$name" "$work/shared" "$build_dir"
+    bash -c "$boot" "$name" "$account" "$work/$name" "$work/shared" "${bin%/*}"
   wait_for 10 "$name has a network of its own" in_other_network "$spawned"
   within=(nsenter -t "$hub" -n --)
   "${within[@]}" ip link add "plug$number" type veth peer name net0 netns "$spawned"
@@ -74,8 +75,9 @@ case_a_cluster_from_its_first_job_to_its_end() {
   expect 0 cluster up -H $hosts
   [[ $(grep -c 'worker started' err.txt) == 3 ]] || fail "not three workers: $(cat err.txt)"
   eval "$(cat out.txt)"
-  expect 0 mr run wordcount "$data/kjv/01-pentateuch.txt" -o "$work/shared/out" -r 3 --split-size 100Ki
-  same <(sorted_parts shared/out) <(wordcount_oracle "$data/kjv/01-pentateuch.txt")
+  cp "$data/kjv/01-pentateuch.txt" shared/in.txt
+  expect 0 mr run wordcount "$work/shared/in.txt" -o "$work/shared/out" -r 3 --split-size 100Ki
+  same <(sorted_parts shared/out) <(wordcount_oracle shared/in.txt)
 
   expect 0 cluster status -H $hosts
   says '^node1  coordinator is running' out.txt

@@ -15,10 +15,8 @@ as() {
 }
 
 case_other_accounts_are_out() {
-  if ((EUID != 0)) || ! command -v setpriv >/dev/null; then
-    echo 'skipped: needs root and setpriv'
-    return 0
-  fi
+  ((EUID == 0)) || skip 'becoming another user needs root'
+  share_programs
   chmod 755 "$work"
   local me=54001 neighbour=54002 address started
   as $me
