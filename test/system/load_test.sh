@@ -9,7 +9,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 case_three_hundred_workers_below_the_soft_limit() {
   local most
   most=$(ulimit -Hn)
-  [[ $most == unlimited ]] || ((most >= 1500)) || { echo "skipped: at most $most open files are allowed here"; return 0; }
+  [[ $most == unlimited ]] || ((most >= 1500)) || skip "at most $most open files are allowed here"
   ulimit -Sn 256
   start_coordinator --auth none --insecure  # the load generator does not encrypt
   ulimit -Sn "$most"

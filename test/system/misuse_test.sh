@@ -114,7 +114,7 @@ case_process_that_survives_sigkill() {
   spawn hold "$build_dir/test/hold_process" "$(sed -n 's/.*j1-m0.0, process \([0-9]*\), in map().*/\1/p' w1.log | tail -n 1)"
   local held=$spawned
   wait_for 20 'the process is held, or that is not allowed' test -s hold.log
-  grep -q '^held$' hold.log || { echo "skipped: $(cat hold.log)"; return 0; }
+  grep -q '^held$' hold.log || skip "$(cat hold.log)"
   expect 1 timeout 60 "$bin/mrsubmit" wait j1
   expect 0 mr workers
   says 'w1 .* 0/1 .* 1 slot unavailable: processes of earlier tasks survive SIGKILL' out.txt

@@ -57,10 +57,8 @@ case_workers_need_their_role_and_their_name() {
 
 # On loopback, the page knows the account of its visitor.
 case_other_accounts_see_no_logs_on_the_page() {
-  if ((EUID != 0)) || ! command -v setpriv >/dev/null; then
-    echo 'skipped: needs root and setpriv'
-    return 0
-  fi
+  ((EUID == 0)) || skip 'becoming another user needs root'
+  command -v setpriv >/dev/null || skip 'there is no setpriv'
   spawn coordinator "$bin/mrcoordinator" --listen tcp://127.0.0.1:0 --http 127.0.0.1:0 \
     --rendezvous "$work/cluster.json"
   wait_for 20 "the coordinator writes its rendezvous file" test -s cluster.json

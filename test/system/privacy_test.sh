@@ -35,7 +35,7 @@ case_directories_of_others_are_refused() {
   says "all users can write to $work/open"
   expect 6 "$bin/mrworker" -c tcp://127.0.0.1:1 --scratch "$work/open"
   says "all users can write to $work/open"
-  ((EUID == 0)) || { echo 'skipped: only root can give a directory away'; return; }
+  ((EUID == 0)) || skip 'only root can give a directory away'
   chmod 700 open
   chown 12345 open
   expect 6 "$bin/mrcoordinator" --listen tcp://127.0.0.1:0 --http off --state-dir "$work/open"

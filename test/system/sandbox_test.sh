@@ -9,7 +9,7 @@ has() { sed -n 's/.*sandbox basic: \([^;]*\).*/\1/p' w1.log | grep -qE "(^| )$1(
 
 # A worker that was built with a sanitizer has none.
 skip_without_sandbox() {
-  ! grep -q 'this program has a sanitizer' w1.log || { echo 'skipped: built with a sanitizer'; exit 0; }
+  ! grep -q 'this program has a sanitizer' w1.log || skip 'built with a sanitizer'
 }
 
 # Runs each line of standard input in a task; what they print is in result.txt.
@@ -129,7 +129,7 @@ echo "\$(ls $work/scratch-w1/tmp | wc -l) job"
 X
   touch gates/open-reduce
   expect 0 mr wait last
-  has hidden-files || { echo 'skipped: no files can be hidden here'; exit 0; }
+  has hidden-files || skip 'no files can be hidden here'
   prints '0 outputs'
   prints '1 job'
 }
