@@ -20,6 +20,8 @@ using std::chrono::seconds;
 // too; Invariants::CheckDeaths makes sure that it cannot do so forever.
 constexpr Duration kHealingTime = minutes(10);
 constexpr uint64_t kMaxEvents = 3'000'000;
+// The coordinator fails a job if errors outside it abort one task this often.
+constexpr uint32_t kMaxAborts = 10;
 
 std::unique_ptr<Coordinator> MakeCoordinator(World& world, Network& network,
                                              const Options& options) {
@@ -115,6 +117,13 @@ bool Cluster::KillsWorker(const wire::Assignment& assignment) {
            return job.nonce == task.job.nonce && job.killers.contains(task.index) &&
                   world_.random().Chance(options_.kills_chance);
          });
+}
+
+void Cluster::OnKilledFromOutside(const TaskId& task) {
+  if (++outside_kills_[task] < kMaxAborts) return;
+  for (Wanted& job : wanted_) {
+    if (job.nonce == task.job.nonce) job.may_fail = true;
+  }
 }
 
 void Cluster::RestartLater(HostId host) {

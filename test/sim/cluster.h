@@ -85,6 +85,7 @@ class Cluster final : public Surroundings {
   std::optional<TaskFault> FaultOf(const wire::Assignment& assignment) const override;
   bool KillsWorker(const wire::Assignment& assignment) override;
   void RestartLater(HostId worker) override;
+  void OnKilledFromOutside(const TaskId& task) override;
 
   // client.cc
   void PlanJobs();
@@ -145,6 +146,7 @@ class Cluster final : public Surroundings {
   bool freed_output_ = false;  // FreeOutput runs at most once
   uint64_t backups_ = 0;
   uint64_t backups_won_ = 0;
+  std::map<TaskId, uint32_t> outside_kills_;
   std::set<uint64_t> told_;  // the operator's requests that need no retry
 };
 
