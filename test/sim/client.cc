@@ -259,6 +259,8 @@ void Cluster::Follow(Wanted& job, const wire::JobView& view) {
   backups_ += view.map.backups + view.reduce.backups;
   backups_won_ += view.map.backups_won + view.reduce.backups_won;
   job.convicted = view.failure && view.failure->failure.cause == wire::FailureCause::kKilledWorker;
+  constexpr uint32_t kMaxAborts = 10;  // of one task; then the coordinator fails its job
+  job.aborted = view.failure && outside_kills_[view.failure->attempt.task] >= kMaxAborts;
   job.sent_away =
       view.reason.find(StrCat(kOutputFailure, ErrorCodeName(ErrorCode::kAlreadyExists))) !=
       std::string::npos;
@@ -315,8 +317,8 @@ void Cluster::CheckEnd(const Wanted& job) {
   // the rule was followed. OutputFiles checks that another job really held the output directory. If
   // the report of the last task is lost, a later job may replace the output before the task runs
   // again.
-  if (*job.ended == wire::JobState::kFailed && !job.may_fail && !job.convicted && !job.sent_away &&
-      !output_files_.WasReplaced(*job.id))
+  if (*job.ended == wire::JobState::kFailed && !job.may_fail && !job.convicted && !job.aborted &&
+      !job.sent_away && !output_files_.WasReplaced(*job.id))
     world_.Blame(StrCat(ToString(*job.id), " failed without a valid reason"));
   const bool must_fail = !job.poisoned.empty() && job.spec.config.max_failed_permille == 0 &&
                          job.spec.config.on_failure == wire::OnFailure::kFail;

@@ -17,11 +17,10 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 
 // Every job must end within this time after the last fault. A task that kills its worker is a fault
-// too; Invariants::CheckDeaths makes sure that it cannot do so forever.
+// too, but only during kDeathsTime after the other faults have ended.
 constexpr Duration kHealingTime = minutes(10);
+constexpr Duration kDeathsTime = minutes(10);
 constexpr uint64_t kMaxEvents = 3'000'000;
-// The coordinator fails a job if errors outside it abort one task this often.
-constexpr uint32_t kMaxAborts = 10;
 
 std::unique_ptr<Coordinator> MakeCoordinator(World& world, Network& network,
                                              const Options& options) {
@@ -119,15 +118,8 @@ bool Cluster::KillsWorker(const wire::Assignment& assignment) {
          });
 }
 
-void Cluster::OnKilledFromOutside(const TaskId& task) {
-  if (++outside_kills_[task] < kMaxAborts) return;
-  for (Wanted& job : wanted_) {
-    if (job.nonce == task.job.nonce) job.may_fail = true;
-  }
-}
-
 void Cluster::RestartLater(HostId host) {
-  last_death_ = world_.elapsed();
+  last_death_ = std::min(world_.elapsed(), options_.chaos + kDeathsTime);
   world_.After(world_.Uniform(std::chrono::milliseconds(50), seconds(20)), nullptr, [this, host] {
     WorkerNode& worker = *workers_[host - 1];
     if (!worker.up()) worker.Start();

@@ -67,6 +67,7 @@ class Cluster final : public Surroundings {
     std::set<uint32_t> killers;                // maps that kill their workers
     bool convicted = false;                    // it failed because a task killed its workers
     bool sent_away = false;   // it failed because another job held its output directory
+    bool aborted = false;     // it failed because faults killed one task too often
     bool may_fail = false;    // a failure of this job is not a bug
     Duration silent_until{};  // the submitter is gone until then
     uint64_t epoch = 0;       // the epoch of the last answer about this job
@@ -85,7 +86,7 @@ class Cluster final : public Surroundings {
   std::optional<TaskFault> FaultOf(const wire::Assignment& assignment) const override;
   bool KillsWorker(const wire::Assignment& assignment) override;
   void RestartLater(HostId worker) override;
-  void OnKilledFromOutside(const TaskId& task) override;
+  void OnKilledFromOutside(const TaskId& task) override { ++outside_kills_[task]; }
 
   // client.cc
   void PlanJobs();
