@@ -74,7 +74,7 @@ add_executable(mutant_cases ${OBJECTS} $<TARGET_OBJECTS:mr_mutant_health> $<TARG
   ${UNIT}/worker/shuffle/job_keys_test.cc ${UNIT}/coordinator/web/health_test.cc)
 target_include_directories(mutant_cases PRIVATE ${CMAKE_BINARY_DIR}/generated)
 target_link_libraries(mutant_cases PRIVATE mr_flags ${LIBRARIES} mr_worker_shuffle mr_test_linearizability mr_coordinator_replica mr_test_other_version mr_submit_inputs
-  mr_submit_settings zstd::libzstd_shared ZLIB::ZLIB GTest::gmock GTest::gtest_main)
+  mr_submit_settings zstd::libzstd_shared ZLIB::ZLIB mr_test_own_state GTest::gmock GTest::gtest_main)
 
 # The tests of the server and its replica. They need the whole web server, so they link the real one.
 add_executable(mutant_server_cases ${OBJECTS} $<TARGET_OBJECTS:mr_coordinator_replica_mutants> $<TARGET_OBJECTS:mr_coordinator_server_mutants>
@@ -82,7 +82,7 @@ add_executable(mutant_server_cases ${OBJECTS} $<TARGET_OBJECTS:mr_coordinator_re
   ${UNIT}/coordinator/server/server_group_test.cc ${CMAKE_SOURCE_DIR}/test/sim/group/hand_over_test.cc
   ${CMAKE_SOURCE_DIR}/test/sim/group/timing_test.cc)
 target_link_libraries(mutant_server_cases PRIVATE mr_flags mr_test_group mr_test_memory_group mr_test_other_version mr_coordinator_server ${LIBRARIES}
-  cppzmq GTest::gmock GTest::gtest_main)
+  cppzmq mr_test_own_state GTest::gmock GTest::gtest_main)
 set_target_properties(mutant_sim mutant_raft_sim mutant_cases mutant_server_cases PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 

@@ -1,4 +1,4 @@
-// Linked into every test program: keeps it away from the state of the user who runs it.
+// Linked into the GoogleTest programs: keeps them away from the user's state directory.
 //
 // A coordinator that is killed leaves a credential file for its port. A test whose server got the
 // same port by chance would connect with those keys, and be refused.

@@ -111,7 +111,7 @@ TEST(PackedList, Copy_CanBeReadWhileTheOriginalChanges) {
   reader.join();
 }
 
-// A new leader copies the whole state before it answers anybody.
+// A new leader copies the whole state before it answers any request.
 TEST(PackedList, Copy_TakesOnlyTheBlocksThatAreUsed) {
   constexpr size_t kBlock = PackedList<Counted>::kBlock;
   PackedList<Counted> list;
