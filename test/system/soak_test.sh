@@ -19,13 +19,13 @@ run_jobs() {
 
 # count_processes PID: adds the processes below PID to $processes.
 count_processes() {
-  local children child
-  for children in "/proc/$1"/task/*/children; do
-    for child in $(<"$children"); do
-      processes=$((processes + 1))
-      count_processes "$child"
-    done
-  done 2>/dev/null  # some have just ended
+  local child
+  # Some have just ended. With $(<FILE), a missing file would end the shell.
+  # shellcheck disable=SC2013  # the files hold words
+  for child in $(cat "/proc/$1"/task/*/children 2>/dev/null); do
+    processes=$((processes + 1))
+    count_processes "$child"
+  done
 }
 # Sets $holdings to how many files both daemons have open, and how many processes they have started.
 look() {
