@@ -1,8 +1,11 @@
 # One library per room, lowest layer first: each uses only the libraries above it here.
 
-# The merging of option layers is a separate library, so that tests can link it without the rest.
-mr_room(mr_submit_settings SOURCES config/exit_codes.cc config/settings.cc
+mr_room(mr_submit_errors
+  SOURCES errors/error_codes.cc errors/exit_codes.cc
   DEPS mr_common_base mr_common_options mr_common_wire)
+
+# The merging of option layers is a separate library, so that tests can link it without the rest.
+mr_room(mr_submit_settings SOURCES config/settings.cc DEPS mr_submit_errors)
 mr_room(mr_submit_config
   SOURCES config/command_line.cc config/config_files.cc config/config_keys.cc config/store_settings.cc
   DEPS mr_submit_settings mr_common_base mr_common_io
@@ -18,14 +21,21 @@ mr_room(mr_submit_history
   DEPS mr_common_io mr_common_options mr_common_output mr_common_wire)
 
 mr_room(mr_submit_inputs
-  SOURCES request/error_codes.cc request/input_content.cc request/input_files.cc request/input_marks.cc request/input_objects.cc
-  DEPS mr_common_base mr_common_codec mr_common_io mr_common_options mr_common_store mr_common_wire)
+  SOURCES request/inputs/input_content.cc request/inputs/input_files.cc request/inputs/input_marks.cc
+    request/inputs/input_objects.cc request/inputs/input_pages.cc
+  DEPS mr_submit_errors mr_common_codec mr_common_io mr_common_store)
+mr_room(mr_submit_plugin
+  SOURCES request/plugin/param_text.cc request/plugin/plugin_change.cc request/plugin/plugin_copy.cc
+    request/plugin/plugin_info.cc request/plugin/ship.cc
+  DEPS mr_submit_config mr_submit_local mr_common_json)
+mr_room(mr_submit_streaming
+  SOURCES request/streaming/hadoop_arguments.cc request/streaming/hadoop_definitions.cc request/streaming/sort_fields.cc
+    request/streaming/stream_request.cc
+  DEPS mr_submit_plugin)
 mr_room(mr_submit_request
-  SOURCES request/chain.cc request/failing_input.cc request/hadoop_arguments.cc
-          request/hadoop_definitions.cc request/input_pages.cc request/job_request.cc request/leftovers.cc request/output_hold.cc request/param_text.cc
-          request/plugin_change.cc request/plugin_copy.cc request/plugin_info.cc request/sampling.cc request/shell_text.cc
-          request/ship.cc request/sort_fields.cc request/stream_request.cc
-  DEPS mr_submit_inputs mr_submit_config mr_submit_local mr_common_json mr_common_output)
+  SOURCES request/chain.cc request/failing_input.cc request/job_request.cc request/leftovers.cc request/output_hold.cc
+    request/sampling.cc request/shell_text.cc
+  DEPS mr_submit_inputs mr_submit_plugin mr_common_output)
 
 mr_room(mr_submit_views
   SOURCES views/byte_progress.cc views/console.cc views/export_file.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/progress.cc views/redaction.cc views/report.cc views/saved_job.cc views/stack_text.cc
@@ -48,10 +58,11 @@ mr_embed(${TEMPLATES_SOURCE} submit/project/project.h mr::submit::TemplateFiles 
 mr_room(mr_submit_project SOURCES project/project.cc ${TEMPLATES_SOURCE}
   DEPS mr_submit_request)
 
+mr_room(mr_submit_client SOURCES client/cluster.cc DEPS mr_submit_views mr_submit_history mr_common_net)
 mr_room(mr_submit_watch
-  SOURCES watch/attempt_log.cc watch/cluster.cc watch/events.cc watch/full_screen.cc watch/interrupt_rules.cc watch/job_watch.cc watch/progress_display.cc
-          watch/task_echo.cc
-  DEPS mr_submit_views mr_submit_history mr_common_net)
+  SOURCES watch/attempt_log.cc watch/events.cc watch/full_screen.cc watch/interrupt_rules.cc watch/job_watch.cc
+    watch/progress_display.cc watch/task_echo.cc
+  DEPS mr_submit_client)
 
 mr_room(mr_submit_replay
   SOURCES replay/capsule.cc replay/debugger.cc replay/export.cc replay/new_plugin.cc replay/range.cc replay/rerun.cc replay/verdict.cc
@@ -71,6 +82,6 @@ mr_room(mr_submit
           commands/gc.cc commands/gen.cc commands/help.cc commands/help_topics.cc commands/kill.cc commands/local_runs.cc commands/logs.cc commands/ls.cc commands/new.cc commands/replay.cc commands/report.cc commands/run.cc
           commands/run_chain.cc commands/run_job.cc commands/run_keeper.cc commands/set.cc commands/shared.cc commands/status.cc commands/stream.cc
           commands/tasks.cc commands/test.cc commands/timeline.cc commands/top.cc commands/verify.cc commands/verify_sorted.cc commands/wait.cc commands/workers.cc
-  DEPS mr_common_page mr_submit_watch mr_submit_replay mr_submit_gen mr_submit_project mr_submit_verify mr_submit_doctor)
+  DEPS mr_common_page mr_submit_streaming mr_submit_watch mr_submit_replay mr_submit_gen mr_submit_project mr_submit_verify mr_submit_doctor)
 
 mr_program(mrsubmit SOURCES main.cc DEPS mr_submit)

@@ -1,5 +1,5 @@
 // The exit codes of mrcoordinator, mrworker and mrtask. mrsubmit uses the same ones, and some more
-// (submit/config/exit_codes.h).
+// (submit/errors/exit_codes.h).
 #pragma once
 
 #include <string_view>

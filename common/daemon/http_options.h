@@ -8,7 +8,7 @@
 
 #include "common/base/result.h"
 #include "common/daemon/daemon_options.h"
-#include "common/http/http_address.h"
+#include "common/web/http/http_address.h"
 
 namespace mr {
 

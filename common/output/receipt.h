@@ -1,6 +1,6 @@
 // The receipt of a finished job, OUT/_SUCCESS: it lists the output files. The coordinator writes
-// the text (coordinator/core/manifest.h). This parser extracts the parts that prove that a file
-// belongs to a job.
+// the text (coordinator/core/state/manifest.h). This parser extracts the parts that prove that a
+// file belongs to a job.
 #pragma once
 
 #include <cstdint>

@@ -17,7 +17,8 @@ constexpr std::string_view SeverityName(Severity severity) {
   return severity == Severity::kWarning ? "warning" : "note";
 }
 
-// All codes, for tables that must be complete. What each means is in coordinator/core/findings.cc.
+// All codes, for tables that must be complete. What each means is in
+// coordinator/core/views/findings.cc.
 inline constexpr std::string_view kFindingCodes[] = {
     "MR2001", "MR2002", "MR2003", "MR2004", "MR2005", "MR2006", "MR2007",
     "MR2008", "MR2009", "MR2010", "MR2011", "MR2012", "MR2013",

@@ -42,7 +42,7 @@ struct RecordDifference {
 };
 
 // The coordinator knows only digests of the records. So it asks the worker that holds the newer
-// output to read both, and the worker asks a process of its own (worker/task/compare_maps.h).
+// output to read both, and the worker asks a process of its own (worker/diagnosis/compare_maps.h).
 inline constexpr uint64_t kMaxComparedBytes = 64u << 20;  // of the band
 struct MapComparison {
   static constexpr uint8_t kTag = 7;  // in ToTask

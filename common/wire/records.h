@@ -40,7 +40,8 @@ struct PluginStored {
 };
 
 // A page of a long list of inputs (InputPage), before the JobSubmitted that names it. What a plan
-// needs comes first, so that planning unpacks no names. Read it with coordinator/core/input_list.h.
+// needs comes first, so that planning unpacks no names. Read it with
+// coordinator/core/state/input_list.h.
 struct InputsStored {
   static constexpr uint8_t kTag = 21;
   std::string sha256;               // of the InputPage

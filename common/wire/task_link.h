@@ -36,7 +36,7 @@ struct TaskHello {
             memory_limit_bytes, sandbox, memory_output_dir)
 };
 
-// If the job uses s3://, the descriptor of a KeyBoard comes with it (worker/task/key_board.h).
+// If the job uses s3://, the descriptor of a KeyBoard comes with it (worker/process/key_board.h).
 struct RunAttempt {
   static constexpr uint8_t kTag = 2;
   Assignment assignment;
@@ -98,7 +98,7 @@ struct ReadyToCommit {
 };
 
 // The attempt has ended. After a success, the process begins the next one. Before this message, it
-// has ended the attempt's log with a mark (worker/task/log_mark.h).
+// has ended the attempt's log with a mark (worker/process/log_mark.h).
 struct AttemptEnded {
   static constexpr uint8_t kTag = 2;
   AttemptOutcome outcome;

@@ -1,11 +1,32 @@
-# Pure: no clock, file, socket, thread or randomness in here.
-mr_room(mr_coordinator_core
-  SOURCES attempt_logs.cc audit.cc backups.cc bad_records.cc can_run.cc client_requests_changes.cc client_requests.cc coordinator_core.cc
-    core_context.cc describe.cc event_log.cc explain.cc failure_groups.cc findings.cc finish_work.cc history.cc hot_groups.cc input_list.cc input_uploads.cc job_details.cc job_facts.cc job_memory.cc job_run.cc job_summary.cc lifecycle_attempts.cc lifecycle_differences.cc
-    lifecycle_jobs.cc manifest.cc map_comparisons.cc
-    map_outputs.cc output_owners.cc packed_list.cc path_probes.cc permit.cc plugin_abi.cc plugin_use.cc published_files.cc durable_records/records.cc recovery.cc reruns.cc
-    scheduler.cc scheduler_queue.cc scheduler_room.cc shares.cc source_feed.cc split_plan.cc split_planner.cc state.cc suspects.cc takeovers.cc task_pool.cc
-    task_pool_recovery.cc totals.cc trail.cc views.cc watches.cc worker_health.cc worker_sessions.cc worker_sessions_lost.cc
-    worker_table.cc
+# Pure: no clock, file, socket, thread or randomness in here. Each library uses only those above it.
+mr_room(mr_coordinator_state
+  SOURCES state/audit.cc state/bad_records.cc state/describe.cc state/input_list.cc state/job_memory.cc
+    state/manifest.cc state/output_owners.cc state/packed_list.cc state/published_files.cc state/split_plan.cc
+    state/split_planner.cc state/state.cc state/durable_records/records.cc
   DEPS mr_common_base mr_common_json mr_common_options mr_common_wire
   PRIVATE msgpackc-cxx zstd::libzstd_shared)
+mr_room(mr_coordinator_live
+  SOURCES live/attempt_logs.cc live/event_log.cc live/failure_groups.cc live/hot_groups.cc live/job_run.cc
+    live/plugin_abi.cc live/task_pool.cc live/task_pool_recovery.cc live/totals.cc live/worker_table.cc
+  DEPS mr_coordinator_state
+  PRIVATE msgpackc-cxx)
+mr_room(mr_coordinator_components
+  SOURCES components/backups.cc components/can_run.cc components/core_context.cc components/history.cc
+    components/input_uploads.cc components/map_comparisons.cc components/path_probes.cc components/plugin_use.cc
+    components/recovery.cc components/shares.cc components/source_feed.cc components/suspects.cc components/takeovers.cc
+    components/watches.cc components/worker_health.cc
+  DEPS mr_coordinator_live)
+mr_room(mr_coordinator_views
+  SOURCES views/explain.cc views/findings.cc views/job_details.cc views/job_facts.cc views/job_summary.cc
+    views/reruns.cc views/views.cc
+  DEPS mr_coordinator_components)
+mr_room(mr_coordinator_scheduling
+  SOURCES scheduling/finish_work.cc scheduling/lifecycle_attempts.cc scheduling/lifecycle_differences.cc
+    scheduling/lifecycle_jobs.cc scheduling/map_outputs.cc scheduling/scheduler.cc scheduling/scheduler_queue.cc
+    scheduling/scheduler_room.cc
+  DEPS mr_coordinator_views)
+mr_room(mr_coordinator_requests
+  SOURCES requests/client_requests.cc requests/client_requests_changes.cc requests/permit.cc requests/trail.cc
+    requests/worker_sessions.cc requests/worker_sessions_lost.cc
+  DEPS mr_coordinator_scheduling)
+mr_room(mr_coordinator_core SOURCES coordinator_core.cc DEPS mr_coordinator_requests)

@@ -7,8 +7,8 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
-#include "coordinator/core/permit.h"
-#include "coordinator/core/trail.h"
+#include "coordinator/core/requests/permit.h"
+#include "coordinator/core/requests/trail.h"
 
 namespace mr::coordinator {
 namespace {

@@ -20,14 +20,14 @@
 
 #include "common/base/clock.h"
 #include "common/wire/control.h"
-#include "coordinator/core/client_requests.h"
-#include "coordinator/core/core_context.h"
-#include "coordinator/core/events.h"
-#include "coordinator/core/lifecycle.h"
-#include "coordinator/core/map_outputs.h"
-#include "coordinator/core/scheduler.h"
-#include "coordinator/core/state.h"
-#include "coordinator/core/worker_sessions.h"
+#include "coordinator/core/components/core_context.h"
+#include "coordinator/core/requests/client_requests.h"
+#include "coordinator/core/requests/worker_sessions.h"
+#include "coordinator/core/scheduling/lifecycle.h"
+#include "coordinator/core/scheduling/map_outputs.h"
+#include "coordinator/core/scheduling/scheduler.h"
+#include "coordinator/core/state/events.h"
+#include "coordinator/core/state/state.h"
 
 namespace mr::coordinator {
 

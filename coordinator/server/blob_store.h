@@ -10,7 +10,7 @@
 #include "common/base/result.h"
 #include "common/io/env.h"
 #include "common/wire/control.h"
-#include "coordinator/core/events.h"
+#include "coordinator/core/state/events.h"
 #include "coordinator/server/uploads.h"
 
 namespace mr::coordinator {

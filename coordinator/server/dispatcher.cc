@@ -5,7 +5,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
-#include "coordinator/core/permit.h"
+#include "coordinator/core/requests/permit.h"
 #include "coordinator/server/keys.h"
 #include "coordinator/server/read_request.h"
 

@@ -6,7 +6,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/describe.h"
+#include "coordinator/core/state/describe.h"
 
 namespace mr::coordinator {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "common/io/env.h"
 #include "common/net/context.h"
-#include "coordinator/core/state.h"
+#include "coordinator/core/state/state.h"
 #include "coordinator/replica/replica.h"
 #include "coordinator/server/blob_store.h"
 

@@ -11,7 +11,7 @@
 #include "common/base/strings.h"
 #include "common/io/process_use.h"
 #include "common/net/connection_owners.h"
-#include "coordinator/core/describe.h"
+#include "coordinator/core/state/describe.h"
 #include "coordinator/server/trail_json.h"
 
 namespace mr::coordinator {

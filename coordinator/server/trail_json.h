@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "coordinator/core/events.h"
+#include "coordinator/core/state/events.h"
 
 namespace mr::coordinator {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "common/base/clock.h"
-#include "common/http/http_message.h"
+#include "common/web/http/http_message.h"
 
 namespace mr::coordinator {
 

@@ -1,9 +1,9 @@
 #include "coordinator/web/api_call.h"
 
-#include "common/api/answers.h"
 #include "common/base/hash.h"
 #include "common/base/strings.h"
-#include "common/http/gzip.h"
+#include "common/web/api/answers.h"
+#include "common/web/http/gzip.h"
 
 namespace mr::coordinator {
 namespace {

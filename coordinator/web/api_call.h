@@ -10,11 +10,11 @@
 #include <variant>
 #include <vector>
 
-#include "common/api/query.h"
 #include "common/base/clock.h"
 #include "common/base/result.h"
-#include "common/http/http_server.h"
 #include "common/json/json.h"
+#include "common/web/api/query.h"
+#include "common/web/http/http_server.h"
 #include "coordinator/web/answer_cache.h"
 #include "coordinator/web/core_client.h"
 #include "coordinator/web/job_mirrors.h"

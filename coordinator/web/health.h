@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/clock.h"
-#include "common/http/http_message.h"
+#include "common/web/http/http_message.h"
 #include "coordinator/web/web_snapshot.h"
 
 namespace mr::coordinator {

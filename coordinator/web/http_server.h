@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "common/base/result.h"
-#include "common/http/http_server.h"
+#include "common/web/http/http_server.h"
 #include "coordinator/web/core_client.h"
 #include "coordinator/web/web_snapshot.h"
 

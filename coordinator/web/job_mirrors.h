@@ -10,11 +10,11 @@
 #include <optional>
 #include <vector>
 
-#include "common/api/pace.h"
-#include "common/api/task_table.h"
 #include "common/base/clock.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
+#include "common/web/api/pace.h"
+#include "common/web/api/task_table.h"
 #include "coordinator/web/core_client.h"
 
 namespace mr::coordinator {

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "common/http/http_message.h"
+#include "common/web/http/http_message.h"
 #include "coordinator/web/web_snapshot.h"
 
 namespace mr::coordinator {

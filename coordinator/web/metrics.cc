@@ -4,7 +4,7 @@
 #include <array>
 
 #include "common/base/strings.h"
-#include "common/http/metrics_text.h"
+#include "common/web/http/metrics_text.h"
 
 namespace mr::coordinator {
 namespace {

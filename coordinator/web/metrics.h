@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "common/http/request_counts.h"
+#include "common/web/http/request_counts.h"
 #include "coordinator/web/web_snapshot.h"
 
 namespace mr::coordinator {

@@ -5,10 +5,10 @@
 #include <string>
 #include <string_view>
 
-#include "common/api/answers.h"
 #include "common/base/ids.h"
 #include "common/base/strings.h"
-#include "common/page/page.h"
+#include "common/web/api/answers.h"
+#include "common/web/page/page.h"
 #include "coordinator/web/leader.h"
 
 namespace mr::coordinator {

@@ -1,11 +1,12 @@
-// The web page of the coordinator: the files of common/page, and the paths that its script knows.
+// The web page of the coordinator: the files of common/web/page, and the paths that its script
+// knows.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <vector>
 
-#include "common/http/http_server.h"
+#include "common/web/http/http_server.h"
 #include "coordinator/web/web_snapshot.h"
 
 namespace mr::coordinator {

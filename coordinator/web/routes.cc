@@ -4,10 +4,10 @@
 #include <charconv>
 #include <utility>
 
-#include "common/api/answers.h"
 #include "common/base/strings.h"
 #include "common/json/views.h"
 #include "common/options/version.h"
+#include "common/web/api/answers.h"
 #include "coordinator/web/leader.h"
 
 namespace mr::coordinator {

@@ -6,7 +6,7 @@
 #include <span>
 #include <string_view>
 
-#include "common/http/http_server.h"
+#include "common/web/http/http_server.h"
 #include "coordinator/web/api_call.h"
 
 namespace mr::coordinator {

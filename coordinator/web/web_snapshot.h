@@ -12,8 +12,8 @@
 #include "common/base/clock.h"
 #include "common/base/duration_histogram.h"
 #include "common/wire/control.h"
-#include "coordinator/core/job_memory.h"
-#include "coordinator/core/totals.h"
+#include "coordinator/core/live/totals.h"
+#include "coordinator/core/state/job_memory.h"
 
 namespace mr::coordinator {
 

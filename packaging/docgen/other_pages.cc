@@ -5,8 +5,8 @@
 #include "packaging/docgen/config_tables.h"
 #include "packaging/docgen/option_text.h"
 #include "packaging/docgen/pages.h"
-#include "submit/request/error_codes.h"
-#include "submit/request/finding_pages.h"
+#include "submit/errors/error_codes.h"
+#include "submit/errors/finding_pages.h"
 
 namespace mr::docgen {
 namespace {

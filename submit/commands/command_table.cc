@@ -6,8 +6,8 @@
 #include "common/options/job_options.h"
 #include "submit/commands/commands.h"
 #include "submit/gen/dataset.h"
-#include "submit/request/hadoop_arguments.h"
-#include "submit/request/stream_request.h"
+#include "submit/request/streaming/hadoop_arguments.h"
+#include "submit/request/streaming/stream_request.h"
 
 namespace mr::submit {
 namespace {

@@ -8,15 +8,15 @@
 #include <vector>
 
 #include "common/io/env.h"
+#include "submit/client/cluster.h"
 #include "submit/config/command_line.h"
 #include "submit/config/config_files.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 #include "submit/history/known_plugins.h"
 #include "submit/history/local_history.h"
 #include "submit/local/janitor.h"
 #include "submit/views/console.h"
 #include "submit/views/export_file.h"
-#include "submit/watch/cluster.h"
 
 namespace mr::submit {
 

@@ -6,8 +6,8 @@
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
 #include "submit/config/config_keys.h"
-#include "submit/request/error_pages.h"
-#include "submit/request/plugin_info.h"
+#include "submit/errors/error_pages.h"
+#include "submit/request/plugin/plugin_info.h"
 
 namespace mr::submit {
 namespace {

@@ -1,8 +1,8 @@
 // describe: shows the jobs of a plugin, or the options that a job was submitted with.
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
-#include "submit/request/param_text.h"
-#include "submit/request/plugin_info.h"
+#include "submit/request/plugin/param_text.h"
+#include "submit/request/plugin/plugin_info.h"
 #include "submit/views/job_toml.h"
 #include "submit/views/json_views.h"
 

@@ -7,7 +7,7 @@
 #include "submit/gen/data_files.h"
 #include "submit/gen/kinds.h"
 #include "submit/local/new_directory.h"
-#include "submit/request/data_manifest.h"
+#include "submit/request/inputs/data_manifest.h"
 #include "submit/views/byte_progress.h"
 
 namespace mr::submit {

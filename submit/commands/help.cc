@@ -4,8 +4,8 @@
 
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
-#include "submit/request/error_codes.h"
-#include "submit/request/finding_pages.h"
+#include "submit/errors/error_codes.h"
+#include "submit/errors/finding_pages.h"
 
 namespace mr::submit {
 namespace {

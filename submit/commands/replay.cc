@@ -12,7 +12,7 @@
 #include "submit/replay/range.h"
 #include "submit/replay/rerun.h"
 #include "submit/replay/verdict.h"
-#include "submit/request/plugin_info.h"
+#include "submit/request/plugin/plugin_info.h"
 #include "submit/verify/rerun_check.h"
 
 namespace mr::submit {

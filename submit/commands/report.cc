@@ -3,7 +3,7 @@
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
 #include "common/io/given_file.h"
-#include "common/page/page.h"
+#include "common/web/page/page.h"
 #include "submit/commands/commands.h"
 #include "submit/views/saved_job.h"
 

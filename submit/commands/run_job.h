@@ -9,12 +9,12 @@
 #include <tl/expected.hpp>
 
 #include "common/wire/job.h"
+#include "submit/client/cluster.h"
 #include "submit/commands/commands.h"
 #include "submit/commands/run_keeper.h"
 #include "submit/local/local_cluster.h"
 #include "submit/request/job_request.h"
 #include "submit/request/output_hold.h"
-#include "submit/watch/cluster.h"
 #include "submit/watch/events.h"
 
 namespace mr::submit {

@@ -6,7 +6,7 @@
 #include "common/base/strings.h"
 #include "common/options/job_options.h"
 #include "submit/commands/commands.h"
-#include "submit/request/plugin_change.h"
+#include "submit/request/plugin/plugin_change.h"
 #include "submit/views/json_views.h"
 
 namespace mr::submit {

@@ -4,7 +4,7 @@
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
 #include "submit/local/child_process.h"
-#include "submit/request/stream_request.h"
+#include "submit/request/streaming/stream_request.h"
 
 namespace mr::submit {
 namespace {

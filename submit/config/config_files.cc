@@ -9,8 +9,8 @@
 #include "common/io/private_files.h"
 #include "common/options/job_options.h"
 #include "common/options/toml_reader.h"
-#include "submit/config/exit_codes.h"
 #include "submit/config/store_settings.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/options/job_options.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

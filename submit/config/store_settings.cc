@@ -9,7 +9,7 @@
 
 #include "common/base/location.h"
 #include "common/base/strings.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

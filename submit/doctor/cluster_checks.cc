@@ -9,7 +9,7 @@
 #include "common/io/marked_directory.h"
 #include "common/net/port_probe.h"
 #include "common/socket/endpoint.h"
-#include "submit/watch/cluster.h"
+#include "submit/client/cluster.h"
 
 namespace mr::submit {
 namespace {

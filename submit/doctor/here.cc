@@ -12,7 +12,7 @@
 #include "common/options/version.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
-#include "submit/request/plugin_info.h"
+#include "submit/request/plugin/plugin_info.h"
 
 namespace mr::submit {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/store/object_store.h"
-#include "submit/watch/cluster.h"
+#include "submit/client/cluster.h"
 
 namespace mr::submit {
 namespace {

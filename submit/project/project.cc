@@ -5,7 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/options/option.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

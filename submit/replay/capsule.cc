@@ -8,7 +8,7 @@
 #include "common/wire/codec.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
-#include "submit/request/input_files.h"
+#include "submit/request/inputs/input_files.h"
 
 namespace mr::submit {
 namespace {

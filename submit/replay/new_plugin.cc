@@ -4,7 +4,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/contract.h"
-#include "submit/request/plugin_info.h"
+#include "submit/request/plugin/plugin_info.h"
 
 namespace mr::submit {
 namespace {

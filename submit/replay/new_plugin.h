@@ -6,7 +6,7 @@
 
 #include "common/io/env.h"
 #include "common/wire/job.h"
-#include "submit/request/plugin_copy.h"
+#include "submit/request/plugin/plugin_copy.h"
 
 namespace mr::submit {
 

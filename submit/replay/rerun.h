@@ -12,8 +12,8 @@
 #include "common/base/result.h"
 #include "common/io/env.h"
 #include "common/wire/control.h"
+#include "submit/client/cluster.h"
 #include "submit/replay/capsule.h"
-#include "submit/watch/cluster.h"
 
 namespace mr::submit {
 

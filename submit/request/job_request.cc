@@ -17,8 +17,8 @@
 #include "common/output/contents.h"
 #include "submit/config/config_files.h"
 #include "submit/config/store_settings.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/chain.h"
-#include "submit/request/error_codes.h"
 
 namespace mr::submit {
 namespace {

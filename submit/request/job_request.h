@@ -11,10 +11,10 @@
 #include "common/io/env.h"
 #include "common/wire/job.h"
 #include "submit/config/settings.h"
-#include "submit/request/input_content.h"
-#include "submit/request/input_files.h"
-#include "submit/request/plugin_info.h"
-#include "submit/request/ship.h"
+#include "submit/request/inputs/input_content.h"
+#include "submit/request/inputs/input_files.h"
+#include "submit/request/plugin/plugin_info.h"
+#include "submit/request/plugin/ship.h"
 
 namespace mr::submit {
 

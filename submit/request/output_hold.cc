@@ -11,7 +11,7 @@
 #include "common/output/claim.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
-#include "submit/request/error_codes.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/leftovers.h"
 
 namespace mr::submit {

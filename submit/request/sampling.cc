@@ -7,9 +7,9 @@
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/wire/codec.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/error_codes.h"
+#include "submit/errors/exit_codes.h"
 #include "submit/local/child_process.h"
-#include "submit/request/error_codes.h"
 
 namespace mr::submit {
 namespace {

@@ -11,7 +11,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/base/terminal_text.h"
-#include "submit/request/error_codes.h"
+#include "submit/errors/error_codes.h"
 #include "submit/views/json_views.h"
 
 namespace mr::submit {

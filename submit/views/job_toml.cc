@@ -4,9 +4,9 @@
 
 #include "common/base/strings.h"
 #include "common/options/toml_text.h"
-#include "submit/request/input_content.h"
+#include "submit/request/inputs/input_content.h"
 #include "submit/request/job_request.h"
-#include "submit/request/param_text.h"
+#include "submit/request/plugin/param_text.h"
 
 namespace mr::submit {
 

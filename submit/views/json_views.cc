@@ -5,7 +5,7 @@
 #include "common/json/spec.h"
 #include "common/json/views.h"
 #include "common/options/job_options.h"
-#include "submit/request/error_codes.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/job_request.h"
 
 namespace mr::submit {

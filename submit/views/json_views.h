@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/api/pace.h"
+#include "common/web/api/pace.h"
 #include "common/wire/control.h"
 #include "submit/config/settings.h"
 #include "submit/request/leftovers.h"

@@ -4,7 +4,7 @@
 
 #include "common/base/strings.h"
 #include "common/json/views.h"
-#include "submit/request/error_codes.h"
+#include "submit/errors/error_codes.h"
 #include "submit/views/report.h"
 #include "submit/views/table.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/api/pace.h"
+#include "common/web/api/pace.h"
 #include "common/wire/control.h"
 #include "submit/views/console.h"
 

@@ -7,7 +7,7 @@
 #include "common/base/strings.h"
 #include "common/wire/engine_counters.h"
 #include "common/wire/file_cuts.h"
-#include "submit/request/error_codes.h"
+#include "submit/errors/error_codes.h"
 #include "submit/views/progress.h"
 #include "submit/views/stack_text.h"
 

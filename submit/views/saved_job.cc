@@ -4,9 +4,9 @@
 #include <numeric>
 #include <set>
 
-#include "common/api/answers.h"
 #include "common/base/strings.h"
 #include "common/options/version.h"
+#include "common/web/api/answers.h"
 #include "submit/views/redaction.h"
 
 namespace mr::submit {
@@ -18,7 +18,7 @@ constexpr size_t kPartitionsMax = 100;
 constexpr size_t kFilesMax = 100;
 constexpr size_t kFailuresMax = 100;
 constexpr size_t kInputsMax = 1000;
-constexpr uint32_t kTimelineWidth = 1200;  // common/page draws a saved timeline with this width
+constexpr uint32_t kTimelineWidth = 1200;  // common/web/page draws a saved timeline with this width
 constexpr uint32_t kTimelineWidthMin = 75;
 constexpr size_t kTimelineBytesMax = 1'000'000;
 

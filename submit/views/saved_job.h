@@ -1,13 +1,14 @@
-// A report on one job that a user can keep and send: the API's answers about it, for common/page.
+// A report on one job that a user can keep and send: the API's answers about it, for
+// common/web/page.
 // Pure.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "common/api/task_table.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
+#include "common/web/api/task_table.h"
 #include "common/wire/control.h"
 
 namespace mr::submit {
@@ -24,9 +25,9 @@ struct SavedJob {
 };
 
 // {"v":…,"page":"/jobs/j42","made_at":…,"version":…,"answers":{PATH:ANSWER}}, as described in
-// common/page/api.js. Its size is limited, whatever the size of the job: it has the 500 tasks that
-// failed or were slowest, the last 200 events and the 100 largest partitions. `redact`: without
-// user data, see redaction.h.
+// common/web/page/api.js. Its size is limited, whatever the size of the job: it has the 500 tasks
+// that failed or were slowest, the last 200 events and the 100 largest partitions. `redact`:
+// without user data, see redaction.h.
 Result<Json> SaveJob(SavedJob saved, bool redact, int64_t now_unix_ms);
 
 }  // namespace mr::submit

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/api/pace.h"
+#include "common/web/api/pace.h"
 #include "common/wire/control.h"
 #include "submit/views/console.h"
 

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <vector>
 
-#include "common/charts/timeline.h"
+#include "common/web/charts/timeline.h"
 #include "common/wire/job_event.h"
 #include "common/wire/views.h"
 

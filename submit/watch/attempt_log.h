@@ -7,7 +7,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/result.h"
-#include "submit/watch/cluster.h"
+#include "submit/client/cluster.h"
 #include "submit/watch/events.h"
 
 namespace mr::submit {

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "common/base/output.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

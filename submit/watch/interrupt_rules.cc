@@ -1,6 +1,6 @@
 #include "submit/watch/interrupt_rules.h"
 
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 

@@ -4,7 +4,7 @@
 
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
+#include "submit/client/cluster.h"
 #include "submit/local/local_cluster.h"
 #include "submit/views/report.h"
-#include "submit/watch/cluster.h"
 #include "submit/watch/events.h"
 #include "submit/watch/interrupt_rules.h"
 #include "submit/watch/outage.h"

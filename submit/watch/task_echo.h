@@ -8,9 +8,9 @@
 
 #include "common/base/clock.h"
 #include "common/base/ids.h"
+#include "submit/client/cluster.h"
 #include "submit/request/job_request.h"
 #include "submit/watch/attempt_log.h"
-#include "submit/watch/cluster.h"
 #include "submit/watch/events.h"
 
 namespace mr::submit {

@@ -32,7 +32,7 @@ mr_bench_program(big_job big_job.cc mr_coordinator_server)  # writes the state t
 mr_bench_program(replica_bench replica_bench.cc mr_coordinator_replica)
 mr_bench_program(shuffle_bench shuffle_bench.cc mr_worker_shuffle mr_worker_run)
 # Measures the other engines.
-mr_bench_program(tree_use tree_use.cc mr_worker_agent_shell)
+mr_bench_program(tree_use tree_use.cc mr_worker_agent_spawn)
 
 if(BUILD_TESTING)
   find_package(benchmark REQUIRED)

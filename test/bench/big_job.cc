@@ -11,7 +11,7 @@
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/options/version.h"
-#include "coordinator/core/state.h"
+#include "coordinator/core/state/state.h"
 #include "coordinator/replica/group.h"
 #include "coordinator/server/state_restore.h"
 

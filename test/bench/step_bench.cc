@@ -10,8 +10,8 @@
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
 #include "common/wire/request_size.h"
-#include "coordinator/core/attempt_logs.h"
 #include "coordinator/core/coordinator_core.h"
+#include "coordinator/core/live/attempt_logs.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::coordinator {

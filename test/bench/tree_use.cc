@@ -20,8 +20,8 @@
 #include <thread>
 #include <vector>
 
-#include "worker/agent/shell/process_tree.h"
 #include "worker/agent/shell/task_memory.h"
+#include "worker/agent/spawn/process_tree.h"
 
 namespace {
 

@@ -2,8 +2,8 @@
 #include "common/base/logging.h"
 #include "test/fuzz/fuzz.h"
 #include "test/support/memory_env.h"
-#include "worker/task/app_library.h"
-#include "worker/task/elf_file.h"
+#include "worker/plugin/app_library.h"
+#include "worker/plugin/elf_file.h"
 
 namespace mr::fuzz {
 

@@ -1,6 +1,6 @@
-// The head of an HTTP request (common/http/http_message.h).
+// The head of an HTTP request (common/web/http/http_message.h).
 #include "common/base/logging.h"
-#include "common/http/http_message.h"
+#include "common/web/http/http_message.h"
 #include "test/fuzz/fuzz.h"
 
 namespace mr::fuzz {

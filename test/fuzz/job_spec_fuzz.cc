@@ -4,7 +4,7 @@
 
 #include "common/base/logging.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/split_planner.h"
+#include "coordinator/core/state/split_planner.h"
 #include "test/fuzz/fuzz.h"
 
 namespace mr::fuzz {

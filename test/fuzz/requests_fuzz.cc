@@ -12,7 +12,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/permit.h"
+#include "coordinator/core/requests/permit.h"
 #include "test/fuzz/fuzz.h"
 #include "test/unit/coordinator/support/script.h"
 

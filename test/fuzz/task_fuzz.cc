@@ -11,9 +11,9 @@
 #include "common/wire/codec.h"
 #include "test/fuzz/fuzz.h"
 #include "test/support/one_of_each.h"
-#include "worker/task/death.h"
-#include "worker/task/examine_death.h"
-#include "worker/task/task_link.h"
+#include "worker/diagnosis/death.h"
+#include "worker/diagnosis/examine_death.h"
+#include "worker/process/task_link.h"
 
 namespace mr::fuzz {
 namespace {

@@ -34,7 +34,9 @@ function(mr_mutant_room ROOM)
 endfunction()
 
 set(OBJECTS $<TARGET_OBJECTS:mr_mutants>)
-foreach(ROOM mr_common_base mr_common_io mr_common_output mr_common_wire mr_coordinator_core mr_coordinator_raft mr_coordinator_raft_core
+foreach(ROOM mr_common_base mr_common_io mr_common_output mr_common_wire mr_coordinator_state mr_coordinator_live
+    mr_coordinator_components mr_coordinator_views mr_coordinator_scheduling mr_coordinator_requests mr_coordinator_core
+    mr_coordinator_raft mr_coordinator_raft_core mr_submit_errors
     mr_worker_agent_core mr_worker_input mr_worker_output mr_submit_inputs mr_submit_settings)
   mr_mutant_room(${ROOM})
   list(APPEND OBJECTS $<TARGET_OBJECTS:${ROOM}_mutants>)
@@ -63,12 +65,12 @@ set(UNIT ${CMAKE_SOURCE_DIR}/test/unit)
 add_executable(mutant_cases ${OBJECTS} $<TARGET_OBJECTS:mr_mutant_health> $<TARGET_OBJECTS:mr_test_raft_mutants>
   $<TARGET_OBJECTS:mr_common_socket_mutants> $<TARGET_OBJECTS:mr_common_net_mutants> $<TARGET_OBJECTS:mr_worker_shuffle_mutants>
   $<TARGET_OBJECTS:mr_test_raft_cases> $<TARGET_OBJECTS:mr_test_raft_lab> ${CMAKE_SOURCE_DIR}/test/scenario/scenario_test.cc
-  ${UNIT}/coordinator/core/lessons_test.cc ${UNIT}/coordinator/core/history_test.cc ${UNIT}/coordinator/raft/log_storage_test.cc
+  ${UNIT}/coordinator/core/lessons_test.cc ${UNIT}/coordinator/core/components/history_test.cc ${UNIT}/coordinator/raft/log_storage_test.cc
   ${UNIT}/worker/agent/core/agent_core_test.cc ${UNIT}/worker/agent/core/agent_core_sources_test.cc
   ${UNIT}/worker/agent/core/agent_core_stop_test.cc
   ${UNIT}/worker/output/output_writer_test.cc ${UNIT}/worker/output/store_chaos_test.cc
   ${UNIT}/worker/output/store_output_test.cc ${UNIT}/common/wire/codec_test.cc
-  ${UNIT}/common/io/sealed_file_test.cc ${UNIT}/common/base/content_test.cc ${UNIT}/common/base/output_test.cc ${UNIT}/submit/config/settings_test.cc ${UNIT}/common/base/location_test.cc ${UNIT}/submit/request/input_files_test.cc
+  ${UNIT}/common/io/sealed_file_test.cc ${UNIT}/common/base/content_test.cc ${UNIT}/common/base/output_test.cc ${UNIT}/submit/config/settings_test.cc ${UNIT}/common/base/location_test.cc ${UNIT}/submit/request/inputs/input_files_test.cc
   ${UNIT}/worker/input/record_reader_test.cc ${UNIT}/worker/input/input_test_util.cc
   ${UNIT}/common/io/env_posix_test.cc ${UNIT}/common/net/connection_owners_test.cc ${UNIT}/common/socket/handshakes_test.cc
   ${UNIT}/worker/shuffle/job_keys_test.cc ${UNIT}/coordinator/web/health_test.cc)

@@ -7,10 +7,10 @@
 
 #include "common/base/strings.h"
 #include "common/options/version.h"
-#include "coordinator/core/bad_records.h"
-#include "coordinator/core/manifest.h"
-#include "submit/config/exit_codes.h"
+#include "coordinator/core/state/bad_records.h"
+#include "coordinator/core/state/manifest.h"
 #include "submit/doctor/finding.h"
+#include "submit/errors/exit_codes.h"
 #include "submit/replay/verdict.h"
 #include "submit/verify/check_report.h"
 #include "submit/views/console.h"
@@ -20,7 +20,7 @@
 #include "test/reference/json_example.h"
 #include "test/reference/json_samples.h"
 #include "test/support/paths.h"
-#include "worker/task/describe.h"
+#include "worker/plugin/describe.h"
 
 namespace mr {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/base/strings.h"
-#include "coordinator/core/manifest.h"
-#include "coordinator/core/split_planner.h"
+#include "coordinator/core/state/manifest.h"
+#include "coordinator/core/state/split_planner.h"
 
 namespace mr::sample {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/wire/control.h"
-#include "coordinator/core/state.h"
+#include "coordinator/core/state/state.h"
 #include "submit/config/settings.h"
 #include "submit/request/leftovers.h"
 

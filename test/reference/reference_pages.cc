@@ -23,8 +23,8 @@
 #include "packaging/docgen/config_tables.h"
 #include "packaging/docgen/option_text.h"
 #include "submit/commands/commands.h"
-#include "submit/request/error_codes.h"
-#include "submit/request/finding_pages.h"
+#include "submit/errors/error_codes.h"
+#include "submit/errors/finding_pages.h"
 #include "test/reference/json_page.h"
 #include "test/reference/markdown.h"
 #include "test/support/paths.h"
@@ -245,7 +245,7 @@ std::string LabelsOf(std::string_view sample) {
   return Join(names, ", ");
 }
 
-// `exposition` is what the program serves; see common/http/metrics_text.h.
+// `exposition` is what the program serves; see common/web/http/metrics_text.h.
 std::string MetricsTable(const std::string& exposition) {
   std::string text = Head({"metric", "type", "labels", "meaning"});
   std::string name, type, help;

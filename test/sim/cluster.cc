@@ -5,7 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/describe.h"
+#include "coordinator/core/state/describe.h"
 #include "test/sim/coordinator_group.h"
 #include "test/sim/coordinator_node.h"
 #include "test/sim/plugins.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/core/state.h"
+#include "coordinator/core/state/state.h"
 #include "test/sim/journal.h"
 #include "test/sim/options.h"
 #include "test/sim/world.h"

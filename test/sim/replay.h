@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "coordinator/core/state.h"
+#include "coordinator/core/state/state.h"
 
 namespace mr::sim {
 

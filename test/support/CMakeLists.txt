@@ -19,6 +19,6 @@ target_link_libraries(trace_check PRIVATE mr_flags mr_test_trace)
 # A real browser, for tests of the pages.
 if(NOT MR_SANITIZE)
   mr_room(mr_test_browser SOURCES browser.cc
-    DEPS mr_common_base mr_common_json PRIVATE mr_common_io mr_submit_local mr_worker_task)
+    DEPS mr_common_base mr_common_json PRIVATE mr_common_io mr_submit_local mr_worker_process)
   target_include_directories(mr_test_browser PRIVATE ${CMAKE_BINARY_DIR}/generated)
 endif()

@@ -13,7 +13,7 @@
 #include "common/io/env.h"
 #include "submit/local/child_process.h"
 #include "test/support/paths.h"
-#include "worker/task/start_program.h"
+#include "worker/process/start_program.h"
 
 namespace mr::test {
 namespace {

@@ -1,4 +1,5 @@
 add_subdirectory(core)
+add_subdirectory(spawn)
 add_subdirectory(shell)
 # A separate library, because test/reference prints its table.
 mr_room(mr_worker_options SOURCES worker_options.cc DEPS mr_worker_agent_shell mr_worker_web mr_common_daemon)

@@ -11,7 +11,7 @@
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/net/credentials.h"
-#include "worker/task/sanitizer.h"
+#include "worker/plugin/sanitizer.h"
 
 namespace mr::worker {
 namespace {

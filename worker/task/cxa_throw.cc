@@ -11,7 +11,7 @@
 
 #include <typeinfo>
 
-#include "worker/task/stack_record.h"
+#include "worker/userjob/stack_record.h"
 
 namespace mr::worker {
 namespace {

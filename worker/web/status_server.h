@@ -7,7 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/result.h"
-#include "common/http/http_server.h"
+#include "common/web/http/http_server.h"
 #include "worker/web/worker_status.h"
 
 namespace mr::worker {

@@ -5,7 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
-#include "common/http/metrics_text.h"
+#include "common/web/http/metrics_text.h"
 #include "common/wire/engine_counters.h"
 
 namespace mr::worker {

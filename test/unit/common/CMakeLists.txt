@@ -6,9 +6,9 @@ mr_test(unit_common_daemon SOURCES daemon/audit_log_test.cc daemon/daemon_option
 mr_test(unit_common_options SOURCES options/job_command_test.cc options/job_options_test.cc options/option_test.cc options/toml_edit_test.cc options/toml_reader_test.cc
   options/input_format_test.cc options/version_test.cc
   DEPS mr_submit mr_coordinator_core nlohmann_json::nlohmann_json)
-mr_test(unit_common_api SOURCES api/answers_test.cc api/pace_test.cc api/query_test.cc api/task_table_test.cc
+mr_test(unit_common_api SOURCES web/api/answers_test.cc web/api/pace_test.cc web/api/query_test.cc web/api/task_table_test.cc
   DEPS mr_common_api)
-mr_test(unit_common_charts SOURCES charts/histogram_test.cc charts/json_test.cc charts/timeline_test.cc DEPS mr_common_charts)
+mr_test(unit_common_charts SOURCES web/charts/histogram_test.cc web/charts/json_test.cc web/charts/timeline_test.cc DEPS mr_common_charts)
 mr_test(unit_common_json SOURCES json/json_test.cc json/seal_test.cc json/spec_test.cc json/views_test.cc DEPS mr_common_json)
 mr_test(unit_common_io SOURCES io/env_posix_test.cc io/given_file_test.cc io/marked_directory_test.cc io/own_file_test.cc io/paths_test.cc io/process_use_test.cc
   io/sealed_file_test.cc io/shipped_files_test.cc
@@ -22,10 +22,10 @@ mr_test(unit_common_protocol SOURCES wire/protocol_test.cc DEPS mr_common_wire m
 mr_test(unit_common_net SOURCES net/channel_test.cc net/client_test.cc net/connection_owners_test.cc net/credentials_test.cc net/files_test.cc net/key_file_test.cc
   net/key_table_test.cc net/leader_finder_test.cc net/overload_test.cc net/port_probe_test.cc net/security_test.cc net/zmq_doorkeeper_test.cc DEPS mr_common_net)
 mr_test(unit_common_socket SOURCES socket/handshakes_test.cc socket/socket_test.cc socket/tls_stream_test.cc DEPS mr_common_socket mr_common_io)
-mr_test(unit_common_http SOURCES http/access_test.cc http/connection_table_test.cc http/gzip_test.cc
-  http/http_message_test.cc http/http_server_test.cc http/metrics_text_test.cc http/peer_user_test.cc http/request_counts_test.cc http/router_test.cc
+mr_test(unit_common_http SOURCES web/http/access_test.cc web/http/connection_table_test.cc web/http/gzip_test.cc
+  web/http/http_message_test.cc web/http/http_server_test.cc web/http/metrics_text_test.cc web/http/peer_user_test.cc web/http/request_counts_test.cc web/http/router_test.cc
   DEPS mr_common_http PkgConfig::HTTPLIB ZLIB::ZLIB)
-mr_test(unit_common_page SOURCES page/page_test.cc DEPS mr_common_page)
+mr_test(unit_common_page SOURCES web/page/page_test.cc DEPS mr_common_page)
 mr_test(unit_common_store
   SOURCES store/credentials_test.cc store/hdfs_env_test.cc store/http_client_test.cc store/http_tls_test.cc store/read_ahead_test.cc store/retry_test.cc store/s3_address_test.cc store/s3_env_test.cc
     store/s3_store_test.cc store/s3_xml_test.cc store/sigv4_test.cc store/webhdfs_test.cc

@@ -3,15 +3,15 @@ mr_room(mr_test_coordinator
   DEPS mr_coordinator_core)
 mr_room(mr_test_memory_group SOURCES support/memory_group.cc DEPS mr_coordinator_replica mr_test_support)
 mr_test(unit_coordinator_core
-  SOURCES core/attempt_logs_test.cc core/audit_test.cc core/backups_test.cc core/bad_records_test.cc core/can_run_test.cc
-    core/client_requests_test.cc core/core_chaos_test.cc core/core_parts.cc core/event_log_test.cc core/explain_test.cc core/failure_groups_test.cc
-    core/findings_test.cc core/finish_work_test.cc core/history_test.cc core/input_list_test.cc core/input_uploads_test.cc core/packed_list_test.cc
-    core/hot_groups_test.cc core/job_details_test.cc core/job_facts_test.cc core/job_memory_test.cc core/job_run_test.cc core/job_summary_test.cc core/lessons_test.cc core/lifecycle_attempts_test.cc core/lifecycle_differences_test.cc
-    core/lifecycle_jobs_test.cc core/manifest_test.cc core/map_comparisons_test.cc core/map_outputs_test.cc core/output_owners_test.cc core/path_probes_test.cc core/permit_test.cc core/plugin_use_test.cc
-    core/published_files_test.cc core/durable_records/records_test.cc core/recovery_test.cc core/reruns_test.cc core/schedule_test.cc
-    core/scheduler_test.cc core/shares_test.cc core/source_feed_test.cc core/split_planner_test.cc core/state_test.cc
-    core/suspects_test.cc core/takeovers_test.cc core/task_pool_test.cc core/totals_test.cc core/trail_test.cc core/views_test.cc core/watches_test.cc
-    core/worker_health_test.cc core/worker_sessions_test.cc core/worker_table_test.cc
+  SOURCES core/live/attempt_logs_test.cc core/state/audit_test.cc core/components/backups_test.cc core/state/bad_records_test.cc core/components/can_run_test.cc
+    core/requests/client_requests_test.cc core/core_chaos_test.cc core/core_parts.cc core/live/event_log_test.cc core/views/explain_test.cc core/live/failure_groups_test.cc
+    core/views/findings_test.cc core/scheduling/finish_work_test.cc core/components/history_test.cc core/state/input_list_test.cc core/components/input_uploads_test.cc core/state/packed_list_test.cc
+    core/live/hot_groups_test.cc core/views/job_details_test.cc core/views/job_facts_test.cc core/state/job_memory_test.cc core/live/job_run_test.cc core/views/job_summary_test.cc core/lessons_test.cc core/scheduling/lifecycle_attempts_test.cc core/scheduling/lifecycle_differences_test.cc
+    core/scheduling/lifecycle_jobs_test.cc core/state/manifest_test.cc core/components/map_comparisons_test.cc core/scheduling/map_outputs_test.cc core/state/output_owners_test.cc core/components/path_probes_test.cc core/requests/permit_test.cc core/components/plugin_use_test.cc
+    core/state/published_files_test.cc core/state/durable_records/records_test.cc core/components/recovery_test.cc core/views/reruns_test.cc core/scheduling/schedule_test.cc
+    core/scheduling/scheduler_test.cc core/components/shares_test.cc core/components/source_feed_test.cc core/state/split_planner_test.cc core/state/state_test.cc
+    core/components/suspects_test.cc core/components/takeovers_test.cc core/live/task_pool_test.cc core/live/totals_test.cc core/requests/trail_test.cc core/views/views_test.cc core/components/watches_test.cc
+    core/components/worker_health_test.cc core/requests/worker_sessions_test.cc core/live/worker_table_test.cc
   DEPS mr_test_coordinator nlohmann_json::nlohmann_json)
 # A new request without a rule in rights.h must not compile.
 add_test(NAME compile_fail.request_without_rule COMMAND ${CMAKE_SOURCE_DIR}/test/unit/apps/compile_fail/first_error.sh

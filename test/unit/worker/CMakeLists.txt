@@ -36,5 +36,15 @@ mr_test(unit_worker_reduce
   SOURCES reduce/reduce_attempt_test.cc reduce/reduce_memory_test.cc
   DEPS mr_worker_reduce mr_worker_map mr_worker_shuffle mr_test_c_jobs)
 add_subdirectory(task)
+mr_test(unit_worker_task
+  SOURCES diagnosis/autopsy_process_test.cc diagnosis/autopsy_test.cc diagnosis/compare_maps_test.cc
+    diagnosis/death_test.cc diagnosis/fold_frames_test.cc diagnosis/sanitizer_report_test.cc
+    diagnosis/source_lines_test.cc plugin/plugin_gate_test.cc process/key_board_test.cc
+    process/task_link_test.cc task/attempt/serve_test.cc task/tools/forked_process_test.cc
+    task/tools/law_sample_test.cc task/tools/replay_test.cc userjob/stack_record_test.cc
+  DEPS mr_worker_tools mr_test_support mr::sdk)
+target_compile_definitions(unit_worker_task PRIVATE MR_TEST_PLUGIN_DIR="${CMAKE_BINARY_DIR}/test/plugins"
+  MR_TEST_PLUGIN="${CMAKE_BINARY_DIR}/test/plugins/test_plugin.so")
+add_dependencies(unit_worker_task mrtask mr_test_plugin mr_test_plugin_no_entry mr_test_plugin_undefined mr_test_plugin_old_table)
 add_subdirectory(agent)
 mr_test(unit_worker_web SOURCES web/worker_status_test.cc DEPS mr_worker_web PkgConfig::HTTPLIB)

@@ -6,7 +6,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
-#include "worker/task/limits.h"
+#include "worker/process/limits.h"
 
 namespace mr::worker {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/base/clock.h"
 #include "common/base/result.h"
 #include "common/wire/control.h"
-#include "worker/task/death.h"
+#include "worker/diagnosis/death.h"
 
 namespace mr::worker {
 

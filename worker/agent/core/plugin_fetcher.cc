@@ -1,7 +1,7 @@
 #include "worker/agent/core/plugin_fetcher.h"
 
 #include "common/base/strings.h"
-#include "worker/task/plugin_gate.h"
+#include "worker/plugin/plugin_gate.h"
 
 namespace mr::worker {
 namespace {

@@ -9,7 +9,7 @@
 #include "common/base/logging.h"
 #include "worker/agent/shell/poll_keys.h"
 #include "worker/agent/shell/shared_file.h"
-#include "worker/task/compare_maps.h"
+#include "worker/diagnosis/compare_maps.h"
 
 namespace mr::worker {
 namespace {

@@ -28,10 +28,10 @@
 #include "worker/agent/shell/output_memory.h"
 #include "worker/agent/shell/plugin_supply.h"
 #include "worker/agent/shell/scratch_files.h"
-#include "worker/agent/shell/spawner.h"
 #include "worker/agent/shell/stacks.h"
 #include "worker/agent/shell/stop_signals.h"
 #include "worker/agent/shell/tasks.h"
+#include "worker/agent/spawn/spawner.h"
 
 namespace mr::worker {
 

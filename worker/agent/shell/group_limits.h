@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "common/wire/job.h"
+#include "worker/diagnosis/death.h"
 #include "worker/sandbox/task_groups.h"
-#include "worker/task/death.h"
 
 namespace mr::worker {
 

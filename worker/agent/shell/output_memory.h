@@ -11,7 +11,7 @@
 
 #include "common/io/env.h"
 #include "worker/agent/shell/agent_loop.h"
-#include "worker/agent/shell/spawner.h"
+#include "worker/agent/spawn/spawner.h"
 
 namespace mr::worker {
 

@@ -4,7 +4,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/strings.h"
-#include "worker/task/plugin_gate.h"
+#include "worker/plugin/plugin_gate.h"
 
 namespace mr::worker {
 

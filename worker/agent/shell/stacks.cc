@@ -3,8 +3,8 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/agent/core/attempts.h"
-#include "worker/task/autopsy_process.h"
-#include "worker/task/crash_handler.h"
+#include "worker/diagnosis/autopsy_process.h"
+#include "worker/userjob/crash_handler.h"
 
 namespace mr::worker {
 

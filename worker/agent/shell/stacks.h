@@ -6,8 +6,8 @@
 #include <string>
 
 #include "worker/agent/shell/agent_loop.h"
-#include "worker/agent/shell/spawner.h"
 #include "worker/agent/shell/tasks.h"
+#include "worker/agent/spawn/spawner.h"
 
 namespace mr::worker {
 

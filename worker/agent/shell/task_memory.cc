@@ -11,7 +11,7 @@
 
 #include "common/base/strings.h"
 #include "common/io/env.h"
-#include "worker/agent/shell/process_tree.h"
+#include "worker/agent/spawn/process_tree.h"
 
 namespace mr::worker {
 namespace {

@@ -1,5 +1,5 @@
 // Watches the memory of tasks. A task counts with all processes that it has started, and with
-// shared memory: the limit that mrtask sets for itself (worker/task/limits.h) bounds only the
+// shared memory: the limit that mrtask sets for itself (worker/process/limits.h) bounds only the
 // private memory of each process. Shared memory that no process maps, such as a file in /dev/shm,
 // is not seen.
 #pragma once

@@ -12,9 +12,9 @@
 #include "common/base/strings.h"
 #include "common/io/process_use.h"
 #include "common/io/sealed_file.h"
+#include "worker/diagnosis/examine_death.h"
+#include "worker/process/log_mark.h"
 #include "worker/sandbox/off_limits.h"
-#include "worker/task/examine_death.h"
-#include "worker/task/log_mark.h"
 
 namespace mr::worker {
 namespace {

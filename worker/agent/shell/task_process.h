@@ -12,9 +12,9 @@
 #include "common/base/log_text.h"
 #include "common/base/result.h"
 #include "common/wire/task_link.h"
-#include "worker/agent/shell/spawner.h"
-#include "worker/task/death.h"
-#include "worker/task/task_link.h"
+#include "worker/agent/spawn/spawner.h"
+#include "worker/diagnosis/death.h"
+#include "worker/process/task_link.h"
 #include "worker/userjob/black_box.h"
 
 namespace mr::worker {
@@ -37,7 +37,7 @@ class TaskProcess {
 
   // Reads what the log pipe holds now. Returns false at its end.
   bool DrainLog();
-  // The attempt has ended, so its log is complete up to the mark (worker/task/log_mark.h).
+  // The attempt has ended, so its log is complete up to the mark (worker/process/log_mark.h).
   void CompleteLog();
   // what the attempt has written since the last call, as far as it was read
   std::string TakeLog() { return std::exchange(unread_log_, {}); }

@@ -18,12 +18,12 @@
 #include "worker/agent/shell/group_limits.h"
 #include "worker/agent/shell/plugin_supply.h"
 #include "worker/agent/shell/scratch_files.h"
-#include "worker/agent/shell/spawner.h"
 #include "worker/agent/shell/store_keys.h"
 #include "worker/agent/shell/task_memory.h"
 #include "worker/agent/shell/task_process.h"
 #include "worker/agent/shell/task_trail.h"
-#include "worker/task/key_board.h"
+#include "worker/agent/spawn/spawner.h"
+#include "worker/process/key_board.h"
 #include "worker/web/worker_status.h"
 
 namespace mr::worker {

@@ -10,7 +10,7 @@
 #include "common/base/strings.h"
 #include "common/options/job_command.h"
 #include "common/options/toml_text.h"
-#include "coordinator/core/split_planner.h"
+#include "coordinator/core/state/split_planner.h"
 #include "submit/commands/commands.h"
 #include "submit/request/job_request.h"
 #include "submit/views/job_toml.h"

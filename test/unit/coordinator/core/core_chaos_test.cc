@@ -8,7 +8,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
-#include "coordinator/core/describe.h"
+#include "coordinator/core/state/describe.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::coordinator {

@@ -9,12 +9,12 @@
 
 #include "common/base/clock.h"
 #include "common/base/logging.h"
-#include "coordinator/core/client_requests.h"
-#include "coordinator/core/core_context.h"
-#include "coordinator/core/lifecycle.h"
-#include "coordinator/core/map_outputs.h"
-#include "coordinator/core/scheduler.h"
-#include "coordinator/core/worker_sessions.h"
+#include "coordinator/core/components/core_context.h"
+#include "coordinator/core/requests/client_requests.h"
+#include "coordinator/core/requests/worker_sessions.h"
+#include "coordinator/core/scheduling/lifecycle.h"
+#include "coordinator/core/scheduling/map_outputs.h"
+#include "coordinator/core/scheduling/scheduler.h"
 
 namespace mr::coordinator::test {
 

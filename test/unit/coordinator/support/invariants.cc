@@ -1,8 +1,8 @@
 #include "test/unit/coordinator/support/invariants.h"
 
 #include "common/base/strings.h"
-#include "coordinator/core/describe.h"
-#include "coordinator/core/split_planner.h"
+#include "coordinator/core/state/describe.h"
+#include "coordinator/core/state/split_planner.h"
 
 namespace mr::coordinator::test {
 

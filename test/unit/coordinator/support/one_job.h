@@ -5,9 +5,9 @@
 
 #include "common/base/clock.h"
 #include "common/wire/records.h"
-#include "coordinator/core/job_run.h"
-#include "coordinator/core/state.h"
-#include "coordinator/core/worker_table.h"
+#include "coordinator/core/live/job_run.h"
+#include "coordinator/core/live/worker_table.h"
+#include "coordinator/core/state/state.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::coordinator::test {

@@ -2,8 +2,8 @@
 #include <iterator>
 #include <vector>
 
-#include "submit/request/error_codes.h"
-#include "submit/request/finding_pages.h"
+#include "submit/errors/error_codes.h"
+#include "submit/errors/finding_pages.h"
 #include "test/unit/submit/commands/command_testing.h"
 
 namespace mr::submit {

@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "submit/gen/kinds.h"
-#include "submit/request/data_manifest.h"
+#include "submit/request/inputs/data_manifest.h"
 #include "test/unit/submit/gen/gen_testing.h"
 #include "test/unit/submit/temporary_tree.h"
 

@@ -6,7 +6,7 @@
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/options/job_options.h"
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 #include "submit/request/sampling.h"
 #include "test/unit/submit/temporary_tree.h"
 

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/strings.h"
-#include "common/page/page.h"
+#include "common/web/page/page.h"
 
 namespace mr::submit {
 namespace {

@@ -4,7 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "submit/config/exit_codes.h"
+#include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {

@@ -10,8 +10,8 @@
 #include "common/base/random.h"
 #include "common/io/file_sample.h"
 #include "common/options/input_format.h"
-#include "coordinator/core/split_planner.h"
-#include "submit/request/input_marks.h"
+#include "coordinator/core/state/split_planner.h"
+#include "submit/request/inputs/input_marks.h"
 #include "test/unit/worker/input/input_test_util.h"
 
 namespace mr::worker::test {

@@ -1,4 +1,4 @@
 // expect: RuleIsMissing<NewRequest>
-#include "coordinator/core/rights.h"
+#include "coordinator/core/requests/rights.h"
 struct NewRequest {};
 std::string_view Action() { return mr::coordinator::kRule<NewRequest>.action; }

@@ -18,9 +18,9 @@
 #include "common/io/sealed_file.h"
 #include "common/wire/codec.h"
 #include "test/support/paths.h"
+#include "worker/diagnosis/autopsy_process.h"
 #include "worker/shuffle/run_files.h"
-#include "worker/task/autopsy_process.h"
-#include "worker/task/crash_handler.h"
+#include "worker/userjob/crash_handler.h"
 
 namespace mr::worker {
 namespace {

@@ -1,0 +1,43 @@
+// The API's answers about jobs and the cluster, made from what the coordinator tells its clients.
+// The web server sends them, and `mrsubmit report` saves them. docs/api.yaml describes them. Pure.
+//
+// Errors: kInvalidArgument if a parameter is unknown or has a wrong value.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/result.h"
+#include "common/json/json.h"
+#include "common/web/api/pace.h"
+#include "common/web/api/query.h"
+#include "common/wire/control.h"
+
+namespace mr::api {
+
+// /jobs: the jobs that match, newest first, without counters and stacks. Parameters: state, user,
+// name, label, since, limit, cursor.
+Result<Json> JobsPage(const std::vector<wire::JobView>& jobs, const Query& query,
+                      int64_t now_unix_ms);
+// /jobs/ID: everything in the upper half of a job's page. `job` has all details.
+Json JobAnswer(const wire::JobView& job, const Pace& pace, int64_t now_unix_ms);
+Json FindingsAnswer(const wire::JobView& job);
+Json CountersAnswer(const wire::JobView& job);
+Json FailuresAnswer(JobId job, const wire::ListFailuresResponse& failures);
+// Without the values of environment variables, and without the contents of side files. `command`
+// submits the same job again. `inputs_left`: how many more the job has than `spec`.
+inline constexpr uint32_t kShownInputs = 1000;
+Json SpecAnswer(JobId job, const wire::JobSpec& spec, size_t inputs_left = 0);
+// The parameter `after`: the seq of the last event that the client knows.
+Result<wire::EventNumber> EventAfter(const Query& query);
+// Parameters: after, limit.
+Result<Json> EventsPage(JobId job, const std::vector<wire::JobEvent>& events, const Query& query);
+Json WorkersAnswer(const wire::ClusterResponse& cluster);
+std::optional<Json> WorkerAnswer(const wire::ClusterResponse& cluster, const std::string& name);
+
+// {"error":{"code":…,"message":…}}
+Json ErrorAnswer(const Error& error);
+
+}  // namespace mr::api

@@ -1,0 +1,100 @@
+#include "common/web/api/pace.h"
+
+#include <algorithm>
+
+namespace mr::api {
+namespace {
+
+// The assumed share of each phase in the whole job.
+constexpr double kMapWeight = 0.6;
+constexpr double kShuffleWeight = 0.1;
+constexpr double kReduceWeight = 0.3;
+
+// Several viewers of a job may ask at almost the same time.
+constexpr Duration kStep = std::chrono::milliseconds(100);
+
+double JobFraction(const wire::JobView& job) {
+  const double map = PhaseFraction(job.map);
+  if (job.reduce.total == 0) return map;
+  return kMapWeight * map + kShuffleWeight * ShuffleFraction(job) +
+         kReduceWeight * PhaseFraction(job.reduce);
+}
+
+double SecondsBetween(Time begin, Time end) {
+  return std::chrono::duration<double>(end - begin).count();
+}
+
+}  // namespace
+
+double PhaseFraction(const wire::PhaseProgress& phase) {
+  if (phase.total > 0 && phase.done + phase.failed == phase.total) return 1;
+  double fraction = 0;
+  if (phase.bytes_total > 0) {
+    fraction = static_cast<double>(phase.bytes_done) / static_cast<double>(phase.bytes_total);
+  } else if (phase.total > 0) {
+    fraction = static_cast<double>(phase.done) / phase.total;
+  }
+  return std::clamp(fraction, 0.0, 1.0);
+}
+
+double ShuffleFraction(const wire::JobView& job) {
+  if (job.shuffle.bytes_total == 0)
+    return job.reduce.total > 0 && job.reduce.done == job.reduce.total ? 1 : 0;
+  return std::clamp(
+      static_cast<double>(job.shuffle.bytes_done) / static_cast<double>(job.shuffle.bytes_total),
+      0.0, 1.0);
+}
+
+void ProgressMeter::Add(Now now, const wire::JobView& job) {
+  pace_ = {};
+  // The time in the queue says nothing about the job's speed.
+  if (job.started_unix_ms == 0) {
+    samples_.clear();
+    seen_waiting_ = now.mono;
+    return;
+  }
+  if (samples_.empty()) {
+    // The first task may have started long ago. The clocks of two machines may differ, but it
+    // cannot have started while the job was still seen waiting.
+    const auto runs =
+        std::chrono::milliseconds(std::max<int64_t>(now.unix_ms - job.started_unix_ms, 0));
+    const Time start = now.mono - runs;
+    samples_.push_back({.time = std::max(start, seen_waiting_.value_or(start))});
+  }
+  Keep({now.mono, job.map.bytes_done, job.shuffle.bytes_done, job.reduce.bytes_done,
+        JobFraction(job)});
+  if (wire::IsEnded(job.state)) return;
+  pace_.map_bps = Rate(&Sample::map_bytes);
+  pace_.shuffle_bps = Rate(&Sample::shuffle_bytes);
+  pace_.reduce_bps = Rate(&Sample::reduce_bytes);
+  Estimate();
+}
+
+void ProgressMeter::Keep(const Sample& sample) {
+  const size_t count = samples_.size();
+  if (count > 1 && sample.time - samples_[count - 2].time < kStep) samples_.pop_back();
+  samples_.push_back(sample);
+  // Keep one sample from before the window, so that the samples cover all of it.
+  while (samples_.size() > 2 && samples_[1].time <= sample.time - kWindow) samples_.pop_front();
+}
+
+double ProgressMeter::Rate(uint64_t Sample::*bytes) const {
+  const double seconds = SecondsBetween(samples_.front().time, samples_.back().time);
+  const uint64_t from = samples_.front().*bytes;
+  const uint64_t to = samples_.back().*bytes;
+  return seconds <= 0 || to <= from ? 0 : static_cast<double>(to - from) / seconds;
+}
+
+void ProgressMeter::Estimate() {
+  const Sample& first = samples_.front();
+  const Sample& last = samples_.back();
+  const double progress = last.fraction - first.fraction;
+  if (last.time - first.time < kEnough || progress <= 0) return;
+  const double left = (1 - last.fraction) * SecondsBetween(first.time, last.time) / progress;
+  pace_.unsure =
+      last_estimate_s_ > 1 && (left > 2 * last_estimate_s_ || left < last_estimate_s_ / 2);
+  if (!pace_.unsure) pace_.eta_s = left;
+  last_estimate_s_ = left;
+}
+
+}  // namespace mr::api

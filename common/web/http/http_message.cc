@@ -1,0 +1,253 @@
+#include "common/web/http/http_message.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "common/base/strings.h"
+
+namespace mr::http {
+namespace {
+
+bool IsControl(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }
+
+bool IsAlphanumeric(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+}
+
+// A method or the name of a field (RFC 9110, section 5.6.2).
+bool IsToken(std::string_view text) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
+    return IsAlphanumeric(c) || std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string::npos;
+  });
+}
+
+std::string LowerCase(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return lower;
+}
+
+// Replaces %XX by its byte. None if an escape is incomplete or stands for a control byte.
+std::optional<std::string> Unescape(std::string_view text, bool plus_is_space) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      out += plus_is_space && text[i] == '+' ? ' ' : text[i];
+      continue;
+    }
+    const std::string_view digits = text.substr(i + 1, 2);
+    unsigned value = 0;
+    const char* end = digits.data() + digits.size();
+    const auto [rest, error] = std::from_chars(digits.data(), end, value, 16);
+    if (digits.size() != 2 || error != std::errc() || rest != end) return std::nullopt;
+    if (IsControl(static_cast<char>(value))) return std::nullopt;
+    out += static_cast<char>(value);
+    i += 2;
+  }
+  return out;
+}
+
+// The end of the head, after its empty line; 0 if it is incomplete, npos if a line is not ended by
+// CR LF. Clients that end lines otherwise would wait for an answer until the time limit.
+size_t FindHeadEnd(std::string_view bytes) {
+  for (size_t end = bytes.find('\n'); end != std::string_view::npos;
+       end = bytes.find('\n', end + 1)) {
+    if (end == 0 || bytes[end - 1] != '\r') return std::string_view::npos;
+    if (end >= 3 && bytes[end - 2] == '\n') return end + 1;
+  }
+  return 0;
+}
+
+// Fills path and query. Returns 200, or the status of the refusal.
+int ParseTarget(std::string_view target, Request& request) {
+  if (target.size() > kMaxTargetBytes) return 414;
+  const bool is_plain = std::all_of(target.begin(), target.end(),
+                                    [](char c) { return c > 0x20 && c < 0x7f && c != '#'; });
+  if (!target.starts_with('/') || !is_plain) return 400;
+  const size_t mark = target.find('?');
+  std::optional<std::string> path = Unescape(target.substr(0, mark), false);
+  if (!path) return 400;
+  request.target = target;
+  request.path = std::move(*path);
+  if (mark != std::string_view::npos) request.query = target.substr(mark + 1);
+  return 200;
+}
+
+// "GET /path HTTP/1.1"
+int ParseRequestLine(std::string_view line, Request& request) {
+  const std::vector<std::string_view> words = Split(line, ' ');
+  if (words.size() != 3 || !IsToken(words[0])) return 400;
+  if (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0")
+    return words[2].starts_with("HTTP/") ? 505 : 400;
+  if (words[0] != "GET" && words[0] != "HEAD") return 405;
+  request.head = words[0] == "HEAD";
+  request.keep_alive = words[2] == "HTTP/1.1";
+  return ParseTarget(words[1], request);
+}
+
+int ParseField(std::string_view line, Request& request) {
+  if (request.fields.size() == kMaxFields) return 431;
+  const size_t colon = line.find(':');
+  if (colon == std::string_view::npos || !IsToken(line.substr(0, colon))) return 400;
+  const std::string_view value = Trim(line.substr(colon + 1));
+  if (std::any_of(value.begin(), value.end(), [](char c) { return IsControl(c) && c != '\t'; }))
+    return 400;
+  request.fields.push_back({LowerCase(line.substr(0, colon)), std::string(value)});
+  return 200;
+}
+
+// What the fields mean together.
+int CheckFields(Request& request) {
+  const auto hosts = std::count_if(request.fields.begin(), request.fields.end(),
+                                   [](const Field& field) { return field.name == "host"; });
+  if (hosts > 1 || (hosts == 0 && request.keep_alive)) return 400;  // HTTP/1.0 needs no host
+  for (const Field& field : request.fields) {
+    if (field.name == "transfer-encoding") return 405;
+    if (field.name == "content-length" && field.value != "0") return 405;
+    if (field.name == "connection" && LowerCase(field.value).find("close") != std::string::npos)
+      request.keep_alive = false;
+  }
+  return 200;
+}
+
+int ParseHead(std::string_view head, Request& request) {
+  size_t end = head.find("\r\n");
+  int status = ParseRequestLine(head.substr(0, end), request);
+  while (status == 200) {
+    head.remove_prefix(end + 2);
+    end = head.find("\r\n");
+    if (end == 0) return CheckFields(request);
+    status = ParseField(head.substr(0, end), request);
+  }
+  return status;
+}
+
+// A line break in a value would let its author add fields of his own.
+std::string OneLine(std::string value) {
+  std::replace_if(value.begin(), value.end(), IsControl, ' ');
+  return value;
+}
+
+}  // namespace
+
+std::string_view Request::Header(std::string_view name) const {
+  const auto found = std::find_if(fields.begin(), fields.end(),
+                                  [name](const Field& field) { return field.name == name; });
+  return found == fields.end() ? std::string_view() : std::string_view(found->value);
+}
+
+std::optional<std::map<std::string, std::string>> Request::Parameters() const {
+  std::map<std::string, std::string> parameters;
+  for (const std::string_view pair : Split(std::string_view(query), '&')) {
+    if (pair.empty()) continue;
+    const size_t equals = std::min(pair.find('='), pair.size());
+    std::optional<std::string> name = Unescape(pair.substr(0, equals), true);
+    std::optional<std::string> value =
+        Unescape(pair.substr(std::min(equals + 1, pair.size())), true);
+    if (!name || !value) return std::nullopt;
+    parameters.emplace(std::move(*name), std::move(*value));
+  }
+  return parameters;
+}
+
+Parsed ParseRequest(std::string_view bytes) {
+  Parsed parsed;
+  const size_t end = FindHeadEnd(bytes.substr(0, kMaxHeadBytes));
+  if (end == std::string_view::npos) {
+    parsed.status = 400;
+  } else if (end == 0) {
+    parsed.status = bytes.size() >= kMaxHeadBytes ? 431 : 0;
+  } else {
+    parsed.status = ParseHead(bytes.substr(0, end), parsed.request);
+    parsed.bytes = end;
+  }
+  return parsed;
+}
+
+std::string_view StatusText(int status) {
+  switch (status) {
+    case 200:
+      return "OK";
+    case 204:
+      return "No Content";
+    case 304:
+      return "Not Modified";
+    case 307:
+      return "Temporary Redirect";
+    case 400:
+      return "Bad Request";
+    case 401:
+      return "Unauthorized";
+    case 403:
+      return "Forbidden";
+    case 404:
+      return "Not Found";
+    case 405:
+      return "Method Not Allowed";
+    case 410:
+      return "Gone";
+    case 414:
+      return "URI Too Long";
+    case 431:
+      return "Request Header Fields Too Large";
+    case 500:
+      return "Internal Server Error";
+    case 503:
+      return "Service Unavailable";
+    case 505:
+      return "HTTP Version Not Supported";
+    default:
+      return "Unknown";
+  }
+}
+
+std::string_view RefusalReason(int status) {
+  switch (status) {
+    case 401:
+      return "a token is needed: send 'Authorization: Bearer TOKEN' with that of --http-token-file";
+    case 403:
+      return "the Host header does not name this server; use the address that it prints at its "
+             "start, or give the name with --advertise";
+    case 404:
+      return "there is no such page";
+    case 405:
+      return "only GET and HEAD without a body are accepted";
+    case 414:
+    case 431:
+      return "the request is too long";
+    case 500:
+      return "internal error (please report it)";
+    case 503:
+      return "the server is too busy to answer; try again in a second";
+    default:
+      return "the request is malformed";
+  }
+}
+
+std::string ResponseBytes(const Response& response, bool head, bool keep_alive) {
+  std::string out = StrCat("HTTP/1.1 ", response.status, " ", StatusText(response.status), "\r\n");
+  const auto add = [&out](std::string_view name, const std::string& value) {
+    out += StrCat(name, ": ", OneLine(value), "\r\n");
+  };
+  add("Content-Security-Policy",
+      "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'");
+  add("Cross-Origin-Resource-Policy", "same-origin");
+  add("X-Content-Type-Options", "nosniff");
+  add("Referrer-Policy", "no-referrer");
+  add("Cache-Control", "no-cache");
+  for (const Field& field : response.fields) add(field.name, field.value);
+  add("Connection", keep_alive ? "keep-alive" : "close");
+
+  const bool has_body = response.status != 204 && response.status != 304;
+  if (has_body) {
+    add("Content-Type", response.type);
+    add("Content-Length", StrCat(response.body.size()));
+  }
+  out += "\r\n";
+  if (has_body && !head) out += response.body;
+  return out;
+}
+
+}  // namespace mr::http

@@ -1,0 +1,56 @@
+// Can this worker run tasks of this job? Scheduling, the search for alternative workers, the count
+// of waiting tasks and explanations to users all ask these functions. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "coordinator/core/components/core_context.h"
+
+namespace mr::coordinator {
+
+enum class Obstacle : uint8_t {
+  kNone,
+  kGone,
+  kStopping,  // it finishes its running tasks and exits
+  kTakenOut,  // by an operator
+  kQuarantined,
+  kTrouble,  // it reports a problem and takes no tasks
+  kAbi,      // it cannot load the plugin
+  kSlots,    // a task needs more slots than it has
+  // too many of the job's attempts have failed there; ignored if no other worker can run the job
+  kExcluded,
+};
+
+// The first obstacle, regardless of what the worker is running. `phase` is the task's.
+Obstacle ObstacleFor(const CoreContext& core, const JobEntry& job, Phase phase,
+                     const Worker& worker);
+
+// Ignores whether the worker has free slots now.
+inline bool CanRun(const CoreContext& core, const JobEntry& job, Phase phase,
+                   const Worker& worker) {
+  return ObstacleFor(core, job, phase, worker) == Obstacle::kNone;
+}
+
+// Whether a worker other than `but` can run the job. 0 excludes none.
+bool AnotherCanRun(const CoreContext& core, const JobEntry& job, Phase phase, WorkerId but);
+
+// A worker could not reach the task's input or output directory, so the task is tried once on
+// another one. Returns whether there is a worker for that, other than the given one.
+bool AnotherMayReach(const CoreContext& core, const JobEntry& job, const TaskId& task,
+                     const Worker& worker);
+
+// The phase of the waiting tasks. Maps and reduces have the same requirements.
+inline Phase WaitingPhase(const JobEntry& job) {
+  return job.stage == JobStage::kActive ? Phase::kMap : Phase::kFinish;
+}
+
+// The job has tasks that a suitable worker could start now.
+bool HasWork(const CoreContext& core, const JobEntry& job, const JobRun& run);
+
+// The worker accepts new tasks, whatever their job.
+bool IsUsable(const CoreContext& core, const Worker& worker);
+
+// Another worker accepts tasks, and every waiting job that this worker could run can run elsewhere.
+bool IsDispensable(const CoreContext& core, const Worker& worker);
+
+}  // namespace mr::coordinator

@@ -1,0 +1,34 @@
+// Which stored plugins are still needed. Pure; one thread.
+//
+// A plugin is needed while a job uses it, while attempts may still run it after their job has got a
+// new one, and for ten minutes after its upload, because its job may not have been submitted yet.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/base/clock.h"
+#include "common/base/ids.h"
+#include "coordinator/core/state/state.h"
+
+namespace mr::coordinator {
+
+class PluginUse {
+ public:
+  void Uploaded(const std::string& sha256, Time now);
+  void Submitted(const std::string& sha256) { uploaded_.erase(sha256); }
+  // The job has got a new plugin; `sha256` is the old one.
+  void Replaced(JobId job, const std::string& sha256) { replaced_[job].insert(sha256); }
+  void JobEnded(JobId job) { replaced_.erase(job); }
+
+  // Stored plugins that may be removed, in order.
+  std::vector<std::string> FindUnused(const State& state, Time now) const;
+
+ private:
+  std::map<std::string, Time> uploaded_;  // until when it is needed
+  std::map<JobId, std::set<std::string>> replaced_;
+};
+
+}  // namespace mr::coordinator

@@ -1,0 +1,107 @@
+#include "coordinator/core/components/shares.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "coordinator/core/components/can_run.h"
+
+namespace mr::coordinator {
+namespace {
+
+struct User {
+  uint64_t slots = 0;
+  uint64_t weight = 1;
+  JobId oldest;
+  size_t place = 0;  // among all users; 0 comes first
+};
+using Users = std::map<std::string_view, User>;
+
+// `jobs`: oldest first.
+Users UsersOf(const std::vector<Contender>& jobs, const CoreOptions& options) {
+  Users users;
+  for (const Contender& job : jobs) {
+    const auto [found, added] = users.try_emplace(job.user);
+    User& user = found->second;
+    user.slots += job.slots;
+    if (!added) continue;
+    user.oldest = job.job;
+    const auto weight = options.user_weights.find(std::string(job.user));
+    if (weight != options.user_weights.end()) user.weight = std::max(weight->second, 1u);
+  }
+  return users;
+}
+
+void PlaceByShare(Users& users) {
+  std::vector<User*> order;
+  for (auto& [name, user] : users) order.push_back(&user);
+  std::sort(order.begin(), order.end(), [](const User* a, const User* b) {
+    return std::tuple(a->slots * b->weight, a->oldest) <
+           std::tuple(b->slots * a->weight, b->oldest);
+  });
+  for (size_t i = 0; i < order.size(); ++i) order[i]->place = i;
+}
+
+uint32_t SlotsOf(const JobEntry& job, const TaskPool& pool) {
+  const uint32_t finishing = pool.attempt_count(Phase::kFinish);
+  return (pool.attempt_count() - pool.queued_count() - finishing) * job.SlotsOf(Phase::kMap) +
+         finishing * job.SlotsOf(Phase::kFinish);
+}
+
+std::vector<Contender> ContendersOf(const CoreContext& core) {
+  std::vector<Contender> jobs;
+  jobs.reserve(core.active.size());
+  for (const JobId id : core.active) {
+    const JobEntry& job = core.JobOf(id);
+    const JobRun& run = core.RunOf(id);
+    jobs.push_back({id, SubmitterOf(job), job.spec.config.priority, SlotsOf(job, run.pool),
+                    HasWork(core, job, run) ? job.SlotsOf(WaitingPhase(job)) : 0});
+  }
+  return jobs;
+}
+
+}  // namespace
+
+std::vector<JobId> OrderByTurn(const std::vector<Contender>& jobs, const CoreOptions& options) {
+  const bool fair = options.scheduling == Scheduling::kFair;
+  Users users = UsersOf(jobs, options);
+  if (fair) PlaceByShare(users);
+  const uint64_t limit = options.max_slots_per_user;
+  using wire::Priority;
+  std::vector<std::tuple<bool, size_t, int, uint32_t, JobId>> turns;
+  for (const Contender& job : jobs) {
+    const User& user = users.at(job.user);
+    if (job.needs == 0 || (limit > 0 && user.slots + job.needs > limit)) continue;
+    turns.emplace_back(job.priority != Priority::kUrgent, user.place,
+                       -static_cast<int>(job.priority), fair ? job.slots : 0, job.job);
+  }
+  std::sort(turns.begin(), turns.end());
+  std::vector<JobId> order;
+  for (const auto& turn : turns) order.push_back(std::get<JobId>(turn));
+  return order;
+}
+
+std::vector<JobId> TurnsOf(const CoreContext& core) {
+  const bool any_work = std::any_of(core.active.begin(), core.active.end(), [&](JobId id) {
+    return HasWork(core, core.JobOf(id), core.RunOf(id));
+  });
+  return any_work ? OrderByTurn(ContendersOf(core), core.options) : std::vector<JobId>();
+}
+
+const std::string& SubmitterOf(const JobEntry& job) {
+  return job.owner.empty() ? job.spec.config.user : job.owner;
+}
+
+UserShare ShareOf(const CoreContext& core, std::string_view name, uint32_t all_slots) {
+  const Users users = UsersOf(ContendersOf(core), core.options);
+  uint64_t weights = 0;
+  for (const auto& [each, user] : users) weights += user.weight;
+  const auto found = users.find(name);
+  if (found == users.end()) return {};
+  const User& user = found->second;
+  const uint64_t fair = (all_slots * user.weight + weights / 2) / weights;
+  return {static_cast<uint32_t>(user.slots), static_cast<uint32_t>(std::max<uint64_t>(fair, 1)),
+          static_cast<uint32_t>(users.size())};
+}
+
+}  // namespace mr::coordinator

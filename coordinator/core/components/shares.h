@@ -1,0 +1,49 @@
+// Whose turn it is: the order in which jobs get free slots. Pure.
+//
+// Scheduling::kFair: users take turns. The next slot goes to the user who has the fewest for their
+// weight; among equals, to the one with the oldest job. Of a user's jobs, the one with the highest
+// priority comes first, then the one with the fewest slots, then the oldest. Reduces that wait for
+// maps have slots, too.
+// Scheduling::kFifo: jobs take turns by priority, then by age, whoever has submitted them.
+//
+// Either way, urgent jobs come before all others.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/wire/job.h"
+#include "coordinator/core/components/core_context.h"
+
+namespace mr::coordinator {
+
+struct Contender {
+  JobId job;
+  std::string_view user;
+  wire::Priority priority = wire::Priority::kNormal;
+  uint32_t slots = 0;  // that its tasks occupy
+  uint32_t needs = 0;  // slots for its next task; 0: none of its tasks can start now
+};
+
+// The jobs whose next task may start. Without those whose task would take their user above
+// CoreOptions::max_slots_per_user.
+std::vector<JobId> OrderByTurn(const std::vector<Contender>& jobs, const CoreOptions& options);
+
+// The same for all active jobs.
+std::vector<JobId> TurnsOf(const CoreContext& core);
+
+// Who has submitted the job. Without authentication, this is what the submitter says.
+const std::string& SubmitterOf(const JobEntry& job);
+
+struct UserShare {
+  uint32_t slots = 0;  // that the user's tasks occupy
+  uint32_t fair = 0;   // the user's part of all slots, by weight
+  uint32_t users = 0;  // who have active jobs, and so a part
+};
+// All 0 if the user has no active job.
+UserShare ShareOf(const CoreContext& core, std::string_view user, uint32_t all_slots);
+
+}  // namespace mr::coordinator

@@ -1,0 +1,152 @@
+#include "coordinator/core/components/source_feed.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/logging.h"
+
+namespace mr::coordinator {
+namespace {
+
+// How long news waits for more, unless it completes the sources of a reduce.
+constexpr Duration kTellInterval = std::chrono::milliseconds(100);
+
+// Where the output of a map is. Nothing if it has none, or if its worker is unknown.
+std::optional<wire::MapOutput> SourceOf(const JobEntry& job, const JobRun& run,
+                                        const WorkerTable& workers, uint32_t map) {
+  const TaskEntry& entry = job.maps[map];
+  if (!entry.completion) return std::nullopt;
+  const Worker* holder = workers.Find(run.pool.tasks(Phase::kMap)[map].output_at);
+  if (holder == nullptr) return std::nullopt;
+  return wire::MapOutput{entry.completion->attempt, holder->ref(), holder->info.data_endpoint};
+}
+
+std::vector<wire::MapOutput> AllSources(const JobEntry& job, const JobRun& run,
+                                        const WorkerTable& workers) {
+  std::vector<wire::MapOutput> sources;
+  sources.reserve(job.maps.size());
+  for (uint32_t map = 0; map < job.maps.size(); ++map) {
+    if (std::optional<wire::MapOutput> source = SourceOf(job, run, workers, map))
+      sources.push_back(std::move(*source));
+  }
+  return sources;
+}
+
+}  // namespace
+
+void SourceFeed::Changed(JobId job, uint32_t map) {
+  changes_[job].push_back(map);
+  news_ = true;
+}
+
+void SourceFeed::Listens(WorkerId worker) {
+  listeners_.insert(worker);
+  news_ = true;
+}
+
+const std::vector<uint32_t>& SourceFeed::ChangesOf(JobId job) const {
+  static const std::vector<uint32_t> kNone;
+  const auto found = changes_.find(job);
+  return found == changes_.end() ? kNone : found->second;
+}
+
+// All reduces that begin at the same position get the same list.
+wire::ReduceWork SourceFeed::WorkFor(const JobEntry& job, const JobRun& run,
+                                     const WorkerTable& workers, uint32_t partition) {
+  wire::ReduceWork work;
+  work.partition = partition;
+  work.position = ChangesOf(job.id).size();
+  work.complete = run.pool.maps_done();
+  const auto [listed, is_new] = listed_.try_emplace(job.id);
+  if (is_new || listed->second.position != work.position)
+    listed->second = {work.position, AllSources(job, run, workers)};
+  DCHECK(listed->second.sources == wire::MapOutputs(AllSources(job, run, workers)))
+      << "the outputs of " << ToString(job.id) << " have changed without news";
+  work.sources = listed->second.sources;
+  CHECK(!work.complete ||
+        work.sources.size() + run.pool.given_up_count(Phase::kMap) == job.maps.size())
+      << "a reduce of " << ToString(job.id) << " lacks sources: " << work.sources.size() << " of "
+      << job.maps.size();
+  return work;
+}
+
+wire::SourceUpdate SourceFeed::MakeUpdate(const AttemptId& reduce, uint64_t position,
+                                          size_t max_changes, const JobEntry& job,
+                                          const JobRun& run, const WorkerTable& workers) const {
+  const std::vector<uint32_t>& changes = ChangesOf(job.id);
+  const size_t end = changes.size();
+  const size_t begin = std::min<size_t>(position, end);
+  const size_t upto = std::min(end, begin + max_changes);
+  DCHECK_GT(upto, position) << ToString(reduce) << " would get the same news again and again";
+  wire::SourceUpdate update;
+  update.attempt = reduce;
+  update.position = upto;
+  update.complete = upto == end && run.pool.maps_done();
+  // The update contains the present state, so a repeated or late update does no harm.
+  for (const uint32_t map :
+       std::set<uint32_t>(changes.begin() + static_cast<std::ptrdiff_t>(begin),
+                          changes.begin() + static_cast<std::ptrdiff_t>(upto))) {
+    if (std::optional<wire::MapOutput> source = SourceOf(job, run, workers, map))
+      update.sources.push_back(std::move(*source));
+    else
+      update.gone.push_back(map);
+  }
+  return update;
+}
+
+// A job that no longer needs its map outputs also no longer tracks them. So its reduces, which are
+// about to be cancelled, could be told that they have everything while they do not.
+bool SourceFeed::HasNews(const Worker& worker, const State& state, const AttemptId& reduce,
+                         uint64_t position) const {
+  const JobId job = reduce.task.job;
+  return worker.running.contains(reduce) && position < ChangesOf(job).size() &&
+         state.At(job).needs_map_outputs();
+}
+
+std::vector<WorkerId> SourceFeed::TakeDue(const WorkerTable& workers, const State& state,
+                                          const JobRuns& runs, Time now) {
+  std::vector<WorkerId> due;
+  if (!news_ && now < tell_at_) return due;
+  news_ = false;
+  tell_at_ = Time::max();
+  std::erase_if(listeners_, [&](WorkerId id) {
+    const Worker& worker = workers.At(id);
+    return !worker.held || worker.held->waiting.empty();
+  });
+  for (const WorkerId id : listeners_) {
+    const Worker& worker = workers.At(id);
+    bool news = false, completes = false;
+    for (const auto& [reduce, position] : worker.held->waiting) {
+      if (!HasNews(worker, state, reduce, position)) continue;
+      news = true;
+      completes = completes || runs.at(reduce.task.job).pool.maps_done();
+    }
+    const Time tell_at = worker.held->since + kTellInterval;
+    if (!news) continue;
+    if (completes || now >= tell_at)
+      due.push_back(id);
+    else
+      tell_at_ = std::min(tell_at_, tell_at);
+  }
+  return due;
+}
+
+std::vector<wire::SourceUpdate> SourceFeed::NewsFor(const Worker& worker, const State& state,
+                                                    const JobRuns& runs,
+                                                    const WorkerTable& workers) const {
+  CHECK(worker.held) << worker.info.name << " has no held request";
+  std::vector<wire::SourceUpdate> updates;
+  size_t room = wire::kMaxSourceChanges;
+  for (const auto& [reduce, position] : worker.held->waiting) {
+    if (room == 0) break;
+    const JobId job = reduce.task.job;
+    if (!HasNews(worker, state, reduce, position)) continue;
+    updates.push_back(MakeUpdate(reduce, position, room, state.At(job), runs.at(job), workers));
+    const size_t told = updates.back().sources.size() + updates.back().gone.size();
+    CHECK_LE(told, room) << "the answer to " << worker.info.name << " becomes too long";
+    room -= told;
+  }
+  return updates;
+}
+
+}  // namespace mr::coordinator

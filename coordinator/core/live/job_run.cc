@@ -1,0 +1,129 @@
+#include "coordinator/core/live/job_run.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "common/base/logging.h"
+#include "coordinator/core/state/manifest.h"
+#include "coordinator/core/state/split_planner.h"
+
+namespace mr::coordinator {
+namespace {
+
+constexpr size_t kMaxDurations = 1000;
+
+void AddCounters(wire::Counters& sum, const wire::Counters& part, int64_t sign) {
+  for (const auto& [name, value] : part) {
+    // Wraps instead of overflowing: the values are the user's.
+    int64_t& total = sum[name];
+    total = static_cast<int64_t>(static_cast<uint64_t>(total) +
+                                 static_cast<uint64_t>(sign) * static_cast<uint64_t>(value));
+  }
+}
+
+// The worker reports these times, so they may be any two numbers.
+uint32_t DurationMs(const wire::AttemptTimes& times) {
+  if (times.ended_unix_ms <= times.started_unix_ms) return 0;
+  const uint64_t took =
+      static_cast<uint64_t>(times.ended_unix_ms) - static_cast<uint64_t>(times.started_unix_ms);
+  return static_cast<uint32_t>(std::min<uint64_t>(took, UINT32_MAX));
+}
+
+int64_t AddUpTo(int64_t sum, int64_t more) {
+  return more > std::numeric_limits<int64_t>::max() - sum ? std::numeric_limits<int64_t>::max()
+                                                          : sum + more;
+}
+
+bool SameRecord(const wire::Failure& a, const wire::Failure& b) {
+  return a.input_path == b.input_path && a.record_offset == b.record_offset &&
+         a.record_no == b.record_no && a.excerpt == b.excerpt;
+}
+
+}  // namespace
+
+void DurationSample::Add(uint32_t milliseconds) {
+  if (++skipped_ < stride_) return;
+  skipped_ = 0;
+  values_.push_back(milliseconds);
+  if (values_.size() < kMaxDurations) return;
+  for (size_t i = 0; i < values_.size() / 2; ++i) values_[i] = values_[2 * i];
+  values_.resize(values_.size() / 2);
+  stride_ *= 2;
+}
+
+// Asked for several times a second, so it is computed again only when there are many new values.
+uint32_t DurationSample::Median() const {
+  const size_t count = values_.size();
+  if (count >= median_of_ && count < median_of_ + median_of_ / 8 + 1) return median_;
+  std::vector<uint32_t> values = values_;
+  const auto middle = values.begin() + static_cast<std::ptrdiff_t>(count / 2);
+  std::nth_element(values.begin(), middle, values.end());
+  median_of_ = count;
+  return median_ = *middle;
+}
+
+JobRun::JobRun(const JobEntry& job, uint64_t epoch)
+    : id(job.id),
+      pool(job.id, epoch, static_cast<uint32_t>(job.maps.size()),
+           static_cast<uint32_t>(job.reduces.size())),
+      failure_groups(job) {
+  for (size_t map = 0; map < job.plan.size(); ++map) input_bytes += job.plan.BytesOf(map);
+  for (wire::JobEvent& event : RecordedEvents(job)) events.Add(std::move(event));
+}
+
+void JobRun::Warn(std::string text) {
+  if (warnings.size() == kMaxWarnings) warnings.erase(warnings.begin());
+  warnings.push_back(std::move(text));
+  News();
+}
+
+void JobRun::CountMap(const JobEntry& job, uint32_t index, const Completion& completion,
+                      bool taken_over) {
+  CountMapAgain(job, index, completion);
+  if (!taken_over) map_durations.Add(DurationMs(completion.times));
+}
+
+void JobRun::CountMapAgain(const JobEntry& job, uint32_t index, const Completion& completion) {
+  AddCounters(counters, completion.counters, +1);
+  input_bytes_done += job.plan.BytesOf(index);
+  DCHECK_LE(input_bytes_done, input_bytes) << ToString(completion.attempt) << " is counted twice";
+  hot_groups.Add(std::get<wire::MapResult>(completion.result).groups);
+}
+
+void JobRun::UncountMap(const JobEntry& job, uint32_t index, const Completion& completion) {
+  AddCounters(counters, completion.counters, -1);
+  input_bytes_done -= job.plan.BytesOf(index);
+  finish_bytes -= std::min(finish_bytes, FinishBytesOf(job, {id, Phase::kMap, index}));
+  hot_groups.Subtract(std::get<wire::MapResult>(completion.result).groups);
+}
+
+void JobRun::CountReduce(const Completion& completion) {
+  AddCounters(counters, completion.counters, +1);
+  reduce_durations.Add(DurationMs(completion.times));
+}
+
+void JobRun::CountCost(const wire::AttemptTimes& times) {
+  cpu_ms = AddUpTo(cpu_ms, std::max<int64_t>(times.cpu_ms, 0));
+  peak_memory_bytes = std::max(peak_memory_bytes, times.peak_memory_bytes);
+}
+
+wire::FailureReport MakeFailureReport(const TaskEntry& task) {
+  CHECK(!task.failures.empty());
+  const FailedAttempt& last = task.failures.back();
+  wire::FailureReport report;
+  report.attempt = last.attempt;
+  report.worker_name = last.worker_name;
+  report.failure = last.failure;
+  report.attempts_failed = static_cast<uint32_t>(task.failures.size());
+  for (size_t i = 0; i + 1 < task.failures.size(); ++i)
+    report.earlier_workers.push_back(task.failures[i].worker_name);
+  const bool has_record = last.failure.record_no > 0 || !last.failure.input_path.empty() ||
+                          !last.failure.excerpt.empty();
+  report.same_record = has_record && std::all_of(task.failures.begin(), task.failures.end(),
+                                                 [&](const auto& failed) {
+                                                   return SameRecord(failed.failure, last.failure);
+                                                 });
+  return report;
+}
+
+}  // namespace mr::coordinator

@@ -1,0 +1,106 @@
+// The volatile part of one job: its task pool, and the totals and warnings that users see. The
+// durable part is JobEntry. Pure; one thread.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/wire/control.h"
+#include "common/wire/finding.h"
+#include "coordinator/core/live/event_log.h"
+#include "coordinator/core/live/failure_groups.h"
+#include "coordinator/core/live/hot_groups.h"
+#include "coordinator/core/live/task_pool.h"
+#include "coordinator/core/state/state.h"
+
+namespace mr::coordinator {
+
+inline constexpr size_t kMaxWarnings = 20;
+
+// A sample of at most 1000 values, evenly spread over time.
+class DurationSample {
+ public:
+  DurationSample() = default;
+  // The values of an earlier sample that is complete.
+  explicit DurationSample(std::vector<uint32_t> values) : values_(std::move(values)) {}
+  void Add(uint32_t milliseconds);
+  const std::vector<uint32_t>& values() const { return values_; }
+  uint32_t Median() const;  // 0 if there are none
+
+ private:
+  std::vector<uint32_t> values_;
+  mutable uint32_t median_ = 0;
+  mutable size_t median_of_ = 0;  // values when it was computed
+  uint32_t stride_ = 1;
+  uint32_t skipped_ = 0;
+};
+
+struct JobRun {
+  JobRun(const JobEntry& job, uint64_t epoch);
+
+  JobId id;
+  TaskPool pool;
+  uint64_t news_version = 1;  // the last change that watchers should get at once
+  int64_t started_unix_ms = 0;
+  std::vector<std::string> warnings;  // newest last
+  EventLog events;
+  std::optional<wire::FailureReport> failure;
+  FailureGroups failure_groups;
+  std::optional<Time> tied_until;  // kill the job then, unless its submitter polls before
+  std::optional<Time> finish_by;   // abandon the cleanup then
+
+  wire::Counters counters;       // of completed tasks
+  DurationSample map_durations;  // without maps that were taken over
+  DurationSample reduce_durations;
+  uint64_t input_bytes = 0;
+  uint64_t input_bytes_done = 0;  // of completed maps
+  HotGroups hot_groups;           // of completed maps
+  uint64_t finish_bytes = 0;      // see FinishBytesOf
+  uint64_t config_changes = 0;    // in this life of the coordinator
+  int64_t cpu_ms = 0;
+  uint64_t peak_memory_bytes = 0;
+
+  struct PagedFinish {
+    std::string bytes;  // the encoded wire::FinishWork
+    uint64_t checksum = 0;
+  };
+  std::optional<PagedFinish> paged_finish;  // while the job finishes; see finish_work.h
+
+  struct Findings {
+    std::vector<wire::Finding> list;
+    std::optional<Time> at;  // when they were computed
+  };
+  Findings findings;  // use CurrentFindings
+
+  uint64_t version() const { return pool.job_version(); }  // grows with every change
+  void Changed() { pool.JobChanged(); }
+  void News() {
+    Changed();
+    news_version = version();
+  }
+  void Warn(std::string text);
+  // Keep the totals consistent with the durable state. `taken_over`: the output is from an earlier
+  // job, so its duration does not count.
+  void CountMap(const JobEntry& job, uint32_t index, const Completion& completion,
+                bool taken_over = false);
+  // after UncountMap
+  void CountMapAgain(const JobEntry& job, uint32_t index, const Completion& completion);
+  void UncountMap(const JobEntry& job, uint32_t index, const Completion& completion);
+  void CountReduce(const Completion& completion);
+  void CountCost(const wire::AttemptTimes& times);
+};
+
+using JobRuns = std::map<JobId, JobRun>;  // active jobs and those in the history
+
+// The task's failures as shown to users: the newest one, and whether all were at the same record.
+wire::FailureReport MakeFailureReport(const TaskEntry& task);
+
+}  // namespace mr::coordinator

@@ -1,0 +1,192 @@
+// Lost workers: which tasks their death counts against, and what has to run again.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "coordinator/core/requests/worker_sessions.h"
+
+namespace mr::coordinator {
+namespace {
+
+constexpr int kAcknowledgeHeartbeats = 4;
+
+std::string Times(uint32_t count) {
+  return count == 1 ? std::string("once") : StrCat(count, " times");
+}
+
+}  // namespace
+
+void WorkerSessions::ExtendLeases(Duration min) {
+  for (Worker& worker : core_.workers.workers())
+    worker.lease_until = std::max(worker.lease_until, core_.now.mono + min);
+}
+
+void WorkerSessions::ExpireLeases() {
+  for (Worker& worker : core_.workers.workers()) {
+    if (worker.alive && worker.lease_until <= core_.now.mono) Lose(worker, false);
+  }
+}
+
+// If a worker does not acknowledge an assignment within several heartbeats, its process is dead or
+// stalled. Start the task elsewhere instead of waiting for the lease to expire.
+void WorkerSessions::WithdrawUnanswered() {
+  const CoreOptions& options = core_.options;
+  for (const Worker& worker : core_.workers.workers()) {
+    for (const AttemptId& id : std::set<AttemptId>(worker.running)) {
+      const Attempt& attempt = core_.AttemptOf(id);
+      if (attempt.acknowledged ||
+          core_.now.mono < attempt.assigned_at + kAcknowledgeHeartbeats * options.heartbeat)
+        continue;
+      // The attempt may have killed the worker. A report that was sent before the assignment
+      // arrived does not disprove that.
+      if (core_.IsSilent(worker)) {
+        if (core_.suspects.IsDoubtful(id.task, core_.state())) continue;
+        if (!attempt.begun) core_.suspects.MayHaveBegun(id.task);
+        if (!attempt.begun ||
+            MayHaveRunUserCode(core_.JobOf(id.task.job), core_.RunOf(id.task.job).pool, id))
+          core_.suspects.TookBack(worker.id, id);
+      }
+      lifecycle_.Abort(id, StrCat("worker ", worker.info.name, " did not accept it"));
+    }
+  }
+}
+
+void WorkerSessions::ForgetLost() {
+  const Time limit = core_.now.mono - core_.options.forget_workers;
+  const std::vector<WorkerId> forgotten = core_.workers.ForgetLost(limit);
+  for (const WorkerId worker : forgotten) core_.health.Forget(worker);
+  const bool first = !released_names_ && core_.began <= limit;
+  released_names_ = released_names_ || first;
+  if (!forgotten.empty() || first) ReleaseNames();
+}
+
+// The names of forgotten workers no longer belong to anybody.
+void WorkerSessions::ReleaseNames() {
+  std::vector<std::string> names;
+  for (const auto& [name, entry] : core_.state().workers) {
+    if (!entry.drained && core_.workers.FindByName(name) == nullptr) names.push_back(name);
+  }
+  for (const std::string& name : names) {
+    wire::WorkerChanged release;
+    release.worker = name;
+    core_.Commit(std::move(release));
+  }
+}
+
+void WorkerSessions::Lose(Worker& worker, bool said_so) {
+  CHECK(worker.alive) << worker.info.name << " is lost twice";
+  const std::set<AttemptId> guilty = said_so ? std::set<AttemptId>{} : RecordDeath(worker);
+  worker.alive = false;
+  worker.lost_at = core_.now.mono;
+  ++core_.supply;
+  core_.AnswerHeld(worker, wire::ErrorResponse{ErrorCode::kFenced,
+                                               StrCat("no report from ", worker.info.name,
+                                                      " for a whole lease; register again")});
+  const std::string what = StrCat("worker ", worker.info.name, said_so ? " has left" : " was lost");
+  struct Loss {
+    uint32_t attempts = 0;
+    uint32_t outputs = 0;
+  };
+  std::map<JobId, Loss> losses;
+  const std::set<AttemptId> lost = worker.running;
+  for (const AttemptId& id : lost) {
+    if (core_.AttemptOf(id).begun) ++losses[id.task.job].attempts;
+  }
+  EndAttempts(worker, lost, guilty, what);
+  for (const AttemptId& id : std::set<AttemptId>(worker.map_outputs)) {
+    if (!worker.map_outputs.contains(id)) continue;  // its job has failed in this loop
+    ++losses[id.task.job].outputs;
+    outputs_.Lose(id, what);
+  }
+  const auto seconds =
+      std::chrono::duration_cast<std::chrono::seconds>(core_.options.lease).count();
+  const std::string how = said_so ? "has left" : StrCat("silent for ", seconds, " s");
+  core_.NoteWorker(worker, wire::EventKind::kWorkerLost, how, {});
+  for (const auto& [job, loss] : losses) {
+    const std::string redone = StrCat("redoing ", Counted(loss.attempts, "attempt"), ", ",
+                                      Counted(loss.outputs, "map output"));
+    core_.RunOf(job).Warn(StrCat(what, said_so ? "" : StrCat(" (", how, ")"), "; ", redone));
+    core_.Note(job, {.kind = wire::EventKind::kWorkerLost,
+                     .worker_name = worker.info.name,
+                     .text = StrCat(how, "; ", redone)});
+  }
+  DCHECK(worker.map_outputs.empty()) << worker.info.name << " is lost, but still holds map outputs";
+  CHECK(worker.running.empty() && worker.busy_slots + worker.queued == 0)
+      << worker.info.name << " is lost, but still runs " << worker.running.size() << " attempts";
+  worker.jobs.clear();
+  outputs_.DropAll(worker);
+}
+
+// Records the death of a worker that has not signed off. Returns the attempts
+// that must fail because of it.
+std::set<AttemptId> WorkerSessions::RecordDeath(const Worker& worker) {
+  const std::set<AttemptId> taken_back = core_.suspects.ExtractTakenBack(worker.id);
+  // An operator who stops a worker may also kill it: that is not a task's fault.
+  if (worker.draining || worker.taken_out || worker.told_to_leave) return {};
+  std::map<TaskId, AttemptId> ran;
+  // Tasks of a killed job do not count, but until they have stopped, they may also be the cause. So
+  // may queued attempts, which may have begun since the last report.
+  bool beside_others = worker.queued > 0;
+  for (const AttemptId& id : taken_back) {
+    if (!core_.state().IsOpen(id.task)) continue;
+    if (core_.AttemptOf(id).begun)
+      ran[id.task] = id;
+    else
+      beside_others = true;
+  }
+  for (const AttemptId& id : worker.running) {
+    if (MayHaveRunUserCode(core_.JobOf(id.task.job), core_.RunOf(id.task.job).pool, id))
+      ran[id.task] = id;
+    else if (id.task.phase != Phase::kFinish && core_.AttemptOf(id).cancelling)
+      beside_others = true;
+    else if (!core_.AttemptOf(id).begun)
+      core_.suspects.MayHaveBegun(id.task);
+  }
+  if (ran.empty() && core_.state().deaths.empty()) return {};
+  wire::WorkerDied death{
+      worker.info.name, worker.register_client, {}, ran.size() == 1 && !beside_others};
+  for (const auto& [task, attempt] : ran) death.tasks.push_back(task);
+  const std::set<TaskId> before = core_.suspects.tasks();
+  core_.Commit(std::move(death));
+  std::set<AttemptId> guilty;
+  for (const auto& [task, attempt] : ran) {
+    const DeathToll toll = core_.state().TollOf(task);
+    if (toll.IsGuilty(core_.JobOf(task.job).spec.config.max_worker_deaths)) {
+      guilty.insert(attempt);
+    } else if (core_.suspects.Contains(task) && !before.contains(task)) {
+      core_.RunOf(task.job).Warn(StrCat("workers died ", Times(toll.deaths), " while ",
+                                        ToString(task), " ran (", Join(toll.workers, ", "),
+                                        "); it now runs alone on its worker"));
+    }
+  }
+  return guilty;
+}
+
+// Ends attempts of a lost worker: `guilty` ones fail, others in `lost` are aborted and run again.
+void WorkerSessions::EndAttempts(Worker& worker, const std::set<AttemptId>& lost,
+                                 const std::set<AttemptId>& guilty, const std::string& what) {
+  for (const AttemptId& id : guilty) {
+    // The previous failure may have ended the job.
+    if (core_.state().IsOpen(id.task)) FailForDeaths(worker, id);
+  }
+  for (const AttemptId& id : lost) {
+    if (worker.running.contains(id)) lifecycle_.Abort(id, what);
+  }
+}
+
+void WorkerSessions::FailForDeaths(Worker& worker, const AttemptId& id) {
+  const DeathToll toll = core_.state().TollOf(id.task);
+  DCHECK(toll.IsGuilty(core_.JobOf(id.task.job).spec.config.max_worker_deaths))
+      << ToString(id) << " fails without enough worker deaths";
+  wire::Failure failure;
+  failure.cause = wire::FailureCause::kKilledWorker;
+  failure.message = StrCat("killed its worker ", Times(toll.deaths), " (", Join(toll.workers, ", "),
+                           "); the limit is --max-worker-deaths ",
+                           core_.JobOf(id.task.job).spec.config.max_worker_deaths);
+  core_.RunOf(id.task.job).pool.Release(id.task);
+  lifecycle_.Fail(worker, id, failure);
+}
+
+}  // namespace mr::coordinator

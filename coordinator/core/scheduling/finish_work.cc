@@ -1,0 +1,58 @@
+#include "coordinator/core/scheduling/finish_work.h"
+
+#include <utility>
+
+#include "common/base/hash.h"
+#include "common/base/logging.h"
+#include "common/wire/codec.h"
+#include "coordinator/core/state/bad_records.h"
+#include "coordinator/core/state/manifest.h"
+
+namespace mr::coordinator {
+namespace {
+
+wire::FinishWork MakeWork(const CoreContext& core, const JobEntry& job, const JobRun& run) {
+  CHECK(job.stage == JobStage::kFinishing) << ToString(job.id) << " finishes in the wrong stage";
+  wire::FinishWork work;
+  work.success = job.success;
+  work.files = PublishedFiles(job);
+  work.bad_records = BadRecordFiles(job);
+  if (job.success)
+    work.manifest_json = MakeManifest(job, run.counters, core.options.version, core.now.unix_ms);
+  return work;
+}
+
+JobRun::PagedFinish PagedOf(std::string bytes) {
+  const uint64_t checksum = Hash64(bytes);
+  return {std::move(bytes), checksum};
+}
+
+}  // namespace
+
+wire::FinishWork FinishWorkFor(CoreContext& core, JobId id) {
+  const JobEntry& job = core.JobOf(id);
+  JobRun& run = core.RunOf(id);
+  if (!run.paged_finish) {
+    wire::FinishWork work = MakeWork(core, job, run);
+    std::string bytes = wire::Encode(work);
+    if (bytes.size() <= core.options.finish_page_bytes) return work;
+    run.paged_finish = PagedOf(std::move(bytes));
+  }
+  wire::FinishWork head;
+  head.success = job.success;
+  head.is_paged = true;
+  return head;
+}
+
+wire::FinishPage FinishPageFor(CoreContext& core, const AttemptId& attempt, uint64_t offset) {
+  JobRun& run = core.RunOf(attempt.task.job);
+  // An earlier leader may have assigned the attempt.
+  if (!run.paged_finish)
+    run.paged_finish = PagedOf(wire::Encode(MakeWork(core, core.JobOf(run.id), run)));
+  const auto& [bytes, checksum] = *run.paged_finish;
+  if (offset >= bytes.size()) offset = 0;
+  return {attempt, checksum, bytes.size(), offset,
+          bytes.substr(offset, core.options.finish_page_bytes)};
+}
+
+}  // namespace mr::coordinator

@@ -1,0 +1,93 @@
+// How attempts and jobs begin and end. Pure; one thread.
+//
+// An attempt completes, fails (the job's fault, which counts against --max-attempts) or is aborted
+// (for any other reason). When the last task is done, the finish task commits the output. If the
+// job has failed or was killed, it cleans up instead. Then the job ends.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/clock.h"
+#include "common/base/ids.h"
+#include "common/wire/control.h"
+#include "coordinator/core/components/core_context.h"
+#include "coordinator/core/components/map_comparisons.h"
+#include "coordinator/core/scheduling/map_outputs.h"
+#include "coordinator/core/state/audit.h"
+#include "coordinator/core/state/bad_records.h"
+
+namespace mr::coordinator {
+
+class Lifecycle {
+ public:
+  Lifecycle(CoreContext& core, MapOutputs& outputs) : core_(core), outputs_(outputs) {}
+
+  // ---- attempts (lifecycle_attempts.cc)
+  // The worker has begun an attempt of its queue, this long ago.
+  void OnBegun(Worker& worker, const AttemptId& attempt, Duration ago = {});
+  // The worker reports how an attempt has ended.
+  void OnOutcome(Worker& worker, const wire::AttemptOutcome& outcome);
+  // Ends a running attempt that is not at fault. Its task runs again, at once or at `retry_at`.
+  void Abort(const AttemptId& attempt, const std::string& cause,
+             std::optional<Time> retry_at = std::nullopt);
+  // Records a failure that is the job's fault. The attempt may already be aborted, if its worker
+  // was declared dead only later.
+  void Fail(Worker& worker, const AttemptId& attempt, const wire::Failure& failure);
+  // A worker has compared the outputs of two attempts of a map, or has failed to.
+  void OnCompared(WorkerId worker, const wire::ComparedMaps& compared);
+  // Stops waiting for comparisons. The warnings do without them.
+  void EndComparisons(const std::vector<MapComparisons::Asked>& ended);
+  // Starts and ends quarantines: other workers may have succeeded since, a quarantine may have
+  // expired, or the worker may be needed.
+  void ReviewQuarantines();
+
+  // ---- jobs (lifecycle_jobs.cc)
+  JobId Create(const Asker& asker, const wire::SubmitJobRequest& request,
+               Takeovers::Reusable reusable);
+  // Stops all tasks. The finish task starts when no other attempt can still be writing.
+  void BeginFinish(JobId job, bool success, bool killed, const std::string& reason);
+  // Starts the commit of a successful job, unless it still waits for cancelled attempts.
+  void CommitIfQuiet(JobRun& run);
+  // Ends a job whose temporary files may remain. `why` is the beginning of a sentence.
+  void EndUncleaned(JobId job, const std::string& why);
+  // After a restart of the coordinator: stops waiting for workers that have not returned in time.
+  void EndRecovery();
+  void ExpireHistory();
+  void Forget(JobId ended);
+
+ private:
+  void OnResult(Worker& worker, const wire::AttemptOutcome& outcome);
+  void Win(Worker& worker, const wire::AttemptOutcome& outcome);
+  void OnFailure(Worker& worker, const wire::AttemptOutcome& outcome);
+  bool RunsElsewhere(const Worker& worker, const AttemptId& attempt);
+  void RecordFailure(Worker& worker, const AttemptId& attempt, const wire::Failure& failure);
+  void FailTask(const TaskId& task, const wire::Failure& failure, const BadRecords& bad);
+  void LeaveOut(const AttemptId& attempt, const Worker& worker, const std::string& error);
+  bool GiveUp(const TaskId& task, const wire::Failure& failure);
+  void AbortOthers(const AttemptId& decided, const std::string& cause);
+  void FreeSlots(const AttemptId& attempt);
+  void QuarantineIfBlackHole(const Worker& worker);
+
+  // ---- maps that are not deterministic (lifecycle_differences.cc)
+  void OnUselessOutput(Worker& worker, const AttemptId& attempt, const wire::MapResult& result);
+  bool AskForRecord(const Worker& worker, const MapDifference& difference);
+  void ReportDifference(const MapDifference& difference,
+                        const std::optional<wire::RecordDifference>& record);
+
+  void OnSettled(const TaskId& task);
+  void FinishIfDone(JobId job);
+  void CloseMaps(JobRun& run);
+  void CleanUpIfQuiet(JobRun& run);
+  void FailJob(JobId job, const TaskId& task, const std::string& reason);
+  void PauseJob(JobId job, const TaskId& task, const std::string& reason);
+  void EndJob(JobId job, std::string left_behind = "");
+  void EndRecoveryOf(JobRun& run);
+  void ForgetTasks(JobId job);
+
+  CoreContext& core_;
+  MapOutputs& outputs_;
+};
+
+}  // namespace mr::coordinator

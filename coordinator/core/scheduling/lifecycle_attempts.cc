@@ -1,0 +1,459 @@
+// How attempts end: completed, failed (the job's fault) or aborted (any other reason).
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "coordinator/core/components/can_run.h"
+#include "coordinator/core/scheduling/lifecycle.h"
+#include "coordinator/core/state/bad_records.h"
+#include "coordinator/core/state/describe.h"
+#include "coordinator/core/state/published_files.h"
+
+namespace mr::coordinator {
+namespace {
+
+// If errors that are not the job's fault abort this many attempts of a task, the problem is
+// permanent and the job fails.
+constexpr uint32_t kMaxTrouble = 10;
+// Higher, because fetches fail whenever workers come and go, and lost outputs are recomputed.
+constexpr uint32_t kMaxFetchTrouble = 50;
+// Lower, because the job can only wait for a worker that has been lost.
+constexpr uint32_t kMaxDirectoryTrouble = 5;
+constexpr Duration kFirstBackoff = std::chrono::milliseconds(100);
+constexpr Duration kMaxBackoff = std::chrono::seconds(5);
+
+bool IsUsersFault(wire::FailureCause cause) { return cause < wire::FailureCause::kFetch; }
+
+bool IsFatal(wire::FailureCause cause) {
+  return IsUsersFault(cause) && !IsLimitedByMaxAttempts(cause);
+}
+
+// Whether the cause affects only this task. Other causes would fail every task of the job.
+bool IsTasksOwn(wire::FailureCause cause) {
+  return !IsFatal(cause) || cause == wire::FailureCause::kBadInput ||
+         cause == wire::FailureCause::kKilledWorker;
+}
+
+// Whether a new plugin may help. It cannot if the job's input has changed, a parameter is wrong, or
+// the output directory cannot be used.
+bool CanBeMended(wire::FailureCause cause) {
+  return !MayBeOutOfReach(cause) && cause != wire::FailureCause::kBadParameter;
+}
+
+// Errors that are not the job's fault and may recur. The task backs off before it is retried, and
+// the number of retries is limited.
+bool IsTrouble(wire::FailureCause cause) {
+  return cause == wire::FailureCause::kFetch || cause == wire::FailureCause::kDiskFull ||
+         cause == wire::FailureCause::kIo || cause == wire::FailureCause::kInternal ||
+         cause == wire::FailureCause::kOtherDirectory;
+}
+
+uint32_t MostTrouble(wire::FailureCause cause) {
+  if (cause == wire::FailureCause::kFetch) return kMaxFetchTrouble;
+  return cause == wire::FailureCause::kOtherDirectory ? kMaxDirectoryTrouble : kMaxTrouble;
+}
+
+std::string NoMoreSkips(const wire::JobConfig& config) {
+  return StrCat("; the task had already skipped ", Counted(config.skip_bad_records, "bad record"),
+                ", the limit of --skip-bad-records ", config.skip_bad_records);
+}
+
+Duration Backoff(uint32_t trouble) {
+  const uint32_t doublings = std::min(trouble == 0 ? 0 : trouble - 1, 10u);
+  return std::min<Duration>(kFirstBackoff * (1 << doublings), kMaxBackoff);
+}
+
+// When an attempt that completes now ran. The worker measured how long; the clock is ours, because
+// those of workers differ. `attempt` gets the same times, so that they are equal after a restart.
+wire::AttemptTimes OnOurClock(wire::AttemptTimes times, Attempt& attempt, int64_t now_unix_ms) {
+  if (times.started_unix_ms >= 0 && times.ended_unix_ms > times.started_unix_ms)
+    attempt.started_unix_ms = now_unix_ms - (times.ended_unix_ms - times.started_unix_ms);
+  times.started_unix_ms = attempt.started_unix_ms;
+  times.ended_unix_ms = now_unix_ms;
+  return times;
+}
+
+// How long the attempt ran, but at most `limit`: its worker may say anything.
+Duration TookUpTo(Duration limit, const wire::AttemptTimes& times) {
+  const int64_t limit_ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
+  if (times.started_unix_ms < 0 || times.ended_unix_ms <= times.started_unix_ms) return {};
+  return std::chrono::milliseconds(std::min(limit_ms, times.ended_unix_ms - times.started_unix_ms));
+}
+
+// Whether the result is valid for the task. The worker may be broken or run a different version.
+bool Fits(const JobEntry& job, const TaskId& task, const wire::AttemptResult& result) {
+  const auto files_fit = [&](const std::vector<wire::OutputFile>& files) {
+    return PublishedAsItShould(job.spec.config, task, files);
+  };
+  const auto may_leave_out = [&](const std::vector<wire::BadRecord>& skipped) {
+    return CountPlaces(skipped) <= job.spec.config.skip_bad_records;
+  };
+  if (const auto* map = std::get_if<wire::MapResult>(&result)) {
+    return task.phase == Phase::kMap && may_leave_out(map->skipped) &&
+           map->banded_partitions == 0 &&
+           (job.map_only() || map->partition_bytes.size() == job.reduces.size()) &&
+           files_fit(map->files);
+  }
+  if (const auto* reduce = std::get_if<wire::ReduceResult>(&result))
+    return task.phase == Phase::kReduce && may_leave_out(reduce->skipped) &&
+           files_fit(reduce->files);
+  return task.phase == Phase::kFinish;
+}
+
+}  // namespace
+
+void Lifecycle::OnBegun(Worker& worker, const AttemptId& id, Duration ago) {
+  const int64_t ago_ms = std::chrono::duration_cast<std::chrono::milliseconds>(ago).count();
+  JobRun& run = core_.RunOf(id.task.job);
+  run.pool.Begin(id, {core_.now.mono - ago, core_.now.unix_ms - ago_ms});
+  CHECK_GT(worker.queued, 0u) << ToString(id) << " was not queued on " << worker.info.name;
+  --worker.queued;
+  worker.busy_slots += core_.JobOf(id.task.job).SlotsOf(id.task.phase);
+  core_.Note(id.task.job,
+             {.kind = wire::EventKind::kAttemptStarted, .task = id.task, .attempt = id.number});
+  run.Changed();
+}
+
+void Lifecycle::OnOutcome(Worker& worker, const wire::AttemptOutcome& outcome) {
+  DCHECK(worker.alive) << worker.info.name << " is lost, so its reports must be fenced";
+  const AttemptId& id = outcome.attempt;
+  if (worker.running.contains(id)) {
+    JobRun& run = core_.RunOf(id.task.job);
+    run.CountCost(outcome.times);
+    Attempt& attempt = run.pool.At(id);
+    // It has begun and ended since the last report.
+    if (!attempt.begun)
+      OnBegun(worker, id, TookUpTo(core_.now.mono - attempt.assigned_at, outcome.times));
+    attempt.cpu_ms = std::max<int64_t>(outcome.times.cpu_ms, 0);
+    attempt.peak_memory_bytes = outcome.times.peak_memory_bytes;
+    attempt.stages = outcome.times.stages;
+    if (attempt.cancelling) {
+      Abort(id, "its job has ended");
+    } else if (outcome.result) {
+      OnResult(worker, outcome);
+    } else {
+      OnFailure(worker, outcome);
+    }
+    run.Changed();
+  }
+  // A map output that did not win: its report is stale, late or a duplicate.
+  const JobEntry* job = core_.state().Find(id.task.job);
+  const bool made_output = outcome.result &&
+                           std::holds_alternative<wire::MapResult>(*outcome.result) &&
+                           (job == nullptr || !job->map_only());
+  if (made_output && !worker.map_outputs.contains(id) &&
+      !core_.takeovers.KeptBy(worker.id).contains(id))
+    OnUselessOutput(worker, id, std::get<wire::MapResult>(*outcome.result));
+}
+
+// ---- completed ----------------------------------------------------------------------------------
+
+void Lifecycle::OnResult(Worker& worker, const wire::AttemptOutcome& outcome) {
+  const TaskId& task = outcome.attempt.task;
+  const JobEntry& job = core_.JobOf(task.job);
+  const bool granted = !job.publishes(task.phase) || job.At(task).granted == outcome.attempt;
+  if (granted && Fits(job, task, *outcome.result)) return Win(worker, outcome);
+  wire::AttemptOutcome broken = outcome;
+  broken.result.reset();
+  broken.failure = wire::Failure{};
+  broken.failure->message = granted ? "the worker's result does not fit the task"
+                                    : "the worker reported an output without a commit grant";
+  OnFailure(worker, broken);
+}
+
+// The only way in which an attempt wins its task. Each step relies on the ones before it:
+//  1. Record the win. From now on the durable state has a winner, and every other attempt has lost.
+//  2. Update the task pool and the sums, which must agree with the state.
+//  3. Free the winner's slots and cancel other attempts of the task.
+//  4. Clear the worker of earlier failures: it has shown that it works.
+//  5. Tell reduces where the map output is. They look up the winner in the state and its worker in
+//     the pool.
+//  6. Compare the output with an earlier one of the task, which may end the job.
+//  7. Finish the job if this was its last task. This comes last, because it drops all map outputs.
+void Lifecycle::Win(Worker& worker, const wire::AttemptOutcome& outcome) {
+  const AttemptId& id = outcome.attempt;
+  const TaskId& task = id.task;
+  const JobEntry& job = core_.JobOf(task.job);
+  JobRun& run = core_.RunOf(task.job);
+  CHECK(worker.running.contains(id)) << ToString(id) << " wins on a worker that does not run it";
+
+  const wire::AttemptTimes times = OnOurClock(outcome.times, run.pool.At(id), core_.now.unix_ms);
+  std::optional<MapDifference> difference;
+  if (task.phase == Phase::kMap) {
+    difference = AuditMap(job, id, std::get<wire::MapResult>(*outcome.result));
+    const bool taken_over = core_.takeovers.SourceOf(task) != nullptr;
+    core_.Commit(wire::MapCompleted{id,
+                                    worker.ref(),
+                                    std::get<wire::MapResult>(*outcome.result),
+                                    outcome.counters,
+                                    times,
+                                    {},
+                                    worker.info.name});
+    run.CountMap(job, task.index, *job.At(task).completion, taken_over);
+  } else if (task.phase == Phase::kReduce) {
+    core_.Commit(wire::ReduceCommitted{id,
+                                       std::get<wire::ReduceResult>(*outcome.result),
+                                       outcome.counters,
+                                       times,
+                                       {},
+                                       worker.info.name});
+    run.CountReduce(*job.At(task).completion);
+  }
+  run.pool.Complete(id, core_.now.unix_ms);
+  DCHECK_EQ(run.pool.completed_count(Phase::kMap), job.maps_completed)
+      << "the task pool and the records of " << ToString(job.id) << " disagree";
+  ++worker.tasks_completed;
+
+  FreeSlots(id);
+  AbortOthers(id, "another attempt of the task was first");
+  DCHECK(run.pool.At(task).running.empty()) << ToString(task) << " has a winner and still runs";
+
+  // The finish task runs no user code, so its success says nothing about the worker.
+  if (task.phase == Phase::kFinish) return EndJob(task.job);
+  if (core_.health.Succeeded(run.pool.At(id), core_.now.mono)) ++core_.supply;
+  if (task.phase == Phase::kReduce) core_.health.Reached(worker.id, task.job, core_.workers);
+
+  if (task.phase == Phase::kMap && job.needs_map_outputs()) outputs_.Hold(worker, id);
+
+  if (difference) ReportDifference(*difference, std::nullopt);  // the earlier output is gone
+  OnSettled(task);
+}
+
+// Cancels the task's other attempt, because `decided` has won, or has failed the job.
+void Lifecycle::AbortOthers(const AttemptId& decided, const std::string& cause) {
+  JobRun& run = core_.RunOf(decided.task.job);
+  const bool writes = core_.JobOf(run.id).publishes(decided.task.phase);
+  for (const Attempt* attempt : run.pool.At(decided.task).Running()) {
+    const AttemptId id = attempt->id;
+    if (id == decided) continue;
+    if (writes) core_.backups.Lost(id, attempt->worker.worker);
+    Abort(id, cause);
+  }
+}
+
+// ---- failed -------------------------------------------------------------------------------------
+
+void Lifecycle::OnFailure(Worker& worker, const wire::AttemptOutcome& outcome) {
+  const AttemptId& id = outcome.attempt;
+  wire::Failure failure = outcome.failure.value_or(wire::Failure{});
+  if (!outcome.failure) failure.message = "the worker reported no result and no error";
+  if (core_.health.Failed(core_.AttemptOf(id), failure, core_.now.mono))
+    QuarantineIfBlackHole(worker);
+  // The finish task runs no user code, so its errors are never the job's fault.
+  if (IsUsersFault(failure.cause) && id.task.phase != Phase::kFinish)
+    return Fail(worker, id, failure);
+  ++worker.tasks_failed;
+  JobRun& run = core_.RunOf(id.task.job);
+  const std::string text = DescribeFailure(failure);
+  const bool trouble = IsTrouble(failure.cause) || id.task.phase == Phase::kFinish;
+  if (!trouble) return Abort(id, text);
+
+  run.Warn(StrCat(ToString(id), " on ", worker.info.name, ": ", text));
+  if (failure.cause == wire::FailureCause::kOtherDirectory && RunsElsewhere(worker, id))
+    return Abort(id, text);
+  const uint32_t times = ++run.pool.At(id.task).trouble;
+  Abort(id, text, core_.now.mono + Backoff(times));
+  if (failure.cause == wire::FailureCause::kFetch) outputs_.OnFetchFailure(worker, id, failure);
+  if (times < MostTrouble(failure.cause) && !IsFatal(failure.cause)) return;
+  if (!run.pool.At(id.task).running.empty()) return;  // another attempt may still complete it
+  if (core_.JobOf(id.task.job).stage == JobStage::kActive) {
+    wire::FailureReport report;
+    report.attempt = id;
+    report.worker_name = worker.info.name;
+    report.attempts_failed = times;
+    report.failure = std::move(failure);
+    run.failure = std::move(report);
+  }
+  const std::string how = IsFatal(failure.cause) ? std::string(" failed: ")
+                                                 : StrCat(" was aborted ", Counted(times, "time"),
+                                                          " by errors outside the job; the last: ");
+  FailJob(id.task.job, id.task, StrCat(ToString(id.task), how, text));
+}
+
+// No task of the job can run on this worker. Returns whether another worker can run this one.
+bool Lifecycle::RunsElsewhere(const Worker& worker, const AttemptId& id) {
+  core_.health.Exclude(id.task.job, worker.id);
+  ++core_.supply;
+  return AnotherCanRun(core_, core_.JobOf(id.task.job), id.task.phase, worker.id);
+}
+
+// Records the failure and ends the attempt.
+void Lifecycle::RecordFailure(Worker& worker, const AttemptId& id, const wire::Failure& failure) {
+  JobRun& run = core_.RunOf(id.task.job);
+  if (core_.JobOf(id.task.job).At(id.task).granted == id) core_.Commit(wire::CommitRevoked{id});
+  Attempt& attempt = run.pool.At(id);
+  const int64_t now = core_.now.unix_ms;
+  core_.Commit(wire::AttemptFailed{
+      id,
+      worker.info.name,
+      failure,
+      now,
+      {attempt.started_unix_ms, now, attempt.cpu_ms, attempt.peak_memory_bytes, attempt.stages}});
+  run.failure_groups.Add(core_.JobOf(id.task.job).At(id.task).failures.back());
+  const std::string text = DescribeFailure(failure);
+  if (attempt.state == wire::AttemptState::kRunning) {
+    run.pool.End(id, wire::AttemptState::kFailed, text, now);
+    FreeSlots(id);
+  } else {  // aborted before its worker was declared dead
+    DCHECK(attempt.state == wire::AttemptState::kAborted) << ToString(id);
+    attempt.state = wire::AttemptState::kFailed;
+    attempt.cause = text;
+  }
+  ++worker.tasks_failed;
+}
+
+void Lifecycle::Fail(Worker& worker, const AttemptId& id, const wire::Failure& failure) {
+  RecordFailure(worker, id, failure);
+  JobRun& run = core_.RunOf(id.task.job);
+  const JobEntry& job = core_.JobOf(id.task.job);
+  const std::string text = DescribeFailure(failure);
+  const BadRecords bad = FindBadRecords(job.spec.config, job.At(id.task));
+  if (!bad.newest_charged) return LeaveOut(id, worker, text);
+  if (core_.health.CountFailure(job.id, worker.id)) ++core_.supply;
+  const uint32_t times = static_cast<uint32_t>(bad.charged.size());
+  const uint32_t limit = job.spec.config.max_attempts;
+  // Another worker may be able to access the path.
+  const bool once_more =
+      MayBeOutOfReach(failure.cause) && AnotherMayReach(core_, job, id.task, worker);
+  if ((!IsFatal(failure.cause) || once_more) && times < limit) {
+    run.Warn(StrCat(ToString(id), " failed on ", worker.info.name, " (", times, " of ", limit,
+                    "): ", text));
+    return;
+  }
+  if (!run.pool.At(id.task).running.empty()) {
+    // The task's other attempt may still complete it, unless the error would fail every task.
+    if (IsTasksOwn(failure.cause)) {
+      return run.Warn(StrCat(ToString(id), " failed permanently on ", worker.info.name,
+                             ", but another attempt is running: ", text));
+    }
+    AbortOthers(id, "another attempt failed permanently");
+  }
+  if (!GiveUp(id.task, failure)) FailTask(id.task, failure, bad);
+}
+
+// Pauses or fails the job: the task has failed permanently, and the job cannot continue without it.
+void Lifecycle::FailTask(const TaskId& task, const wire::Failure& failure, const BadRecords& bad) {
+  JobRun& run = core_.RunOf(task.job);
+  const JobEntry& job = core_.JobOf(task.job);
+  if (!run.failure) run.failure = MakeFailureReport(job.At(task));
+  const std::string how = IsFatal(failure.cause)
+                              ? std::string(" failed: ")
+                              : StrCat(" failed ", Counted(bad.charged.size(), "time"),
+                                       " (--max-attempts ", job.spec.config.max_attempts, "): ");
+  const std::string reason = StrCat(ToString(task), how, DescribeFailure(failure),
+                                    bad.used_up ? NoMoreSkips(job.spec.config) : "");
+  const bool pauses = job.spec.config.on_failure == wire::OnFailure::kPause &&
+                      job.stage == JobStage::kActive && CanBeMended(failure.cause);
+  if (pauses) return PauseJob(task.job, task, reason);
+  run.failure = MakeFailureReport(job.At(task));
+  FailJob(task.job, task, reason);
+}
+
+// The attempt failed at a bad record, which the next attempt skips.
+void Lifecycle::LeaveOut(const AttemptId& id, const Worker& worker, const std::string& error) {
+  JobRun& run = core_.RunOf(id.task.job);
+  const JobEntry& job = core_.JobOf(id.task.job);
+  const size_t count = FindBadRecords(job.spec.config, job.At(id.task)).skip.size();
+  DCHECK_GT(count, 0u) << ToString(id) << " would fail at the same record again";
+  run.Warn(StrCat(ToString(id), " failed on ", worker.info.name,
+                  " at a bad record, which is now skipped (", count, " of at most ",
+                  job.spec.config.skip_bad_records, "): ", error));
+  if (CountBadRecords(job) <= kMaxBadRecordsPerJob) return;
+  run.failure = MakeFailureReport(job.At(id.task));
+  FailJob(id.task.job, id.task,
+          StrCat("the job has more than ", FormatCount(kMaxBadRecordsPerJob),
+                 " bad records, the limit for any --skip-bad-records: let map() count such "
+                 "records and return; the last: ",
+                 error));
+}
+
+// Gives up a task that has failed permanently, if the job allows it. Returns whether it did.
+bool Lifecycle::GiveUp(const TaskId& task, const wire::Failure& failure) {
+  const JobEntry& job = core_.JobOf(task.job);
+  if (job.stage != JobStage::kActive || !IsTasksOwn(failure.cause) || !job.CanGiveUp(task))
+    return false;
+  JobRun& run = core_.RunOf(task.job);
+  const size_t times = job.At(task).failures.size();
+  core_.Commit(wire::TaskGivenUp{task});
+  run.pool.GiveUp(task);
+  DCHECK_EQ(run.pool.given_up_count(task.phase),
+            task.phase == Phase::kMap ? job.maps_given_up : job.reduces_given_up);
+  if (task.phase == Phase::kMap) core_.sources.Changed(task.job, task.index);
+  run.Warn(StrCat(ToString(task), " is given up after ", Counted(times, "failure"), " (",
+                  run.pool.given_up_count(task.phase), " of at most ",
+                  job.give_up_limit(task.phase), " ", PhaseName(task.phase),
+                  " tasks): ", DescribeFailure(failure)));
+  OnSettled(task);
+  return true;
+}
+
+// ---- aborted ------------------------------------------------------------------------------------
+
+void Lifecycle::Abort(const AttemptId& id, const std::string& cause, std::optional<Time> retry_at) {
+  JobRun& run = core_.RunOf(id.task.job);
+  const bool begun = run.pool.At(id).begun;
+  const JobEntry& job = core_.JobOf(id.task.job);
+  const TaskEntry* entry = job.Find(id.task);
+  if (job.stage == JobStage::kActive && entry != nullptr && entry->granted == id)
+    core_.Commit(wire::CommitRevoked{id});
+  run.pool.End(id, wire::AttemptState::kAborted, cause, core_.now.unix_ms, retry_at);
+  if (begun) {
+    core_.Note(id.task.job, {.kind = wire::EventKind::kAttemptEnded,
+                             .task = id.task,
+                             .attempt = id.number,
+                             .text = StrCat("aborted: ", cause)});
+  }
+  FreeSlots(id);
+  run.Changed();
+  CleanUpIfQuiet(run);
+}
+
+// The attempt has ended, and the worker no longer has it.
+void Lifecycle::FreeSlots(const AttemptId& id) {
+  const Attempt& attempt = core_.AttemptOf(id);
+  if (attempt.begun) core_.totals.AttemptEnded(attempt, core_.now.mono);
+  Worker* worker = core_.workers.Find(attempt.worker.worker);
+  if (worker != nullptr && worker->running.erase(id) > 0) {
+    const uint32_t slots = attempt.begun ? core_.JobOf(id.task.job).SlotsOf(id.task.phase) : 0;
+    CHECK_GE(worker->busy_slots, slots)
+        << worker->info.name << " has fewer busy slots than it frees";
+    worker->busy_slots -= slots;
+    if (!attempt.begun) --worker->queued;
+    DCHECK(!worker->running.empty() || worker->busy_slots + worker->queued == 0)
+        << worker->info.name << " runs nothing, but has busy slots";
+    if (worker->held) core_.ask_again.insert(worker->id);
+  }
+  outputs_.DropEarlier(id.task);
+}
+
+// ---- workers that fail everything ---------------------------------------------------------------
+
+void Lifecycle::QuarantineIfBlackHole(const Worker& worker) {
+  WorkerHealth& health = core_.health;
+  if (!worker.alive || !health.IsBlackHole(worker.id, core_.runs, core_.now.mono)) return;
+  if (!IsDispensable(core_, worker)) return;
+  ++core_.supply;
+  std::set<JobId> jobs;
+  for (const JobId job : health.QuarantineBlackHole(worker.id, core_.runs, core_.now.mono)) {
+    if (core_.active.contains(job)) jobs.insert(job);
+  }
+  core_.WarnOfQuarantine(worker, jobs);
+}
+
+void Lifecycle::ReviewQuarantines() {
+  WorkerHealth& health = core_.health;
+  for (const Worker& worker : core_.workers.workers()) {
+    const bool needed = health.IsQuarantined(worker.id) && !IsDispensable(core_, worker);
+    if (needed || health.MayProbe(worker.id, core_.now.mono)) {
+      health.BeginProbing(worker.id);
+      ++core_.supply;
+    } else {
+      QuarantineIfBlackHole(worker);
+    }
+  }
+}
+
+}  // namespace mr::coordinator

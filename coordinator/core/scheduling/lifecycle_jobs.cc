@@ -1,0 +1,277 @@
+// How jobs begin and end.
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "coordinator/core/scheduling/lifecycle.h"
+#include "coordinator/core/state/job_memory.h"
+#include "coordinator/core/state/manifest.h"
+#include "coordinator/core/views/job_details.h"
+#include "coordinator/core/views/job_summary.h"
+
+namespace mr::coordinator {
+namespace {
+
+// How long the commit waits for cancelled attempts.
+constexpr int kLosersHeartbeats = 3;
+
+// "without 1 of 40 map tasks, which failed (--max-failed-tasks 5%)"; empty when nothing is missing.
+std::string WhatIsMissing(const JobEntry& job) {
+  std::string text;
+  const auto add = [&text](uint32_t missing, size_t all, std::string_view phase) {
+    if (missing > 0)
+      text +=
+          StrCat(text.empty() ? "without " : " and ", missing, " of ", all, " ", phase, " tasks");
+  };
+  add(job.maps_given_up, job.maps.size(), "map");
+  add(job.reduces_given_up, job.reduces.size(), "reduce");
+  if (text.empty()) return "";
+  return StrCat(text, ", which failed (--max-failed-tasks ",
+                wire::FormatPermille(job.spec.config.max_failed_permille), ")");
+}
+
+}  // namespace
+
+JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& request,
+                        Takeovers::Reusable reusable) {
+  wire::JobSpec spec = request.spec;
+  // What the client says only counts if the coordinator does not know better.
+  if (!asker.principal.name.empty()) spec.config.user = asker.principal.name;
+  const Time now = core_.now.mono;
+  const JobId id{core_.state().last_job + 1, request.nonce};
+  CHECK_NE(id.nonce, 0u) << ToString(id) << " could be confused with a job of another life";
+  core_.Commit(wire::JobSubmitted{id,
+                                  asker.client,
+                                  asker.request_id,
+                                  core_.now.unix_ms,
+                                  std::move(spec),
+                                  {},
+                                  asker.principal.name,
+                                  request.job_key,
+                                  request.input_pages});
+  const JobEntry& job = core_.JobOf(id);
+  const auto [run, added] = core_.runs.emplace(id, JobRun(job, core_.options.epoch));
+  CHECK(added) << ToString(id) << " already has a run";
+  const wire::JobConfig& config = job.spec.config;
+  if (config.tie_ms > 0) run->second.tied_until = now + std::chrono::milliseconds(config.tie_ms);
+  core_.active.insert(id);
+  core_.history.Began(id);
+  core_.plugins.Submitted(config.plugin_sha256);
+  for (const std::string& page : request.input_pages) core_.uploads.Submitted(page);
+  DCHECK(reusable.maps.empty() || !job.map_only()) << ToString(id) << " has no map outputs";
+  for (const auto& [index, source] : reusable.maps)
+    run->second.pool.Delay({id, Phase::kMap, index}, now + Takeovers::kPatience);
+  core_.takeovers.Begin(id, std::move(reusable.maps));
+  return id;
+}
+
+// ---- finishing ----------------------------------------------------------------------------------
+
+// The task has been won or given up. A job whose finish task could not be sent fails now, instead
+// of after all its work.
+void Lifecycle::OnSettled(const TaskId& task) {
+  const JobEntry& job = core_.JobOf(task.job);
+  JobRun& run = core_.RunOf(task.job);
+  run.finish_bytes += FinishBytesOf(job, task);
+  if (job.stage != JobStage::kActive || run.finish_bytes <= kMaxFinishBytes)
+    return FinishIfDone(task.job);
+  BeginFinish(task.job, false, false,
+              StrCat("the list of its ", FormatCounted(PublishedFiles(job).size(), "output file"),
+                     ", skipped records and failed tasks is above the limit of ",
+                     FormatSize(kMaxFinishBytes),
+                     ". Use fewer tasks or fewer named outputs, or split the job"));
+}
+
+void Lifecycle::FinishIfDone(JobId id) {
+  const JobEntry& job = core_.JobOf(id);
+  if (job.stage == JobStage::kActive && job.all_done())
+    BeginFinish(id, true, false, WhatIsMissing(job));
+}
+
+void Lifecycle::FailJob(JobId id, const TaskId& task, const std::string& reason) {
+  const JobEntry& job = core_.JobOf(id);
+  if (task.phase != Phase::kFinish || job.success) return BeginFinish(id, false, false, reason);
+  EndUncleaned(id, "the cleanup failed");
+}
+
+void Lifecycle::PauseJob(JobId id, const TaskId& task, const std::string& reason) {
+  JobRun& run = core_.RunOf(id);
+  if (core_.JobOf(id).paused()) return run.Warn(reason);
+  core_.Commit(wire::JobPaused{id, task, reason});
+  run.News();
+}
+
+// All reduces are done, so running and pending maps are no longer needed. A map output that was
+// lost after the reduces had read it counts as completed.
+void Lifecycle::CloseMaps(JobRun& run) {
+  const JobEntry& job = core_.JobOf(run.id);
+  for (const TaskId& task : std::set<TaskId>(run.pool.running_tasks())) {
+    for (const Attempt* running : run.pool.At(task).Running()) {
+      const AttemptId attempt = running->id;
+      Abort(attempt, "all reduces are done, so its output is not needed");
+    }
+  }
+  for (uint32_t map = 0; map < job.maps.size(); ++map) {
+    const TaskId id{run.id, Phase::kMap, map};
+    const wire::TaskState state = std::as_const(run.pool).At(id).state;
+    if (!job.maps[map].completion || state == wire::TaskState::kCompleted) continue;
+    run.pool.MarkCompleted(id);
+    run.CountMapAgain(job, map, *job.maps[map].completion);
+  }
+  DCHECK_EQ(run.pool.completed_count(Phase::kMap), job.maps_completed)
+      << "the task pool and the records of " << ToString(job.id) << " disagree";
+}
+
+void Lifecycle::BeginFinish(JobId id, bool success, bool killed, const std::string& reason) {
+  JobRun& run = core_.RunOf(id);
+  DCHECK(!success || !killed) << ToString(id) << " was killed, so it cannot succeed";
+  core_.Commit(wire::JobFinishing{id, success, killed, reason});
+  const JobEntry& job = core_.JobOf(id);
+  ++core_.supply;
+  if (success && !job.map_only()) CloseMaps(run);
+  run.pool.Stop();
+  run.pool.At(TaskId{id, Phase::kFinish, 0}).trouble = 0;
+  core_.takeovers.StopReserving(id);
+  run.News();
+  if (!success) outputs_.Keep(job);
+  for (Worker& worker : core_.workers.workers()) {
+    std::erase_if(worker.map_outputs,
+                  [id](const AttemptId& attempt) { return attempt.task.job == id; });
+  }
+  core_.backups.CancelCommit(id);
+  if (success) {
+    core_.backups.LetCommitWait(id, core_.now.mono + kLosersHeartbeats * core_.options.heartbeat);
+    return CommitIfQuiet(run);
+  }
+  run.finish_by = core_.recovery.AwaitsUntil(id, core_.now.mono) + core_.options.cleanup_timeout;
+  if (run.started_unix_ms == 0) return EndJob(id);  // nothing ever ran: nothing to clean up
+  CleanUpIfQuiet(run);
+}
+
+void Lifecycle::CommitIfQuiet(JobRun& run) {
+  if (!core_.backups.MayCommit(run.id, core_.now.mono)) return;
+  DCHECK_EQ(run.pool.attempt_count(), 0u) << ToString(run.id) << " commits while tasks run";
+  CHECK(core_.JobOf(run.id).success) << ToString(run.id) << " commits without success";
+  run.pool.OpenFinish();
+}
+
+// The cleanup waits until no attempt of the job can still be writing.
+void Lifecycle::CleanUpIfQuiet(JobRun& run) {
+  const JobEntry& job = core_.JobOf(run.id);
+  if (job.stage != JobStage::kFinishing || job.success) return;
+  if (run.pool.attempt_count() > 0) return;
+  if (core_.recovery.Awaits(run.id)) return;  // a worker that may return can still be writing
+  const wire::TaskState state = run.pool.At(TaskId{run.id, Phase::kFinish, 0}).state;
+  if (state == wire::TaskState::kBlocked || state == wire::TaskState::kCancelled)
+    run.pool.OpenFinish();
+}
+
+// ---- ending -------------------------------------------------------------------------------------
+
+void Lifecycle::EndUncleaned(JobId id, const std::string& why) {
+  DCHECK(!core_.JobOf(id).success) << ToString(id) << " may have published its success";
+  const std::string text =
+      StrCat(why, "; temporary files may remain in ", core_.JobOf(id).spec.config.output_dir);
+  core_.RunOf(id).Warn(text);
+  EndJob(id, text);
+}
+
+void Lifecycle::EndJob(JobId id, std::string left_behind) {
+  JobRun& run = core_.RunOf(id);
+  EndComparisons(core_.comparisons.OfJob(id));
+  core_.Commit(
+      wire::JobEnded{id, core_.now.unix_ms, std::move(left_behind), {}, Summarize(core_, id)});
+  core_.totals.JobEnded(core_.JobOf(id));
+  ++core_.supply;
+  for (const TaskId& task : std::set<TaskId>(run.pool.running_tasks())) {
+    for (const Attempt* running : run.pool.At(task).Running()) {
+      const AttemptId attempt = running->id;
+      run.pool.End(attempt, wire::AttemptState::kAborted, "its job has ended", core_.now.unix_ms);
+      FreeSlots(attempt);
+    }
+  }
+  DCHECK(!core_.takeovers.HasReserved(id)) << ToString(id) << " has ended and reserves maps";
+  CHECK_EQ(run.pool.attempt_count(), 0u) << ToString(id) << " has ended, but attempts still run";
+  run.pool.Stop();
+  run.finish_by.reset();
+  run.News();
+  for (Worker& worker : core_.workers.workers()) {
+    if (worker.jobs.erase(id) == 0) continue;
+    if (core_.takeovers.Keeps(worker.id, id))
+      worker.kept_jobs.Add(id);
+    else
+      worker.ended_jobs.Add(id);
+  }
+  core_.active.erase(id);
+  core_.history.Ended(id, core_.now.mono, EndedJobMemory(core_.JobOf(id)));
+  core_.backups.Forget(id);
+  core_.plugins.JobEnded(id);
+  core_.sources.Forget(id);
+  if (core_.active.empty()) core_.idle_since = core_.now.mono;
+}
+
+void Lifecycle::ExpireHistory() {
+  while (const std::optional<JobId> id = core_.history.NextToForget(core_.options, core_.now.mono))
+    Forget(*id);
+  while (const std::optional<JobId> id = core_.history.NextToForgetTasks(core_.options))
+    ForgetTasks(*id);
+}
+
+void Lifecycle::Forget(JobId ended) {
+  outputs_.Drop(ended);
+  core_.Commit(wire::HistoryExpired{ended});
+  core_.Forget(ended);
+}
+
+void Lifecycle::ForgetTasks(JobId id) {
+  outputs_.Drop(id);  // --resume needs the tasks
+  core_.Commit(wire::TasksForgotten{id, WatchedView(core_, id, true)});
+  JobRun& run = core_.RunOf(id);
+  run.pool.ForgetTasks();
+  run.Changed();
+  core_.logs.Forget(id);
+  core_.history.ForgotTasks(id);
+}
+
+// ---- after a restart of the coordinator ---------------------------------------------------------
+
+void Lifecycle::EndRecovery() {
+  if (core_.recovery.TakeSettled(core_.now.mono)) {
+    for (auto& [id, run] : core_.runs) run.pool.Release();
+    // The old process may have recorded the last task, but not that the job is finishing.
+    for (const JobId id : std::set<JobId>(core_.active)) FinishIfDone(id);
+  }
+  for (const JobId id : core_.recovery.TakeOverdue(core_.now.mono)) {
+    if (core_.active.contains(id)) EndRecoveryOf(core_.RunOf(id));
+  }
+}
+
+void Lifecycle::EndRecoveryOf(JobRun& run) {
+  const JobEntry& job = core_.JobOf(run.id);
+  if (job.stage == JobStage::kActive) {
+    const auto revoke = [&](const PackedList<TaskEntry>& tasks, Phase phase) {
+      for (uint32_t i = 0; i < tasks.size(); ++i) {
+        const TaskId task{run.id, phase, i};
+        if (!tasks[i].granted || tasks[i].completion || !run.pool.At(task).running.empty())
+          continue;
+        const AttemptId silent = *tasks[i].granted;
+        core_.Commit(wire::CommitRevoked{silent});
+        run.pool.ReleaseGrant(silent);
+      }
+    };
+    revoke(job.maps, Phase::kMap);
+    revoke(job.reduces, Phase::kReduce);
+    for (const uint32_t map : std::set<uint32_t>(run.pool.unplaced())) {
+      CHECK(job.maps[map].completion) << "map " << map << " has no output to wait for";
+      const AttemptId winner =
+          job.maps[map].completion->attempt;  // copied, because Lose resets the original
+      outputs_.Lose(winner, "its worker did not reconnect after the coordinator's restart");
+    }
+  }
+  run.Changed();
+  CleanUpIfQuiet(run);
+}
+
+}  // namespace mr::coordinator

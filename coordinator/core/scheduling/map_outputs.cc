@@ -1,0 +1,186 @@
+#include "coordinator/core/scheduling/map_outputs.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "coordinator/core/components/can_run.h"
+
+namespace mr::coordinator {
+namespace {
+
+// A live worker's output counts as lost after this many reduce attempts failed to fetch it.
+constexpr size_t kFetchReports = 3;
+
+}  // namespace
+
+// ---- outputs that reduces need ------------------------------------------------------------------
+
+void MapOutputs::Hold(Worker& holder, const AttemptId& map) {
+  CHECK(core_.JobOf(map.task.job).needs_map_outputs()) << ToString(map) << " feeds no reduce";
+  DCHECK(core_.TaskOf(map.task).output_at == WorkerId{})
+      << ToString(map) << ": another worker holds an output of the map";
+  core_.TaskOf(map.task).output_at = holder.id;
+  holder.map_outputs.insert(map);
+  core_.sources.Changed(map.task.job, map.task.index);
+}
+
+void MapOutputs::Adopt(Worker& holder, const AttemptId& map) {
+  const JobEntry* job = core_.state().Find(map.task.job);
+  if (job == nullptr || map.task.phase != Phase::kMap || !job->needs_map_outputs()) return;
+  const TaskEntry* task = job->Find(map.task);
+  JobRun& run = core_.RunOf(map.task.job);
+  if (task == nullptr || !task->completion || task->completion->attempt != map) return;
+  if (!run.pool.unplaced().contains(map.task.index)) return;
+  run.pool.PlaceOutput(map.task.index, holder.id);
+  run.pool.At(map).worker_name = holder.info.name;
+  holder.map_outputs.insert(map);
+  core_.sources.Changed(run.id, map.task.index);
+}
+
+void MapOutputs::Lose(const AttemptId& map, const std::string& reason) {
+  JobRun& run = core_.RunOf(map.task.job);
+  const JobEntry& job = core_.JobOf(map.task.job);
+  const TaskEntry& entry = job.At(map.task);
+  CHECK(entry.completion && entry.completion->attempt == map)
+      << ToString(map) << " has not won, so it has no output to lose";
+  DCHECK(job.needs_map_outputs()) << ToString(map) << " is needed by no reduce";
+  if (Worker* holder = core_.workers.Find(run.pool.At(map.task).output_at)) {
+    holder->map_outputs.erase(map);
+    if (holder->alive) holder->drop_outputs.Add(map);
+  }
+  run.UncountMap(job, map.task.index, *entry.completion);
+  core_.Commit(wire::MapOutputLost{map, reason});
+  run.pool.LoseOutput(map);
+  core_.sources.Changed(run.id, map.task.index);
+  run.pool.At(map).cause = reason;
+  run.Changed();
+}
+
+void MapOutputs::OnFetchFailure(const Worker& reader, const AttemptId& reduce,
+                                const wire::Failure& failure) {
+  // Only reduces fetch, and only from maps of their own job. Ignore anything else.
+  if (!failure.failed_source || failure.failed_source->task.job != reduce.task.job) return;
+  const AttemptId& source = *failure.failed_source;
+  if (source.task.phase != Phase::kMap || reduce.task.phase != Phase::kReduce) return;
+  const TaskEntry* entry = core_.state().Find(source.task);
+  // The report is stale: the output was lost before.
+  if (entry == nullptr || !entry->completion || entry->completion->attempt != source) return;
+  JobRun& run = core_.RunOf(source.task.job);
+  // The coordinator was restarted, and the holder may still return.
+  if (run.pool.unplaced().contains(source.task.index)) return;
+  Task& task = run.pool.At(source.task);
+  if (std::ranges::find(task.fetch_reports, reduce) == task.fetch_reports.end())
+    task.fetch_reports.push_back(reduce);
+  const Worker* holder = core_.workers.Find(task.output_at);
+  // The holder does not have the output, or its bytes are damaged. A retry would not help.
+  const bool denied = failure.type == ErrorCodeName(ErrorCode::kNotFound) ||
+                      failure.type == ErrorCodeName(ErrorCode::kDataLoss);
+  if (denied || holder == nullptr || !holder->alive) {
+    Lose(source, "its worker does not have it");
+  } else if (task.fetch_reports.size() >= kFetchReports) {
+    Lose(source, StrCat(task.fetch_reports.size(), " reduces could not fetch it"));
+  }
+  if (!denied && holder != nullptr && holder->alive && holder->id != reader.id)
+    NoteUnreached(*holder, reader, run.id);
+}
+
+// If other workers cannot fetch from `source`, it is quarantined, and its maps run again elsewhere.
+void MapOutputs::NoteUnreached(const Worker& source, const Worker& reader, JobId job) {
+  WorkerHealth& health = core_.health;
+  const auto& all = core_.workers.workers();
+  const auto others = std::count_if(all.begin(), all.end(), [&](const Worker& other) {
+    return other.id != source.id && IsUsable(core_, other);
+  });
+  if (!health.Unreached(source.id, reader.info.name, static_cast<size_t>(others))) return;
+  if (!IsUsable(core_, reader) || health.IsQuarantined(source.id)) return;
+  if (!IsDispensable(core_, source)) return;
+  health.QuarantineUnreached(source, core_.now.mono);
+  ++core_.supply;
+  core_.WarnOfQuarantine(source, {job});
+  for (const AttemptId& output : std::set<AttemptId>(source.map_outputs))
+    Lose(output, StrCat("worker ", source.info.name, " cannot be reached"));
+}
+
+// ---- outputs of failed and killed jobs ----------------------------------------------------------
+
+void MapOutputs::Keep(const JobEntry& job) {
+  CHECK(!job.success) << ToString(job.id) << " has succeeded, so no job resumes it";
+  if (job.map_only() || core_.options.keep_failed <= Duration{0}) return;
+  for (const Worker& worker : core_.workers.workers()) {
+    const auto [first, last] = RangeOf(worker.map_outputs, job.id);
+    for (auto output = first; output != last; ++output) core_.takeovers.Keep(worker.id, *output);
+  }
+}
+
+void MapOutputs::KeepOnly(Worker& worker, const std::vector<AttemptId>& inventory) {
+  std::set<AttemptId> kept;
+  for (const AttemptId& attempt : inventory) {
+    const JobEntry* job = core_.state().Find(attempt.task.job);
+    const TaskEntry* task = core_.state().Find(attempt.task);
+    if (job == nullptr || task == nullptr || job->stage == JobStage::kActive || job->success ||
+        job->map_only())
+      continue;
+    const bool ended = job->stage == JobStage::kEnded;
+    const bool is_output = attempt.task.phase == Phase::kMap && task->completion &&
+                           task->completion->attempt == attempt;
+    const bool in_time =
+        !ended || core_.now.mono < core_.history.EndOf(job->id) + core_.options.keep_failed;
+    if (!is_output || !in_time || core_.options.keep_failed <= Duration{0}) continue;
+    kept.insert(attempt);
+    if (ended)
+      worker.kept_jobs.Add(job->id);
+    else
+      worker.jobs.insert(job->id);
+  }
+  Release(core_.takeovers.KeepOnly(worker.id, std::move(kept)));
+}
+
+void MapOutputs::Drop(Worker& worker, JobId job) {
+  if (!core_.takeovers.Keeps(worker.id, job)) return;
+  Release(core_.takeovers.Drop(worker.id, job));
+  const JobEntry* entry = core_.state().Find(job);
+  // While the job is finishing, no notice is needed: the worker gets one when the job ends.
+  if (entry == nullptr || entry->stage != JobStage::kEnded) return;
+  worker.kept_jobs.Remove(job);
+  worker.ended_jobs.Add(job);
+  core_.RunOf(job).Changed();
+}
+
+void MapOutputs::Drop(JobId job) {
+  for (Worker& worker : core_.workers.workers()) Drop(worker, job);
+}
+
+void MapOutputs::DropAll(const Worker& worker) { Release(core_.takeovers.Lose(worker.id)); }
+
+void MapOutputs::DropExpired() {
+  for (Worker& worker : core_.workers.workers()) {
+    for (const JobId job : core_.takeovers.JobsKeptBy(worker.id)) {
+      if (core_.JobOf(job).stage != JobStage::kEnded) continue;
+      if (core_.history.EndOf(job) + core_.options.keep_failed <= core_.now.mono) Drop(worker, job);
+    }
+  }
+}
+
+void MapOutputs::DropEarlier(const TaskId& map) {
+  const std::optional<Takeovers::Source> earlier = core_.takeovers.Finish(map);
+  if (!earlier) return;
+  Worker& holder = core_.workers.At(earlier->holder);
+  holder.drop_outputs.Add(earlier->attempt);
+  const JobId job = earlier->attempt.task.job;
+  core_.RunOf(job).Changed();
+  DCHECK(core_.JobOf(job).stage == JobStage::kEnded) << ToString(job) << " was resumed too early";
+  if (core_.takeovers.Keeps(holder.id, job)) return;
+  // That was the last output, so the worker can remove everything else of the job.
+  holder.kept_jobs.Remove(job);
+  holder.ended_jobs.Add(job);
+}
+
+// Maps that were reserved for a worker may now run anywhere.
+void MapOutputs::Release(const std::vector<TaskId>& maps) {
+  for (const TaskId& map : maps) core_.RunOf(map.job).pool.Release(map);
+}
+
+}  // namespace mr::coordinator

@@ -1,0 +1,47 @@
+// Map outputs: which worker holds them, and when they are lost, kept for --resume or dropped.
+// Pure; one thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/wire/job.h"
+#include "coordinator/core/components/core_context.h"
+
+namespace mr::coordinator {
+
+class MapOutputs {
+ public:
+  explicit MapOutputs(CoreContext& core) : core_(core) {}
+
+  // ---- outputs that reduces need
+  // A map has completed on this worker.
+  void Hold(Worker& holder, const AttemptId& map);
+  // After a restart of the coordinator, a worker reports an output. Ignored unless it is missing.
+  void Adopt(Worker& holder, const AttemptId& map);
+  // The output is gone, so its map runs again.
+  void Lose(const AttemptId& map, const std::string& reason);
+  // A reduce on `reader` could not fetch an output.
+  void OnFetchFailure(const Worker& reader, const AttemptId& reduce, const wire::Failure& failure);
+
+  // ---- outputs of failed and killed jobs, which workers keep for a while for --resume
+  void Keep(const JobEntry& job);
+  // The worker has a new session and reports the outputs that it still has.
+  void KeepOnly(Worker& worker, const std::vector<AttemptId>& inventory);
+  void Drop(Worker& worker, JobId job);
+  void Drop(JobId job);
+  void DropAll(const Worker& worker);  // the worker is lost
+  void DropExpired();
+  // An attempt of the map has ended. If it was to reuse an earlier output, that output has been
+  // renamed or is no longer needed.
+  void DropEarlier(const TaskId& map);
+
+ private:
+  void NoteUnreached(const Worker& source, const Worker& reader, JobId job);
+  void Release(const std::vector<TaskId>& maps);
+
+  CoreContext& core_;
+};
+
+}  // namespace mr::coordinator

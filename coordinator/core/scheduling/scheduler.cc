@@ -1,0 +1,377 @@
+#include "coordinator/core/scheduling/scheduler.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "coordinator/core/components/can_run.h"
+#include "coordinator/core/components/shares.h"
+#include "coordinator/core/scheduling/finish_work.h"
+#include "coordinator/core/state/bad_records.h"
+#include "coordinator/core/state/output_owners.h"
+#include "coordinator/core/state/split_planner.h"
+#include "coordinator/core/views/reruns.h"
+
+namespace mr::coordinator {
+
+// ---- which task a worker gets -------------------------------------------------------------------
+
+uint32_t Scheduler::SlotsFor(const JobEntry& job) const {
+  const Phase phase = WaitingPhase(job);
+  Demand& demand = demands_[job.id];
+  if (demand.supply == core_.supply && demand.phase == phase) return demand.slots;
+  demand = {core_.supply, phase, 0};
+  for (const Worker& worker : core_.workers.workers()) {
+    if (CanRun(core_, job, phase, worker)) demand.slots += worker.info.slots;
+  }
+  return demand.slots;
+}
+
+// A job avoids workers on which it fails, unless no other worker can run it.
+bool Scheduler::MayRun(const JobEntry& job, const Worker& worker) const {
+  const Obstacle obstacle = ObstacleFor(core_, job, WaitingPhase(job), worker);
+  return obstacle == Obstacle::kNone || (obstacle == Obstacle::kExcluded && SlotsFor(job) == 0);
+}
+
+// How strongly to prefer another worker for the task; 0: not at all. It weighs most that the worker
+// has died with a suspect, because the worker may be the cause; then, that the task has failed
+// there. All reasons share this one order. If each had a rule of its own, every worker could defer
+// to another one, and the task would never run.
+uint32_t Scheduler::DoubtsAbout(const JobEntry& job, const TaskId& task,
+                                const Worker& worker) const {
+  const TaskEntry* entry = job.Find(task);
+  const bool died = core_.suspects.Contains(task) && core_.state().DiedWith(task, worker.info.name);
+  return (died ? 2 : 0) + (entry != nullptr && entry->FailedOn(worker.info.name) ? 1 : 0);
+}
+
+bool Scheduler::AnotherSuitsBetter(const JobEntry& job, const TaskId& task,
+                                   const Worker& worker) const {
+  const uint32_t doubts = DoubtsAbout(job, task, worker);
+  const auto& all = core_.workers.workers();
+  return doubts > 0 && std::any_of(all.begin(), all.end(), [&](const Worker& other) {
+           return other.id != worker.id && CanRun(core_, job, task.phase, other) &&
+                  DoubtsAbout(job, task, other) < doubts;
+         });
+}
+
+bool Scheduler::RunsSuspect(const Worker& worker) const {
+  return !core_.suspects.empty() &&
+         std::any_of(worker.running.begin(), worker.running.end(),
+                     [this](const AttemptId& id) { return core_.suspects.Contains(id.task); });
+}
+
+// Prefers the worker with the fewest doubts, then the one with the fewest busy slots.
+void Scheduler::ReserveForSuspects() {
+  core_.suspects.ReserveWorkers(core_.supply, [this](const TaskId& task) {
+    const JobEntry& job = core_.JobOf(task.job);
+    std::optional<std::tuple<uint32_t, uint32_t, WorkerId>> best;
+    for (const Worker& worker : core_.workers.workers()) {
+      if (!MayRun(job, worker)) continue;
+      const std::tuple candidate(DoubtsAbout(job, task, worker), worker.busy_slots, worker.id);
+      if (!best || candidate < *best) best = candidate;
+    }
+    return best ? std::optional(std::get<WorkerId>(*best)) : std::nullopt;
+  });
+}
+
+// The worker is reserved for a suspect of this job, and still runs other tasks.
+bool Scheduler::IsBeingEmptied(const JobRun& run, const Worker& worker) const {
+  const auto& reserved = core_.suspects.reserved();
+  return !worker.running.empty() &&
+         std::any_of(reserved.begin(), reserved.end(), [&](const auto& each) {
+           return each.second == worker.id && each.first.job == run.id &&
+                  run.pool.MayStart(each.first);
+         });
+}
+
+TaskPool::Fit Scheduler::FitOf(const JobEntry& job, const TaskId& task,
+                               const Worker& worker) const {
+  const std::string& name = worker.info.name;
+  const bool suspect = core_.suspects.Contains(task);
+  // A suspect runs only on an empty worker.
+  if (suspect && !worker.running.empty()) return TaskPool::Fit::kNotAtAll;
+  const bool died = core_.state().DiedWith(task, name);
+  const TaskEntry* entry = job.Find(task);
+  const bool failed = entry != nullptr && entry->FailedOn(name);
+  if (!failed && !died) {
+    const bool far = job.plan.inputs().has_hosts() && task.phase == Phase::kMap &&
+                     !IsInputNear(job.plan.HostsOf(task.index), worker.info.host);
+    return far ? TaskPool::Fit::kFar : TaskPool::Fit::kWell;
+  }
+  const bool unread_here = failed && entry->failures.back().worker_name == name &&
+                           MayBeOutOfReach(entry->failures.back().failure.cause) &&
+                           AnotherMayReach(core_, job, task, worker);
+  return ((suspect && died) || unread_here) && AnotherSuitsBetter(job, task, worker)
+             ? TaskPool::Fit::kNotAtAll
+             : TaskPool::Fit::kPoorly;
+}
+
+// The job's next task for this waiting worker.
+Scheduler::Pick Scheduler::PickOf(JobId id, const Worker& worker, Turn turn) const {
+  ++looks_;
+  const JobRun& run = core_.RunOf(id);
+  const JobEntry& job = core_.JobOf(id);
+  DCHECK(worker.held) << worker.info.name << " has not asked for work";
+  const uint32_t free_slots = worker.held->free_slots;
+  if (!HasWork(core_, job, run) || !MayRun(job, worker)) return {};
+  const auto fit = [&](const TaskId& candidate) { return FitOf(job, candidate, worker); };
+  Pick pick{Pick::Kind::kTask, id, {}};
+  std::optional<TaskId> task;
+  if (turn == Turn::kEarly) {
+    task = run.pool.NextEarlyReduce(fit);
+  } else {
+    // A reserved task stays reserved until its holder has enough free slots.
+    if (job.SlotsOf(Phase::kMap) <= free_slots)
+      task = core_.takeovers.NextFor(id, worker.id, run.pool);
+    if (task) pick.kind = Pick::Kind::kReserved;
+    if (!task) task = run.pool.NextPending(fit);
+    if (!task && (task = core_.backups.NextFor(job, run.pool, worker)))
+      pick.kind = Pick::Kind::kBackup;
+  }
+  const Pick waits{Pick::Kind::kWaits, id, {}};
+  if (!task) return turn == Turn::kDue && IsBeingEmptied(run, worker) ? waits : Pick{};
+  pick.task = *task;
+  if (job.SlotsOf(task->phase) <= free_slots) return pick;
+  // Keep the worker's free slots until there are enough for this task. If later jobs took them one
+  // by one, there might never be enough.
+  return pick.kind == Pick::Kind::kBackup || turn == Turn::kEarly ? Pick{} : waits;
+}
+
+Scheduler::Pick Scheduler::PickFor(const Worker& worker, const std::vector<JobId>& turns) const {
+  if (!worker.held || worker.held->free_slots == 0 || !IsUsable(core_, worker)) return {};
+  if (core_.health.IsProbing(worker.id) && !worker.running.empty()) return {};
+  if (RunsSuspect(worker)) return {};
+  // Early tasks only get slots that no other waiting task can use.
+  for (const Turn turn : {Turn::kDue, Turn::kEarly}) {
+    for (const JobId id : turns) {
+      if (const Pick pick = PickOf(id, worker, turn); pick.kind != Pick::Kind::kNothing)
+        return pick;
+    }
+  }
+  return {};
+}
+
+bool Scheduler::GiveWork(Worker& worker) { return GiveWork(worker, TurnsOf(core_)); }
+
+bool Scheduler::GiveWork(Worker& worker, const std::vector<JobId>& turns) {
+  const Pick pick = PickFor(worker, turns);
+  if (pick.kind == Pick::Kind::kWaits) {
+    offers_[pick.job].holds_slots = true;
+    return false;
+  }
+  std::vector<AttemptId> given;
+  if (pick.kind != Pick::Kind::kNothing) given.push_back(Assign(pick, worker));
+  if (worker.held) FillQueue(worker, given);
+  if (given.empty()) return false;
+  AnswerAssignments(worker, given);
+  return true;
+}
+
+AttemptId Scheduler::Assign(const Pick& pick, Worker& worker) {
+  const uint32_t slots = core_.JobOf(pick.job).SlotsOf(pick.task.phase);
+  CHECK_LE(slots, worker.held->free_slots) << ToString(pick.task) << " does not fit there";
+  JobRun& run = core_.RunOf(pick.job);
+  const Attempt& attempt = Start(pick, worker);
+  // Another worker may have been kept free for this task.
+  if (std::exchange(offers_[pick.job].holds_slots, false) || core_.suspects.Contains(pick.task))
+    ++core_.supply;
+  worker.running.insert(attempt.id);
+  worker.busy_slots += slots;
+  worker.jobs.insert(pick.job);
+  run.Changed();
+  if (run.started_unix_ms == 0) {
+    run.started_unix_ms = core_.now.unix_ms;
+    core_.totals.JobStarted(core_.JobOf(pick.job), core_.now.unix_ms);
+    core_.Note(pick.job, {.kind = wire::EventKind::kStarted});
+    run.News();
+  }
+  core_.Note(pick.job, {.kind = attempt.backup ? wire::EventKind::kBackupStarted
+                                               : wire::EventKind::kAttemptStarted,
+                        .task = pick.task,
+                        .attempt = attempt.id.number});
+  return attempt.id;
+}
+
+const Attempt& Scheduler::Start(const Pick& pick, const Worker& worker) {
+  JobRun& run = core_.RunOf(pick.job);
+  if (pick.kind != Pick::Kind::kBackup) {
+    if (pick.kind == Pick::Kind::kReserved) {
+      core_.takeovers.OnAssigned(pick.task, worker.id);
+      run.pool.Release(pick.task);
+    }
+    return run.pool.Start(pick.task, worker.ref(), worker.info.name, core_.now);
+  }
+  // Rounded down to tenths for the warning.
+  const auto tenths = static_cast<uint64_t>(std::min(core_.backups.Begin(pick.task), 1e6) * 10);
+  run.Warn(StrCat(ToString(pick.task), " is taking ", tenths / 10, ".", tenths % 10,
+                  " times as long as others, on ", run.pool.At(pick.task).Running()[0]->worker_name,
+                  "; a backup attempt runs on ", worker.info.name));
+  return run.pool.StartBackup(pick.task, worker.ref(), worker.info.name, core_.now);
+}
+
+// ---- matching waiting workers -------------------------------------------------------------------
+
+void Scheduler::Schedule() {
+  ReserveForSuspects();
+  const std::set<WorkerId> again = std::exchange(core_.ask_again, {});
+  if (!waiting_.empty()) MatchWaiting(again);
+  // Workers whose slots are busy may need more in their queues.
+  for (const WorkerId id : again) {
+    Worker& worker = core_.workers.At(id);
+    if (worker.held && worker.held->free_slots == 0) GiveWork(worker, {});
+  }
+}
+
+void Scheduler::MatchWaiting(const std::set<WorkerId>& again) {
+  if (!HasNews()) {
+    for (const WorkerId id : again) GiveWork(core_.workers.At(id));
+  }
+  // A task taken by one worker may unlock tasks for workers asked earlier: taking the last waiting
+  // map allows early reduces. While there are suspects, a worker's choice also depends on what
+  // other workers run, so all are asked once more.
+  bool once_more = !core_.suspects.empty();
+  for (size_t rounds = waiting_.size() + 2;
+       rounds > 0 && (HasNews() || std::exchange(once_more, false)); --rounds)
+    AskAllWhoWait();
+}
+
+// Whether some job may have a task for a waiting worker to which it was not offered yet.
+bool Scheduler::HasNews() {
+  bool order_matters = core_.options.max_slots_per_user > 0;
+  for (const JobId id : core_.active) {
+    Offer& offer = offers_[id];
+    if (!offer.holds_slots) continue;
+    const JobRun& run = core_.RunOf(id);
+    if (run.pool.has_pending() && HasWork(core_, core_.JobOf(id), run)) {
+      order_matters = true;
+      continue;
+    }
+    // Slots that were kept free for this job are available to all jobs again.
+    offer.holds_slots = false;
+    ++core_.supply;
+  }
+  if (order_matters) {
+    std::vector<JobId> turns = TurnsOf(core_);
+    if (turns != turns_) ++core_.supply;
+    turns_ = std::move(turns);
+  }
+  return std::any_of(core_.active.begin(), core_.active.end(), [this](JobId id) {
+    const JobRun& run = core_.RunOf(id);
+    const JobEntry& job = core_.JobOf(id);
+    const Offer& offer = offers_[id];
+    const bool same_supply = offer.supply == core_.supply && offer.phase == WaitingPhase(job);
+    if (same_supply && (offer.none_fits || offer.pool_version == run.pool.version())) return false;
+    return HasWork(core_, job, run);
+  });
+}
+
+void Scheduler::AskAllWhoWait() {
+  ReserveForSuspects();
+  const auto ended = [this](const auto& each) { return !core_.active.contains(each.first); };
+  std::erase_if(offers_, ended);
+  std::erase_if(demands_, ended);
+  for (const JobId id : core_.active) {
+    Offer& offer = offers_[id];
+    offer.pool_version = core_.RunOf(id).pool.version();
+    offer.supply = core_.supply;
+    offer.phase = WaitingPhase(core_.JobOf(id));
+  }
+  DCHECK_EQ(offers_.size(), core_.active.size()) << "each active job has one offer";
+  std::vector<JobId> turns = TurnsOf(core_);
+  for (auto next = waiting_.begin(); next != waiting_.end() && !turns.empty();) {
+    Worker& worker = core_.workers.At(next->second);
+    const bool waits = worker.held && worker.held->order == next->first;
+    if (waits && GiveWork(worker, turns)) {
+      turns = TurnsOf(core_);
+      turns_.clear();  // not all were asked in the same order
+    }
+    next = waits && worker.held ? std::next(next) : waiting_.erase(next);
+  }
+  for (const JobId id : core_.active) {
+    const JobEntry& job = core_.JobOf(id);
+    offers_[id].none_fits = !turns.empty() && HasWork(core_, job, core_.RunOf(id)) &&
+                            std::none_of(waiting_.begin(), waiting_.end(), [&](const auto& each) {
+                              return FitsNow(job, core_.workers.At(each.second));
+                            });
+  }
+}
+
+// The worker has room for another task of the job.
+bool Scheduler::FitsNow(const JobEntry& job, const Worker& worker) const {
+  return worker.held && worker.held->free_slots >= job.SlotsOf(WaitingPhase(job)) &&
+         MayRun(job, worker);
+}
+
+void Scheduler::BeginToWait(const Worker& worker) {
+  constexpr size_t kSpare = 100;
+  CHECK(worker.held) << worker.info.name << " waits without a request";
+  if (waiting_.size() > 2 * core_.workers.workers().size() + kSpare) {
+    std::erase_if(waiting_, [this](const auto& each) {
+      const Worker& other = core_.workers.At(each.second);
+      return !other.held || other.held->order != each.first;
+    });
+  }
+  DCHECK(waiting_.empty() || waiting_.rbegin()->first < worker.held->order)
+      << worker.info.name << " would be asked before workers that have waited longer";
+  waiting_[worker.held->order] = worker.id;
+  DCHECK_LE(waiting_.size(), 2 * core_.workers.workers().size() + kSpare + 1)
+      << "answered requests must be dropped";
+  for (const JobId id : core_.active) {
+    Offer& offer = offers_[id];
+    if (offer.none_fits && FitsNow(core_.JobOf(id), worker)) offer.none_fits = false;
+  }
+}
+
+std::string Scheduler::FindIdleMatch() const {
+  const uint64_t looks = looks_;  // the search must not count as scheduling
+  const std::vector<JobId> turns = TurnsOf(core_);
+  std::string found;
+  for (const Worker& worker : core_.workers.workers()) {
+    const Pick pick = PickFor(worker, turns);
+    if (pick.kind == Pick::Kind::kNothing || pick.kind == Pick::Kind::kWaits) continue;
+    found = StrCat(worker.info.name, " waits for a task and could run ", ToString(pick.task));
+  }
+  looks_ = looks;
+  return found;
+}
+
+// ---- answers ------------------------------------------------------------------------------------
+
+void Scheduler::AnswerAssignments(Worker& worker, const std::vector<AttemptId>& attempts) {
+  CHECK(worker.held && !attempts.empty()) << worker.info.name << " has not asked for work";
+  wire::WorkResponse response{wire::WorkVerdict::kAssigned};
+  for (const AttemptId& id : attempts) {
+    DCHECK(id.task.job == attempts.front().task.job) << "only the first one has the configuration";
+    response.assignments.push_back(MakeAssignment(id, worker));
+  }
+  const JobId job = attempts.front().task.job;
+  response.config_version = VersionOfConfig(core_, job);
+  if (response.config_version != worker.held->known_config)
+    response.assignments.front().config = ConfigOfTasks(core_, job);
+  core_.AnswerHeld(worker, std::move(response));
+}
+
+wire::Assignment Scheduler::MakeAssignment(const AttemptId& id, const Worker& worker) const {
+  CHECK(worker.running.contains(id)) << ToString(id) << " does not run on " << worker.info.name;
+  const JobEntry& job = core_.JobOf(id.task.job);
+  wire::Assignment assignment = BeginAssignment(core_, id);
+  assignment.work = MakeWork(job, id.task);
+  assignment.earlier = core_.takeovers.OutputFor(id, worker.id, core_.state());
+  // Once a map has completed, the job has claimed its output directory.
+  if (job.maps_completed == 0) assignment.earlier_writers = EarlierWriters(core_.state(), job);
+  return assignment;
+}
+
+wire::Work Scheduler::MakeWork(const JobEntry& job, const TaskId& task) const {
+  const JobRun& run = core_.RunOf(job.id);
+  if (task.phase == Phase::kMap) return job.plan[task.index];
+  if (task.phase == Phase::kReduce)
+    return core_.sources.WorkFor(job, run, core_.workers, task.index);
+  return FinishWorkFor(core_, job.id);
+}
+
+}  // namespace mr::coordinator

@@ -1,0 +1,179 @@
+#include "coordinator/core/state/bad_records.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "common/json/json.h"
+#include "common/wire/file_cuts.h"
+#include "common/wire/output_name.h"
+#include "coordinator/core/state/describe.h"
+
+namespace mr::coordinator {
+namespace {
+
+// Failures at a bad record that do not count against max_attempts. Attempts that started before it
+// was found fail at it too; further failures show that skipping it does not help.
+constexpr size_t kExcusedPerRecord = 3;
+constexpr size_t kMaxErrorBytes = 300;
+
+bool Condemns(wire::FailureCause cause) { return cause == wire::FailureCause::kBadRecord; }
+
+bool Accuses(wire::FailureCause cause) {
+  switch (cause) {
+    case wire::FailureCause::kException:
+    case wire::FailureCause::kSignal:
+    case wire::FailureCause::kExit:
+    case wire::FailureCause::kTimeout:
+    case wire::FailureCause::kMemory:
+    case wire::FailureCause::kBadRecord:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// A group is identified by its key. If the key is truncated, the group number must match too.
+bool SamePlace(const wire::Failure& a, const wire::Failure& b) {
+  if (a.input_path != b.input_path) return false;
+  if (!a.input_path.empty()) return a.record_offset == b.record_offset;
+  const bool whole = a.excerpt.size() == a.record_bytes;
+  return a.excerpt == b.excerpt && a.record_bytes == b.record_bytes &&
+         (whole || a.record_no == b.record_no);
+}
+
+wire::BadRecord MakeBadRecord(const wire::Failure& failure) {
+  return {failure.input_path, failure.record_offset,
+          failure.record_no,  failure.record_bytes,
+          failure.excerpt,    Printable(DescribeFailure(failure), kMaxErrorBytes)};
+}
+
+// One record, and the failures at it.
+struct Suspect {
+  std::vector<const FailedAttempt*> failures;
+  bool condemned = false;
+};
+
+// Uses the same names as a failure in common/json.
+Json LineOf(const TaskId& task, const wire::BadRecord& record) {
+  Json line{{"task", ToString(task)}};
+  if (task.phase == Phase::kMap) {
+    line["input"] = record.input_path;
+    const wire::RecordPlace place = wire::RecordPlaceOf(record.offset);
+    line["offset"] = place.distance;
+    if (place.block > 0) line["block"] = place.block;
+  }
+  line["record"] = record.number + 1;
+  line["record_bytes"] = record.bytes;
+  line["cause"] = record.error;
+  line["excerpt"] = JsonData(record.data, record.bytes);
+  return line;
+}
+
+const std::vector<wire::BadRecord>& SkippedBy(const Completion& completion) {
+  if (const auto* map = std::get_if<wire::MapResult>(&completion.result)) return map->skipped;
+  return std::get<wire::ReduceResult>(completion.result).skipped;
+}
+
+// Calls what(task, records) for each completed task that has skipped records.
+template <class What>
+void ForSkipped(const JobEntry& job, What what) {
+  for (const auto& [tasks, phase] :
+       {std::pair(&job.maps, Phase::kMap), std::pair(&job.reduces, Phase::kReduce)}) {
+    for (uint32_t index = 0; index < tasks->size(); ++index) {
+      const std::optional<Completion>& completion = (*tasks)[index].completion;
+      if (completion && !SkippedBy(*completion).empty())
+        what(TaskId{job.id, phase, index}, SkippedBy(*completion));
+    }
+  }
+}
+
+}  // namespace
+
+BadRecords FindBadRecords(const wire::JobConfig& config, const TaskEntry& task) {
+  BadRecords bad;
+  std::vector<Suspect> suspects;
+  std::vector<const FailedAttempt*> excused;
+  for (const FailedAttempt& failed : task.failures) {
+    const wire::Failure& failure = failed.failure;
+    if (!failure.at_record || !Accuses(failure.cause)) continue;
+    auto suspect = std::find_if(suspects.begin(), suspects.end(), [&](const Suspect& each) {
+      return SamePlace(each.failures.front()->failure, failure);
+    });
+    if (suspect == suspects.end()) suspect = suspects.insert(suspects.end(), Suspect{});
+    suspect->failures.push_back(&failed);
+    const bool guilty = Condemns(failure.cause) || suspect->failures.size() > 1;
+    if (!guilty || suspect->condemned) continue;
+    if (bad.skip.size() == config.skip_bad_records) {
+      bad.used_up = config.skip_bad_records > 0;
+      continue;
+    }
+    suspect->condemned = true;
+    bad.skip.push_back(MakeBadRecord(failure));
+  }
+  DCHECK_LE(bad.skip.size(), config.skip_bad_records) << "--skip-bad-records is exceeded";
+  for (const Suspect& suspect : suspects) {
+    const auto count = static_cast<ptrdiff_t>(std::min(suspect.failures.size(), kExcusedPerRecord));
+    if (suspect.condemned)
+      excused.insert(excused.end(), suspect.failures.begin(), suspect.failures.begin() + count);
+  }
+  for (const FailedAttempt& failed : task.failures) {
+    if (std::find(excused.begin(), excused.end(), &failed) == excused.end())
+      bad.charged.push_back(&failed);
+  }
+  bad.newest_charged = !bad.charged.empty() && bad.charged.back() == &task.failures.back();
+  return bad;
+}
+
+uint32_t CountBadRecords(const JobEntry& job) {
+  uint32_t count = 0;
+  for (const auto* tasks : {&job.maps, &job.reduces}) {
+    for (const TaskEntry& task : *tasks) {
+      if (!task.failures.empty())
+        count += static_cast<uint32_t>(FindBadRecords(job.spec.config, task).skip.size());
+    }
+  }
+  return count;
+}
+
+size_t CountPlaces(const std::vector<wire::BadRecord>& skipped) {
+  std::set<std::tuple<std::string_view, uint64_t, std::string_view>> places;
+  for (const wire::BadRecord& record : skipped) {
+    if (record.input_path.empty())
+      places.emplace("", record.number, record.data);
+    else
+      places.emplace(record.input_path, record.offset, "");
+  }
+  return places.size();
+}
+
+std::string BadRecordText(const TaskId& task, const Completion& completion) {
+  std::string text;
+  for (const wire::BadRecord& record : SkippedBy(completion))
+    text += DumpJson(LineOf(task, record)) + "\n";
+  return text;
+}
+
+std::vector<wire::BadRecordFile> BadRecordFiles(const JobEntry& job) {
+  std::vector<wire::BadRecordFile> files;
+  ForSkipped(job, [&](const TaskId& task, const std::vector<wire::BadRecord>&) {
+    files.push_back({wire::OutputFileName("part", task, wire::Compression::kNone) + ".jsonl",
+                     BadRecordText(task, *job.At(task).completion)});
+  });
+  return files;
+}
+
+uint64_t CountSkipped(const JobEntry& job) {
+  uint64_t count = 0;
+  ForSkipped(job, [&count](const TaskId&, const std::vector<wire::BadRecord>& records) {
+    count += records.size();
+  });
+  return count;
+}
+
+}  // namespace mr::coordinator

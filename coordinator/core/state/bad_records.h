@@ -1,0 +1,42 @@
+// Bad records, which tasks skip (--skip-bad-records), and the reports about them. Everything is
+// derived from recorded failures, so nothing else has to be durable. Pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/wire/job.h"
+#include "coordinator/core/state/state.h"
+
+namespace mr::coordinator {
+
+// The finish task gets all bad records of the job in one message.
+inline constexpr uint32_t kMaxBadRecordsPerJob = 10'000;
+
+struct BadRecords {
+  // The task's next attempts skip these. Ordered by discovery.
+  std::vector<wire::BadRecord> skip;
+  // The task's failures that count against max_attempts.
+  std::vector<const FailedAttempt*> charged;
+  bool newest_charged = false;  // includes the last failure
+  // Another record was bad, but the task may not skip any more.
+  bool used_up = false;
+};
+
+// A record is bad if an attempt reports it with mr::BadRecord, or if two attempts fail at it by an
+// exception, a crash, a timeout or the memory limit.
+BadRecords FindBadRecords(const wire::JobConfig& config, const TaskEntry& task);
+
+// The number of records that the job's attempts must skip, over all tasks.
+uint32_t CountBadRecords(const JobEntry& job);
+
+// The number of different records. A task that reads a file twice skips each bad record twice.
+size_t CountPlaces(const std::vector<wire::BadRecord>& skipped);
+
+// Records that completed tasks have skipped: as JSON lines, one file per task, and their number.
+std::vector<wire::BadRecordFile> BadRecordFiles(const JobEntry& job);
+uint64_t CountSkipped(const JobEntry& job);
+std::string BadRecordText(const TaskId& task, const Completion& completion);  // of one such file
+
+}  // namespace mr::coordinator

@@ -1,0 +1,20 @@
+// One short line per record and reply, for scenario files and the debug log. wire::Describe prints
+// every field; these functions print only what a reader needs to follow a conversation.
+#pragma once
+
+#include <string>
+
+#include "coordinator/core/state/events.h"
+
+namespace mr::coordinator {
+
+std::string Brief(const wire::Record& record);      // "MapCompleted j1-m0.0 by w1@1"
+std::string Brief(const wire::ResponseBody& body);  // "assigned j1-m0.0 /a[0,100)"
+std::string Brief(const wire::JobView& job);        // "j1 running: map 1/2 (1 running) reduce 0/1"
+std::string Brief(const wire::TaskView& task);  // "j1-m0 completed: .0 aborted w1 (worker w1 was
+                                                // lost), .1 completed w2"
+
+// "std::invalid_argument: not a number: 'n/a'"; for an attempt's line in a table.
+std::string DescribeFailure(const wire::Failure& failure);
+
+}  // namespace mr::coordinator

@@ -1,0 +1,126 @@
+#include "coordinator/core/state/manifest.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "common/base/hash.h"
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "common/json/seal.h"
+#include "common/json/spec.h"
+#include "common/json/views.h"
+#include "coordinator/core/state/bad_records.h"
+#include "coordinator/core/state/split_planner.h"
+
+namespace mr::coordinator {
+namespace {
+
+Json Select(const Json& object, std::initializer_list<const char*> names) {
+  Json selected = Json::object();
+  for (const char* name : names) selected[name] = object.at(name);
+  return selected;
+}
+
+// Tasks that were given up, so their output is missing.
+Json GivenUpJson(const JobEntry& job) {
+  Json given_up = Json::array();
+  const auto add = [&](const PackedList<TaskEntry>& tasks, Phase phase) {
+    for (uint32_t index = 0; index < tasks.size(); ++index) {
+      if (!tasks[index].given_up) continue;
+      DCHECK(!tasks[index].failures.empty()) << "a task is given up because it has failed";
+      given_up.push_back(
+          {{"task", ToString(TaskId{job.id, phase, index})},
+           {"input", phase == Phase::kMap ? job.plan.Describe(index) : StrCat("partition ", index)},
+           {"message", tasks[index].failures.back().failure.message}});
+    }
+  };
+  add(job.maps, Phase::kMap);
+  add(job.reduces, Phase::kReduce);
+  return given_up;
+}
+
+// The files that list skipped records.
+Json BadRecordsJson(const JobEntry& job) {
+  Json files = Json::array();
+  for (const wire::BadRecordFile& file : BadRecordFiles(job)) {
+    const auto records = std::count(file.text.begin(), file.text.end(), '\n');
+    files.push_back(ToJson(wire::OutputFile{StrCat("_bad/", file.name), file.text.size(),
+                                            static_cast<uint64_t>(records), Hash64(file.text)}));
+  }
+  return files;
+}
+
+}  // namespace
+
+std::vector<wire::OutputFile> PublishedFiles(const JobEntry& job) {
+  std::vector<wire::OutputFile> files;
+  const auto add = [&files](const std::vector<wire::OutputFile>& part) {
+    files.insert(files.end(), part.begin(), part.end());
+  };
+  for (const TaskEntry& task : job.maps) {
+    if (job.map_only() && task.completion)
+      add(std::get<wire::MapResult>(task.completion->result).files);
+  }
+  for (const TaskEntry& task : job.reduces) {
+    if (task.completion) add(std::get<wire::ReduceResult>(task.completion->result).files);
+  }
+  std::sort(files.begin(), files.end(),
+            [](const auto& a, const auto& b) { return a.name < b.name; });
+  return files;
+}
+
+uint64_t FinishBytesOf(const JobEntry& job, const TaskId& id) {
+  constexpr uint64_t kEntryBytes = 160;  // numbers and names of fields, in both lists
+  const TaskEntry& task = job.At(id);
+  if (task.given_up) {
+    const size_t input = id.phase == Phase::kMap ? job.plan.Describe(id.index).size() : 0;
+    return kEntryBytes + input + DumpJson(task.failures.back().failure.message).size();
+  }
+  if (!task.completion) return 0;
+  uint64_t bytes = 0;
+  const auto add_files = [&bytes](const auto& result) {
+    if constexpr (requires { result.files; }) {
+      for (const wire::OutputFile& file : result.files)
+        bytes += kEntryBytes + 2 * file.name.size() + file.attempt.size();
+    }
+  };
+  std::visit(add_files, task.completion->result);
+  const size_t skipped = BadRecordText(id, *task.completion).size();
+  return bytes + (skipped > 0 ? kEntryBytes + skipped : 0);
+}
+
+std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
+                         const std::string& version, int64_t now_unix_ms) {
+  const std::vector<wire::OutputFile> files = PublishedFiles(job);
+  uint64_t size_bytes = 0, records = 0;
+  for (const wire::OutputFile& file : files) {
+    size_bytes += file.size_bytes;
+    records += file.record_count;
+  }
+  const Json config = ToJson(job.spec.config);
+  // The nonce makes the id unique across clusters.
+  Json receipt{{"v", kJsonVersion}, {"job", ToString(job.id)}, {"nonce", JsonBits(job.id.nonce)}};
+  if (job.id.local()) receipt["local"] = true;
+  receipt.update(Select(config, {"name", "user", "plugin", "plugin_job", "plugin_sha256"}));
+  receipt.update({{"millrace", version},
+                  {"submitted_at", JsonTime(job.submitted_unix_ms)},
+                  {"committed_at", JsonTime(now_unix_ms)},
+                  {"input_files", job.plan.inputs().size()},
+                  {"input_bytes", job.plan.inputs().total_bytes()},
+                  {"map_tasks", job.maps.size()},
+                  {"reduce_tasks", job.reduces.size()},
+                  {"failed_tasks", GivenUpJson(job)},
+                  {"skipped_records", CountSkipped(job)},
+                  {"bad_records", BadRecordsJson(job)},
+                  {"size_bytes", size_bytes},
+                  {"records", records},
+                  {"files", ListJson(files)},
+                  {"counters", ToJson(counters)}});
+  // Without values that may be secret, such as those of --env.
+  receipt["config"] = Select(
+      config, {"input_format", "reducers", "combine", "split_bytes", "output_compression",
+               "max_attempts", "max_failed_tasks", "skip_bad_records", "seed", "params", "labels"});
+  return SealedText(receipt);
+}
+
+}  // namespace mr::coordinator

@@ -1,0 +1,25 @@
+// The body of _SUCCESS: a receipt of what a job read, ran and wrote. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/clock.h"
+#include "coordinator/core/state/state.h"
+
+namespace mr::coordinator {
+
+// All parts that the job has published so far, sorted by name.
+std::vector<wire::OutputFile> PublishedFiles(const JobEntry& job);
+
+// The finish task gets the list of the job's files, its skipped records and its receipt in one
+// message. Half of a message is for what tasks add to these; the rest is for the job's options.
+inline constexpr uint64_t kMaxFinishBytes = 32u << 20;
+// What a map or reduce task has added; an estimate that errs on the high side.
+uint64_t FinishBytesOf(const JobEntry& job, const TaskId& task);
+
+// JSON that contains its own checksum (common/json/seal.h). Call when every task is completed.
+std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
+                         const std::string& version, int64_t now_unix_ms);
+
+}  // namespace mr::coordinator

@@ -1,0 +1,83 @@
+#include "coordinator/core/state/output_owners.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "common/base/strings.h"
+
+namespace mr::coordinator {
+namespace {
+
+// More stages follow.
+bool IsInnerStage(const wire::JobConfig& config) {
+  return config.stage > 0 && config.stage < config.stages;
+}
+
+// OUT for a stage that writes to OUT/_stage1.
+std::string_view WholeOutput(const wire::JobConfig& config, std::string_view output_dir) {
+  return IsInnerStage(config) ? output_dir.substr(0, output_dir.rfind('/')) : output_dir;
+}
+
+// One directory may have several names, so the resolved paths are compared too.
+bool SameOutput(const wire::JobConfig& a, const wire::JobConfig& b) {
+  return a.output_dir == b.output_dir ||
+         (!a.output_real_dir.empty() && a.output_real_dir == b.output_real_dir);
+}
+
+bool SameWholeOutput(const wire::JobConfig& a, const wire::JobConfig& b) {
+  const bool same_real = !a.output_real_dir.empty() && !b.output_real_dir.empty() &&
+                         WholeOutput(a, a.output_real_dir) == WholeOutput(b, b.output_real_dir);
+  return same_real || WholeOutput(a, a.output_dir) == WholeOutput(b, b.output_dir);
+}
+
+}  // namespace
+
+Status CheckOutputIsFree(const State& state, const wire::JobConfig& config, int64_t now_unix_ms) {
+  const std::string_view output = WholeOutput(config, config.output_dir);
+  const JobEntry* newest = nullptr;
+  for (const auto& [id, job] : state.jobs) {
+    if (!SameOutput(job.spec.config, config) && !SameWholeOutput(job.spec.config, config)) continue;
+    if (job.stage != JobStage::kEnded) {
+      return Fail(ErrorCode::kAlreadyExists,
+                  StrCat("job ", ToString(id), " is writing to ", output,
+                         "; choose another output directory or wait until it ends"));
+    }
+    newest = &job;
+  }
+  // A new chain begins with its first stage, so a later one continues the chain that has the
+  // directory.
+  if (newest == nullptr || config.stage > 1) return {};
+  const wire::JobConfig& last = newest->spec.config;
+  const int64_t idle_ms = now_unix_ms - newest->ended_unix_ms;
+  const bool continues =
+      newest->success && IsInnerStage(last) && idle_ms >= 0 && idle_ms < kBetweenStagesMs;
+  if (!continues) return {};
+  return Fail(ErrorCode::kAlreadyExists,
+              StrCat("a chain is writing to ", output, ": job ", ToString(newest->id),
+                     " was stage ", last.stage, " of ", last.stages,
+                     ", and the next stage follows. Choose another output directory or wait until "
+                     "the chain ends; if it was interrupted, the directory is free in ",
+                     (kBetweenStagesMs - idle_ms + 999) / 1000, " s"));
+}
+
+const JobEntry* LastWriter(const State& state, const wire::JobConfig& config) {
+  const auto found = std::find_if(state.jobs.rbegin(), state.jobs.rend(), [&](const auto& entry) {
+    const JobEntry& job = entry.second;
+    return job.success &&
+           (SameOutput(job.spec.config, config) || SameWholeOutput(job.spec.config, config));
+  });
+  return found == state.jobs.rend() ? nullptr : &found->second;
+}
+
+std::vector<uint64_t> EarlierWriters(const State& state, const JobEntry& job) {
+  std::vector<uint64_t> nonces;
+  for (const auto& [id, other] : state.jobs) {
+    if (other.stage != JobStage::kEnded || !other.left_behind.empty() || id.nonce == job.id.nonce)
+      continue;
+    if (SameOutput(other.spec.config, job.spec.config)) nonces.push_back(id.nonce);
+  }
+  return nonces;
+}
+
+}  // namespace mr::coordinator

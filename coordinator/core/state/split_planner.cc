@@ -1,0 +1,237 @@
+#include "coordinator/core/state/split_planner.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
+
+#include "common/base/hash.h"
+#include "common/base/location.h"
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "common/options/input_format.h"
+#include "common/options/job_options.h"
+#include "common/wire/file_cuts.h"
+#include "coordinator/core/state/bad_records.h"
+
+namespace mr::coordinator {
+namespace {
+
+tl::unexpected<Error> Reject(std::string text) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(text));
+}
+
+// Packs splits into tasks, in order, or only counts the tasks.
+class Packer {
+ public:
+  Packer(uint64_t split_bytes, SplitPlan::Cuts* cuts) : split_bytes_(split_bytes), cuts_(cuts) {}
+
+  void Add(const SplitPlan::Piece& piece) {
+    const uint64_t bytes = piece.end - piece.begin;
+    if (count_ == 0 || current_bytes_ + bytes > split_bytes_ ||
+        current_splits_ >= kMaxFilesPerTask) {
+      ++count_;
+      current_bytes_ = current_splits_ = 0;
+      if (cuts_ != nullptr) cuts_->ends.emplace_back();
+    }
+    current_bytes_ += bytes;
+    ++current_splits_;
+    if (cuts_ == nullptr) return;
+    cuts_->pieces.push_back(piece);
+    cuts_->ends.back() = cuts_->pieces.size();
+  }
+  size_t task_count() const { return count_; }
+
+ private:
+  const uint64_t split_bytes_;
+  SplitPlan::Cuts* const cuts_;  // null: only count
+  size_t count_ = 0;
+  uint64_t current_bytes_ = 0;  // of the newest task
+  uint64_t current_splits_ = 0;
+};
+
+tl::unexpected<Error> TooLarge() {
+  return Reject(StrCat("the inputs exceed ", FormatSize(kMaxInputBytes),
+                       " in total, the most that a job can read"));
+}
+
+// Larger splits cannot help, because the number of files per task is limited.
+tl::unexpected<Error> TooMany(const wire::JobConfig& config, const InputList& inputs) {
+  return Reject(StrCat("the input (", FormatSize(inputs.total_bytes()), " in ", inputs.size(),
+                       " files) makes more than ", FormatCount(config.max_splits),
+                       " map tasks however large the splits are: a task takes at most ",
+                       kMaxFilesPerTask, " files; give a larger --max-splits, or fewer files"));
+}
+
+constexpr uint64_t DivideUp(uint64_t a, uint64_t b) { return a / b + (a % b > 0 ? 1 : 0); }
+
+// Cuts the input every `step` bytes, and returns the number of tasks. None: more than max_splits.
+// `cuts` may be null: this only finds out whether the step is large enough.
+std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs, uint64_t step,
+                          SplitPlan::Cuts* cuts) {
+  if (config.input_format == wire::InputFormat::kFixed)
+    step = std::max(step / config.record_bytes, uint64_t{1}) * config.record_bytes;
+  const bool by_count =
+      config.input_format == wire::InputFormat::kFile && config.splits_per_file > 1;
+  Packer packer(by_count ? 0 : step, cuts);
+  const bool fits = inputs.ForEachShape([&](uint32_t input, const FileShape& file) {
+    // An empty compressed file lacks its header: the task that reads it reports that.
+    const bool no_records = file.size_bytes == 0 && HasRecords(config.input_format) &&
+                            file.compression == wire::Compression::kNone;
+    if (no_records) return true;
+    if (by_count) step = std::max<uint64_t>(1, DivideUp(file.size_bytes, config.splits_per_file));
+    const bool is_whole =
+        file.size_bytes <= step || !CanBeCut(config, file.compression, file.has_data_begin);
+    if (is_whole) packer.Add({input, 0, file.size_bytes});
+    for (uint64_t begin = 0; !is_whole && begin < file.size_bytes;) {
+      const uint64_t length = std::min(step, file.size_bytes - begin);
+      packer.Add({input, begin, begin + length});
+      begin += length;
+      if (packer.task_count() > config.max_splits) return false;
+    }
+    return packer.task_count() <= config.max_splits;
+  });
+  return fits ? std::optional(packer.task_count()) : std::nullopt;
+}
+
+struct Plan {
+  uint64_t step = 0;
+  uint64_t maps = 0;
+};
+
+// The smallest step that gives few enough tasks.
+Result<Plan> FindPlan(const wire::JobConfig& config, const InputList& inputs) {
+  const uint64_t total = inputs.total_bytes();
+  if (total > kMaxInputBytes) return TooLarge();
+  uint64_t step = std::max<uint64_t>(config.split_bytes, 1);
+  std::optional<size_t> tasks = Cut(config, inputs, step, nullptr);
+  if (!tasks) {
+    // Spares the search if even the largest step is too small.
+    if (!Cut(config, inputs, UINT64_MAX, nullptr)) return TooMany(config, inputs);
+    step = std::max(step, total / config.max_splits);
+  }
+  // If there are too many tasks, make the splits larger. Search for the size, because fixed-size
+  // records and uncut files make it hard to compute.
+  while (!tasks && step <= total) {
+    step = step + step / 8 + 1;
+    tasks = Cut(config, inputs, step, nullptr);
+  }
+  if (!tasks) return TooMany(config, inputs);
+  return Plan{step, std::max<uint64_t>(*tasks, 1)};
+}
+
+// mrsubmit resolves the paths that users give. This check is for other clients.
+Status CheckPath(std::string_view what, const std::string& path) {
+  const Result<std::string> place = ParseDataPath(path);
+  if (!place) return Reject(StrCat("the ", what, " ", place.error().text));
+  if (path.front() == '/' || (PlaceOf(path) != Scheme::kFile && *place == path)) return {};
+  return Reject(StrCat("the ", what, " '", Printable(path), "' is not an absolute path"));
+}
+
+Status CheckRangeBounds(const wire::JobConfig& config) {
+  if (config.range_bounds.empty()) return {};
+  if (config.range_bounds.size() + 1 != config.reducers) {
+    return Reject(StrCat("a total order over ", config.reducers, " reducers needs ",
+                         config.reducers - 1, " bounds, not ", config.range_bounds.size()));
+  }
+  if (!std::is_sorted(config.range_bounds.begin(), config.range_bounds.end())) {
+    return Reject("the bounds of a total order must ascend");
+  }
+  return {};
+}
+
+// Approximate size of a value in a message.
+struct TextBytes {
+  uint64_t operator()(const std::string& text) const { return text.size(); }
+  uint64_t operator()(const std::vector<std::string>& texts) const {
+    uint64_t bytes = 0;
+    for (const std::string& text : texts) bytes += text.size();
+    return bytes;
+  }
+  uint64_t operator()(const std::map<std::string, std::string>& texts) const {
+    uint64_t bytes = 0;
+    for (const auto& [name, text] : texts) bytes += name.size() + text.size();
+    return bytes;
+  }
+  uint64_t operator()(const wire::PluginBuild& build) const {
+    return build.build_id.size() + (*this)(build.contract);
+  }
+  template <class T>
+  uint64_t operator()(const T& /*number*/) const {
+    return sizeof(T);
+  }
+};
+
+// Each task gets the job's options and its own splits in one message.
+Status CheckSize(const wire::JobConfig& config) {
+  const uint64_t bytes = ConfigBytes(config);
+  if (bytes > kMaxConfigBytes) {
+    return Reject(StrCat("the job's options have ", FormatSize(bytes),
+                         ", including parameters and environment; at most ",
+                         FormatSize(kMaxConfigBytes),
+                         " can be sent to each task. Pass large values in a side file (-f)"));
+  }
+  return {};
+}
+
+}  // namespace
+
+uint64_t ConfigBytes(const wire::JobConfig& config) {
+  return MrVisit(config, [](const auto&... field) { return (TextBytes()(field) + ...); });
+}
+
+Status CheckSpec(const wire::JobSpec& spec) {
+  const wire::JobConfig& config = spec.config;
+  if (!IsSha256(config.plugin_sha256)) {
+    return Reject(StrCat("the plugin's hash '", Printable(config.plugin_sha256, 80),
+                         "' is not a SHA-256 in lower-case hex"));
+  }
+  MR_RETURN_IF_ERROR(CheckPath("output directory", config.output_dir));
+  if (!config.job_dir.empty()) {
+    MR_RETURN_IF_ERROR(CheckPath("job directory", config.job_dir));
+    if (PlaceOf(config.job_dir) != Scheme::kFile)
+      return Reject("the job directory must be a directory that tasks can open");
+  }
+  for (const auto& [name, path] : config.side_files)
+    MR_RETURN_IF_ERROR(CheckPath("side file", path));
+  MR_RETURN_IF_ERROR(CheckJobOptions(config));
+  MR_RETURN_IF_ERROR(CheckInputFormat(config));
+  MR_RETURN_IF_ERROR(CheckRangeBounds(config));
+  MR_RETURN_IF_ERROR(CheckSize(config));
+  return CheckInputs(spec.inputs);
+}
+
+Status CheckInputs(const std::vector<wire::InputFile>& inputs) {
+  uint64_t total = 0;
+  for (const wire::InputFile& file : inputs) {
+    if (file.path.size() > kMaxPathBytes) {
+      return Reject(StrCat("the input '", Printable(file.path, 80), "' has a path of ",
+                           file.path.size(), " bytes; the limit is ", kMaxPathBytes));
+    }
+    MR_RETURN_IF_ERROR(CheckPath("input", file.path));
+    if (file.data_begin > file.size_bytes) {
+      return Reject(StrCat("the header of ", Printable(file.path), " would have ", file.data_begin,
+                           " of its ", file.size_bytes, " bytes"));
+    }
+    if (file.size_bytes > kMaxInputBytes - total) return TooLarge();
+    total += file.size_bytes;
+  }
+  return {};
+}
+
+Result<SplitPlan> PlanSplits(const wire::JobSpec& spec, const std::vector<StoredPage>& pages) {
+  InputList inputs(spec.inputs, pages);
+  MR_ASSIGN_OR_RETURN(const Plan plan, FindPlan(spec.config, inputs));
+  SplitPlan::Cuts cuts;
+  cuts.pieces.reserve(inputs.size() + plan.maps);
+  CHECK(Cut(spec.config, inputs, plan.step, &cuts)) << "the same step has given few enough tasks";
+  if (cuts.ends.empty()) cuts.ends.emplace_back();
+  DCHECK_LE(cuts.ends.size(), std::max(spec.config.max_splits, 1u)) << "--max-splits is exceeded";
+  return SplitPlan(std::move(inputs), std::move(cuts));
+}
+
+Result<uint64_t> CountMaps(const wire::JobConfig& config, const InputList& inputs) {
+  return FindPlan(config, inputs).map([](const Plan& plan) { return plan.maps; });
+}
+
+}  // namespace mr::coordinator

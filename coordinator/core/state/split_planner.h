@@ -1,0 +1,38 @@
+// Cuts a job's input into map tasks. Pure and deterministic: the same spec always gives the same
+// plan, so the plan itself is never stored.
+//
+// Files are taken in the user's order. A file is cut every split_bytes (kFixed: rounded down to
+// whole records); most compressed files (common/wire/file_cuts.h) and those of kWhole and kCsv
+// never. Pieces smaller than split_bytes are packed together with their neighbours.
+#pragma once
+
+#include <cstdint>
+
+#include "common/base/limits.h"
+#include "common/base/result.h"
+#include "common/wire/job.h"
+#include "coordinator/core/state/split_plan.h"
+
+namespace mr::coordinator {
+
+inline constexpr uint32_t kMaxFilesPerTask = 10'000;
+
+// Each task gets the job's options and its own splits in one message.
+inline constexpr uint64_t kMaxConfigBytes = 32u << 20;
+uint64_t ConfigBytes(const wire::JobConfig& config);  // approximately
+inline constexpr uint64_t kMaxPathBytes = 4096;       // the limit of Linux
+
+// Checks everything that needs no plan: ranges, names, paths. Errors: kInvalidArgument.
+Status CheckSpec(const wire::JobSpec& spec);
+Status CheckInputs(const std::vector<wire::InputFile>& inputs);  // the part about files
+
+// Has at least one map task, even without input. Skips empty plain files, except with kWhole, where
+// each file is a record. If there would be more than max_splits tasks, makes the splits larger.
+// CheckSpec must have passed. `pages` continue the inputs of `spec`. Errors: kInvalidArgument if
+// there are still too many tasks.
+Result<SplitPlan> PlanSplits(const wire::JobSpec& spec, const std::vector<StoredPage>& pages = {});
+
+// The number of tasks in that plan, with the same errors. It makes no plan, so it is faster.
+Result<uint64_t> CountMaps(const wire::JobConfig& config, const InputList& inputs);
+
+}  // namespace mr::coordinator

@@ -1,0 +1,193 @@
+#include "coordinator/core/state/state.h"
+
+#include <algorithm>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "common/wire/request_size.h"
+
+namespace mr::coordinator {
+namespace {
+
+// If workers also die without the task, it fails after this many deaths with it, but only if they
+// are more than half of all deaths.
+constexpr uint32_t kDeathsAmongOthers = 10;
+// After this many, it fails in any case: otherwise, three such tasks would exonerate each other.
+constexpr uint32_t kDeathsInAnyCase = 20;
+
+}  // namespace
+
+bool TaskEntry::FailedOn(const std::string& worker_name) const {
+  return std::any_of(failures.begin(), failures.end(), [&](const FailedAttempt& failed) {
+    return failed.worker_name == worker_name;
+  });
+}
+
+void PartitionSums::Add(const std::vector<uint64_t>& more_bytes,
+                        const std::vector<uint64_t>& more_records) {
+  for (size_t i = 0; i < std::min(bytes.size(), more_bytes.size()); ++i) {
+    bytes[i] += more_bytes[i];
+    all_bytes += more_bytes[i];
+  }
+  for (size_t i = 0; i < std::min(records.size(), more_records.size()); ++i)
+    records[i] += more_records[i];
+}
+
+uint64_t JobEntry::InputBytesOf(const TaskId& task) const {
+  return task.phase == Phase::kMap ? plan.BytesOf(task.index) : partitions.bytes[task.index];
+}
+
+uint32_t JobEntry::give_up_limit(Phase phase) const {
+  if (phase == Phase::kFinish) return 0;
+  const uint64_t tasks = phase == Phase::kMap ? maps.size() : reduces.size();
+  return static_cast<uint32_t>(tasks * spec.config.max_failed_permille / 1000);
+}
+
+bool JobEntry::CanGiveUp(const TaskId& id) const {
+  const TaskEntry* task = Find(id);
+  if (task == nullptr || task->completion || task->granted || task->given_up || task->output_lost)
+    return false;
+  const uint32_t given_up = id.phase == Phase::kMap ? maps_given_up : reduces_given_up;
+  return !task->failures.empty() && given_up < give_up_limit(id.phase);
+}
+
+const TaskEntry* JobEntry::Find(const TaskId& task) const {
+  if (task.phase == Phase::kFinish) return nullptr;
+  const PackedList<TaskEntry>& tasks = task.phase == Phase::kMap ? maps : reduces;
+  return task.index < tasks.size() ? &tasks[task.index] : nullptr;
+}
+
+TaskEntry* JobEntry::Find(const TaskId& task) {
+  if (std::as_const(*this).Find(task) == nullptr) return nullptr;
+  return &(task.phase == Phase::kMap ? maps : reduces)[task.index];
+}
+
+const TaskEntry& JobEntry::At(const TaskId& task) const {
+  const TaskEntry* entry = Find(task);
+  CHECK(entry != nullptr) << "there is no entry for " << ToString(task);
+  return *entry;
+}
+
+TaskEntry& JobEntry::At(const TaskId& task) {
+  TaskEntry* entry = Find(task);
+  CHECK(entry != nullptr) << "there is no entry for " << ToString(task);
+  return *entry;
+}
+
+void JobEntry::CloseTasks() const {
+  plan.inputs().Close();
+  maps.CloseRead();
+  reduces.CloseRead();
+}
+
+size_t JobEntry::PackTasks(size_t blocks) const {
+  plan.inputs().Close();
+  const size_t packed = maps.Pack(blocks);
+  return packed + reduces.Pack(blocks - packed);
+}
+
+const JobEntry& State::At(JobId job) const {
+  const JobEntry* entry = Find(job);
+  CHECK(entry != nullptr) << "there is no entry for " << ToString(job);
+  return *entry;
+}
+
+JobEntry& State::At(JobId job) { return const_cast<JobEntry&>(std::as_const(*this).At(job)); }
+
+const TaskEntry& State::At(const TaskId& task) const { return At(task.job).At(task); }
+
+TaskEntry& State::At(const TaskId& task) { return At(task.job).At(task); }
+
+const JobEntry* State::Find(JobId job) const {
+  const auto found = jobs.find(job);
+  return found == jobs.end() ? nullptr : &found->second;
+}
+
+const JobEntry* State::FindNumber(uint64_t number) const {
+  const auto found = jobs.lower_bound(JobId{number, 0});
+  return found == jobs.end() || found->first.value != number ? nullptr : &found->second;
+}
+
+const TaskEntry* State::Find(const TaskId& task) const {
+  const JobEntry* job = Find(task.job);
+  return job == nullptr ? nullptr : job->Find(task);
+}
+
+Result<std::vector<StoredPage>> State::FindPages(const std::vector<std::string>& names) const {
+  if (names.size() > wire::kMaxInputPages) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("the list of inputs has ", names.size(), " pages; the limit is ",
+                       wire::kMaxInputPages, ". Split the job, or merge small files"));
+  }
+  std::vector<StoredPage> pages;
+  for (const std::string& name : names) {
+    const auto found = input_pages.find(name);
+    if (found == input_pages.end())
+      return Fail(ErrorCode::kNotFound, "a page of the job's inputs is missing; send all again");
+    pages.push_back(found->second.page);
+  }
+  return pages;
+}
+
+bool State::IsOpen(const TaskId& task) const {
+  const JobEntry* job = Find(task.job);
+  if (job == nullptr || job->stage != JobStage::kActive) return false;
+  const TaskEntry* entry = job->Find(task);
+  return entry != nullptr && !entry->completion && !entry->given_up;
+}
+
+DeathToll State::TollOf(const TaskId& task) const {
+  DeathToll toll;
+  for (const WorkerDeath& death : deaths) {
+    if (std::find(death.tasks.begin(), death.tasks.end(), task) == death.tasks.end()) {
+      if (toll.deaths > 0) ++toll.others;
+      continue;
+    }
+    ++toll.deaths;
+    if (death.alone) ++toll.alone;
+    if (std::find(toll.workers.begin(), toll.workers.end(), death.worker) == toll.workers.end())
+      toll.workers.push_back(death.worker);
+  }
+  return toll;
+}
+
+bool State::DiedWith(const TaskId& task, const std::string& worker) const {
+  return std::any_of(deaths.begin(), deaths.end(), [&](const WorkerDeath& death) {
+    return death.worker == worker &&
+           std::find(death.tasks.begin(), death.tasks.end(), task) != death.tasks.end();
+  });
+}
+
+bool State::HasChangeOf(const wire::RequestKey& request) const {
+  return std::find(changes.begin(), changes.end(), request) != changes.end();
+}
+
+bool State::IsDead(const std::string& worker, uint64_t process) const {
+  return std::any_of(deaths.begin(), deaths.end(), [&](const WorkerDeath& death) {
+    return death.process == process && death.worker == worker;
+  });
+}
+
+bool DeathToll::IsGuilty(uint32_t limit) const {
+  if (limit == 0 || alone == 0 || deaths < limit) return false;
+  return others == 0 || deaths >= kDeathsInAnyCase ||
+         (deaths >= kDeathsAmongOthers && deaths > others);
+}
+
+wire::WorkerChanged RecordOf(const State& state, const std::string& worker) {
+  const auto known = state.workers.find(worker);
+  if (known == state.workers.end()) return {worker, "", false, "", "", 0};
+  const WorkerEntry& entry = known->second;
+  return {worker, entry.key, entry.drained, entry.reason, entry.by, entry.unix_ms};
+}
+
+size_t PackEndedJobs(const State& state, size_t blocks) {
+  size_t packed = 0;
+  for (const auto& [id, job] : state.jobs) {
+    if (packed == blocks) break;
+    if (job.stage == JobStage::kEnded) packed += job.PackTasks(blocks - packed);
+  }
+  return packed;
+}
+
+}  // namespace mr::coordinator

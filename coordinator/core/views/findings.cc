@@ -1,0 +1,348 @@
+#include "coordinator/core/views/findings.h"
+
+#include <algorithm>
+#include <cmath>
+#include <string_view>
+#include <utility>
+
+#include "common/base/strings.h"
+
+namespace mr::coordinator {
+namespace {
+
+using wire::Finding;
+using wire::Severity;
+using Found = std::optional<Finding>;
+
+constexpr uint64_t kMiB = 1u << 20;
+constexpr uint64_t kGiB = 1u << 30;
+constexpr size_t kMaxKeys = 5;
+constexpr int64_t kSmallJobMs = 5'000;
+constexpr uint64_t kSmallJobBytes = 256 * kMiB;
+
+// ---- numbers ------------------------------------------------------------------------------------
+
+uint64_t CounterOf(const JobFacts& facts, std::string_view name) {
+  const auto found = facts.counters.find(std::string(name));
+  return found == facts.counters.end() || found->second < 0 ? 0
+                                                            : static_cast<uint64_t>(found->second);
+}
+
+double Ratio(uint64_t a, uint64_t b) {
+  return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
+}
+
+double OneDecimal(double value) { return std::round(value * 10) / 10; }
+
+std::string Seconds(int64_t ms) { return StrCat(OneDecimal(static_cast<double>(ms) / 1000), " s"); }
+
+// A size as an option's value, rounded up: "192Mi", "2Gi".
+std::string OptionSize(uint64_t bytes) {
+  const uint64_t mib = std::max<uint64_t>((bytes + kMiB - 1) / kMiB, 1);
+  return mib < 4096 ? StrCat(mib, "Mi") : StrCat((mib + 1023) / 1024, "Gi");
+}
+
+// How much longer than the median the reduce of this partition takes; 0 = unknown.
+int64_t ExcessOf(const JobFacts& facts, uint32_t partition) {
+  for (const TaskTime& task : facts.reduce.slowest) {
+    if (task.task.index == partition && facts.reduce.median_ms > 0)
+      return std::max<int64_t>(task.ms - facts.reduce.median_ms, 0);
+  }
+  return 0;
+}
+
+uint32_t PermilleOf(const JobFacts& facts, const HotKey& key) {
+  const double share =
+      std::max(Ratio(key.records, facts.shuffled_records), Ratio(key.bytes, facts.shuffled_bytes));
+  return static_cast<uint32_t>(std::lround(std::min(share, 1.0) * 1000));
+}
+
+// ---- data ---------------------------------------------------------------------------------------
+
+bool IsSkewed(const PartitionFacts& partitions) {
+  return partitions.largest_bytes > 64 * kMiB &&
+         partitions.largest_bytes / 3 > partitions.median_bytes;
+}
+
+Found Skew(const JobFacts& facts) {
+  const PartitionFacts& partitions = facts.partitions;
+  if (!IsSkewed(partitions)) return {};
+  Finding found;
+  found.text =
+      StrCat("partition ", partitions.largest, " has ", FormatSize(partitions.largest_bytes),
+             "; the median partition has ", FormatSize(partitions.median_bytes));
+  for (const HotKey& key : facts.hot_keys) {
+    if (key.partition != partitions.largest || found.keys.size() == kMaxKeys) continue;
+    found.text +=
+        StrCat(found.keys.empty() ? "; its most frequent keys: \"" : ", \"", key.key, "\"");
+    found.keys.push_back(ToFoundKey(facts, key));
+  }
+  // More partitions do not divide a single key.
+  found.fix = found.keys.empty() ? StrCat("--reducers ", uint64_t{facts.reducers} * 4)
+                                 : "add a combiner, or make the key finer (a composite key)";
+  found.tasks = {{facts.job, Phase::kReduce, partitions.largest}};
+  found.saves_ms = ExcessOf(facts, partitions.largest);
+  return found;
+}
+
+Found HotKeys(const JobFacts& facts) {
+  if (facts.reducers < 2 || facts.shuffled_records < 10'000) return {};
+  Finding found;
+  const HotKey* hottest = nullptr;
+  for (const HotKey& key : facts.hot_keys) {
+    const uint32_t permille = PermilleOf(facts, key);
+    if (permille <= 100) continue;
+    if (hottest == nullptr || permille > PermilleOf(facts, *hottest)) hottest = &key;
+    if (found.keys.size() < kMaxKeys) found.keys.push_back(ToFoundKey(facts, key));
+  }
+  if (hottest == nullptr) return {};
+  found.text = StrCat((PermilleOf(facts, *hottest) + 5) / 10, " % of the map output has the key \"",
+                      hottest->key, "\" (", FormatCounted(hottest->records, "record"), ")");
+  found.fix = "add a combiner, drop the key in map(), or spread it over several keys";
+  found.tasks = {{facts.job, Phase::kReduce, hottest->partition}};
+  found.saves_ms = ExcessOf(facts, hottest->partition);
+  return found;
+}
+
+Found WholeInput(const JobFacts& facts) {
+  if (!facts.whole_file || facts.split_bytes == 0) return {};
+  const WholeFile& file = *facts.whole_file;
+  // A file is too big only if other slots are idle while one task reads it.
+  const bool big = file.bytes / 4 > facts.split_bytes &&
+                   file.bytes > facts.input_bytes / std::max(facts.slots, 1u);
+  const bool starves = file.bytes > facts.split_bytes && facts.map.tasks < facts.slots &&
+                       facts.input_bytes / facts.split_bytes >= facts.slots;
+  if (!big && !starves) return {};
+  Finding found;
+  found.text = StrCat(Printable(file.path), " (", FormatSize(file.bytes),
+                      ") cannot be split, so one map task reads all of it; the job has ",
+                      Counted(facts.map.tasks, "map task"), " for ", Counted(facts.slots, "slot"));
+  found.fix = file.bgzip_helps ? "store the input as several files, or compress it with bgzip"
+                               : "store the input as several files";
+  return found;
+}
+
+// ---- machines -----------------------------------------------------------------------------------
+
+Found Straggler(const JobFacts& facts) {
+  const TaskTime* worst = nullptr;
+  int64_t median = 0;
+  for (const PhaseFacts* phase : {&facts.map, &facts.reduce}) {
+    for (const TaskTime& task : phase->slowest) {
+      // A large partition takes long on any worker.
+      const bool skewed = task.task.phase == Phase::kReduce && IsSkewed(facts.partitions) &&
+                          task.task.index == facts.partitions.largest;
+      if (skewed || phase->median_ms == 0 || task.ms <= 5'000 || task.ms / 3 <= phase->median_ms)
+        continue;
+      if (worst != nullptr && worst->ms - median >= task.ms - phase->median_ms) continue;
+      worst = &task;
+      median = phase->median_ms;
+    }
+  }
+  if (worst == nullptr) return {};
+  Finding found;
+  found.text =
+      StrCat(ToString(worst->task), worst->running ? " has run for " : " took ", Seconds(worst->ms),
+             " on ", worst->worker, "; the median is ", Seconds(median));
+  if (!worst->backup_on.empty())
+    found.text += StrCat("; a backup attempt runs on ", worst->backup_on);
+  found.fix = worst->backup_on.empty() ? StrCat("mrsubmit drain ", worst->worker)
+                                       : "wait for the backup attempt";
+  found.tasks = {worst->task};
+  found.workers = {worst->worker};
+  found.saves_ms = worst->ms - median;
+  return found;
+}
+
+Found SlowMachine(const JobFacts& facts) {
+  if (!facts.slow_worker) return {};
+  const SlowWorker& worker = *facts.slow_worker;
+  const uint32_t enough = facts.workers >= 3 ? 10 : 30;
+  if (facts.workers < 2 || worker.tasks < enough || worker.others_median_ms == 0 ||
+      worker.median_ms <= 2 * worker.others_median_ms)
+    return {};
+  Finding found;
+  found.text = StrCat("tasks take ", Seconds(worker.median_ms), " on ", worker.name, " and ",
+                      Seconds(worker.others_median_ms), " on the other workers (medians)");
+  if (!worker.note.empty()) found.text += StrCat("; ", worker.note);
+  found.fix = StrCat("mrsubmit drain ", worker.name);
+  found.workers = {worker.name};
+  found.saves_ms = (worker.median_ms - worker.others_median_ms) * worker.tasks /
+                   std::max<int64_t>(worker.slots, 1);
+  return found;
+}
+
+Found Waiting(const JobFacts& facts) {
+  if (facts.wait.ms <= 10'000 || facts.wait.reason.empty()) return {};
+  Finding found;
+  found.text = StrCat("no task has run for ", Seconds(facts.wait.ms), ": ", facts.wait.reason);
+  found.fix = facts.wait.fix;
+  found.tasks = facts.wait.tasks;
+  return found;
+}
+
+// ---- settings -----------------------------------------------------------------------------------
+
+Found TinySplits(const JobFacts& facts) {
+  const PhaseFacts& map = facts.map;
+  if (map.tasks <= 1'000 || map.median_ms >= 500 || facts.maps_completed == 0) return {};
+  const uint64_t bytes = facts.input_bytes / map.tasks;
+  const auto median = static_cast<uint64_t>(std::max<int64_t>(map.median_ms, 1));
+  Finding found;
+  found.text = StrCat("the median of ", FormatCount(map.tasks), " map tasks took ", map.median_ms,
+                      " ms, for ", FormatSize(bytes), " of input each");
+  // Small files are packed into one split up to this size.
+  found.fix =
+      StrCat("--split-size ", OptionSize(std::max(bytes * 2'000 / median, 2 * facts.split_bytes)));
+  return found;
+}
+
+Found FewReducers(const JobFacts& facts) {
+  if (facts.reducers == 0) return {};
+  const bool idle = facts.reduce_idle_percent > 50 && facts.reducers < facts.slots;
+  const bool large =
+      facts.task_memory_bytes > 0 && facts.partitions.largest_bytes / 20 > facts.task_memory_bytes;
+  if (!idle && !large) return {};
+  Finding found;
+  uint64_t reducers = facts.slots;
+  if (large) {
+    found.text = StrCat("partition ", facts.partitions.largest, " has ",
+                        FormatSize(facts.partitions.largest_bytes), ", and a task has ",
+                        FormatSize(facts.task_memory_bytes), " of memory to sort it");
+    const uint64_t parts = facts.partitions.largest_bytes / (10 * facts.task_memory_bytes) + 1;
+    reducers = std::max(reducers, facts.reducers * parts);
+  } else {
+    found.text =
+        StrCat(facts.reduce_idle_percent, " % of the slots were idle while ",
+               Counted(facts.reducers, "reduce task"), " ran for ", Seconds(facts.reduce_phase_ms));
+    found.saves_ms = facts.reduce_phase_ms * facts.reduce_idle_percent / 100;
+  }
+  found.fix = StrCat("--reducers ", std::min<uint64_t>(reducers, 10'000));
+  return found;
+}
+
+Found Spills(const JobFacts& facts) {
+  const uint64_t spills = CounterOf(facts, "mr.spills");
+  if (facts.maps_completed == 0 || spills <= facts.maps_completed) return {};
+  const uint64_t bytes = CounterOf(facts, "mr.map_output_bytes") / facts.maps_completed;
+  const uint64_t records = CounterOf(facts, "mr.map_output_records") / facts.maps_completed;
+  // The collector also keeps an index entry per record, and shares the memory with I/O buffers.
+  const uint64_t needed = (bytes + 24 * records) / 4 * 5 + 16 * kMiB;
+  Finding found;
+  found.text = StrCat("map tasks spilled ", OneDecimal(Ratio(spills, facts.maps_completed)),
+                      " times each; a map emits ", FormatSize(bytes), " on average");
+  found.fix = StrCat("--task-memory ", OptionSize(std::max(needed, 2 * facts.task_memory_bytes)));
+  if (needed > 8 * kGiB) found.fix = StrCat("--split-size ", OptionSize(facts.split_bytes / 4));
+  return found;
+}
+
+// ---- user code ----------------------------------------------------------------------------------
+
+Found UselessCombiner(const JobFacts& facts) {
+  const uint64_t in = CounterOf(facts, "mr.combine_input_records");
+  const uint64_t out = CounterOf(facts, "mr.combine_output_records");
+  if (in == 0 || out == 0 || Ratio(in, out) >= 1.2 || facts.combine_percent.value_or(0) <= 5)
+    return {};
+  Finding found;
+  found.text =
+      StrCat("the combiner turned ", FormatCounted(in, "record"), " into ", FormatCount(out),
+             " and took ", *facts.combine_percent, " % of the map tasks' time");
+  found.fix = "--combiner off";
+  return found;
+}
+
+// A reduce that is a fold needs no Combine: the SDK makes it the combiner too. Nothing tells
+// whether any other reduce could run as one, so the sizes of its input and output have to do.
+Found MissingCombiner(const JobFacts& facts) {
+  const double reduced =
+      Ratio(CounterOf(facts, "mr.reduce_input_records"), CounterOf(facts, "mr.output_records"));
+  if (facts.reducers == 0 || CounterOf(facts, "mr.combine_input_records") > 0 ||
+      facts.records_per_group < 5 || !(facts.combiner_off || reduced > 5))
+    return {};
+  Finding found;
+  found.text = StrCat("map output has ", OneDecimal(facts.records_per_group),
+                      " records per key in each map task, and no combiner merges them");
+  found.fix = facts.combiner_off ? "leave out --combiner off"
+                                 : "add a combiner to the job: using Combine = …";
+  return found;
+}
+
+Found Retries(const JobFacts& facts) {
+  const FailureFacts& failures = facts.failures;
+  if (failures.failed < 3 || uint64_t{failures.failed} * 50 <= failures.attempts) return {};
+  Finding found;
+  found.text = StrCat(failures.failed, " of ", Counted(failures.attempts, "attempt"),
+                      " failed; most often (", failures.times, "): ", failures.cause);
+  if (failures.task) {
+    found.tasks = {*failures.task};
+    found.fix = failures.replayable ? StrCat("mrsubmit replay ", ToString(*failures.task))
+                                    : StrCat("mrsubmit tasks ", ToString(facts.job), " --failed");
+  }
+  return found;
+}
+
+Found Unoptimized(const JobFacts& facts) {
+  if (!facts.unoptimized || facts.cpu_ms <= 10'000) return {};
+  Finding found;
+  found.text = StrCat("the tasks have used ", Seconds(facts.cpu_ms),
+                      " of processor time, and the plugin was built without optimisation");
+  found.fix = "build the plugin with -O2 (CMake: -DCMAKE_BUILD_TYPE=Release)";
+  return found;
+}
+
+// ---- all rules ----------------------------------------------------------------------------------
+
+struct Rule {
+  std::string_view code;
+  Severity severity;
+  bool at_any_size;  // also for small jobs
+  std::string_view title;
+  Found (*check)(const JobFacts&);
+};
+
+constexpr Rule kRules[] = {
+    {"MR2001", Severity::kWarning, false, "uneven partitions", Skew},
+    {"MR2002", Severity::kWarning, true, "hot key", HotKeys},
+    {"MR2003", Severity::kWarning, false, "straggler", Straggler},
+    {"MR2004", Severity::kWarning, false, "slow worker", SlowMachine},
+    {"MR2005", Severity::kNote, true, "useless combiner", UselessCombiner},
+    {"MR2006", Severity::kNote, false, "missing combiner", MissingCombiner},
+    {"MR2007", Severity::kNote, false, "tiny splits", TinySplits},
+    {"MR2008", Severity::kNote, false, "too few reduce tasks", FewReducers},
+    {"MR2009", Severity::kNote, false, "maps spill to disk", Spills},
+    {"MR2010", Severity::kWarning, false, "many failed attempts", Retries},
+    {"MR2011", Severity::kWarning, false, "waiting", Waiting},
+    {"MR2012", Severity::kNote, false, "a large file that cannot be split", WholeInput},
+    {"MR2013", Severity::kWarning, true, "unoptimised plugin", Unoptimized},
+};
+static_assert(std::equal(std::begin(kRules), std::end(kRules), std::begin(wire::kFindingCodes),
+                         std::end(wire::kFindingCodes),
+                         [](const Rule& rule, std::string_view code) {
+                           return rule.code == code;
+                         }));
+
+}  // namespace
+
+wire::FoundKey ToFoundKey(const JobFacts& facts, const HotKey& key) {
+  return {key.key, PermilleOf(facts, key), key.records};
+}
+
+std::vector<Finding> FindingsOf(const JobFacts& facts) {
+  const bool small = facts.elapsed_ms < kSmallJobMs && facts.input_bytes < kSmallJobBytes;
+  std::vector<Finding> all;
+  for (const Rule& rule : kRules) {
+    if (small && !rule.at_any_size) continue;
+    Found found = rule.check(facts);
+    if (!found) continue;
+    found->code = rule.code;
+    found->severity = rule.severity;
+    found->title = rule.title;
+    all.push_back(std::move(*found));
+  }
+  std::stable_sort(all.begin(), all.end(), [](const Finding& a, const Finding& b) {
+    return std::pair(a.saves_ms, a.severity) > std::pair(b.saves_ms, b.severity);
+  });
+  return all;
+}
+
+}  // namespace mr::coordinator

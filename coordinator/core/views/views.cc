@@ -1,0 +1,320 @@
+#include "coordinator/core/views/views.h"
+
+#include <algorithm>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "coordinator/core/components/can_run.h"
+#include "coordinator/core/state/manifest.h"
+#include "coordinator/core/state/split_planner.h"
+
+namespace mr::coordinator {
+namespace {
+
+constexpr uint32_t kMaxTasksPerPage = 10'000;
+
+wire::PhaseProgress CountTasks(const TaskPool& pool, Phase phase) {
+  wire::PhaseProgress progress;
+  progress.total = static_cast<uint32_t>(pool.tasks(phase).size());
+  progress.done = pool.completed_count(phase);
+  progress.running = pool.running_count(phase);
+  progress.failed = pool.given_up_count(phase);
+  DCHECK_LE(progress.done + progress.running + progress.failed, progress.total)
+      << "a " << PhaseName(phase) << " task counts twice";
+  progress.retried = pool.retried_count(phase);
+  progress.backups = pool.backups_started(phase);
+  progress.backups_won = pool.backups_won(phase);
+  return progress;
+}
+
+uint64_t FractionOf(uint64_t whole, uint64_t done, uint64_t total) {
+  if (total == 0) return 0;
+  if (done >= total) return whole;
+  return static_cast<uint64_t>(static_cast<double>(whole) *
+                               (static_cast<double>(done) / static_cast<double>(total)));
+}
+
+// The input of the completed reduces. The tasks of an ended job are packed, and a list of jobs
+// should not unpack them: so this looks at them only if some are completed and some are not.
+uint64_t ReducedBytes(const JobEntry& job) {
+  if (job.reduces_completed == 0) return 0;
+  if (job.reduces_completed == job.reduces.size()) return job.partitions.all_bytes;
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < job.reduces.size(); ++i) {
+    if (job.reduces[i].completion) bytes += job.partitions.bytes[i];
+  }
+  return bytes;
+}
+
+void FillBytes(const JobEntry& job, const JobRun& run, wire::JobView& view) {
+  view.map.bytes_total = run.input_bytes;
+  view.map.bytes_done = run.input_bytes_done;
+  view.shuffle.bytes_total = job.partitions.all_bytes;
+  view.reduce.bytes_total = job.partitions.all_bytes;
+  view.shuffle.bytes_done = view.reduce.bytes_done = ReducedBytes(job);
+  for (const TaskId& id : run.pool.running_tasks()) {
+    if (id.phase == Phase::kFinish) continue;
+    // If a task has two attempts, the one with more progress counts.
+    const bool map = id.phase == Phase::kMap;
+    const uint64_t bytes = job.InputBytesOf(id);
+    uint64_t done = 0, fetched = 0;
+    for (const Attempt* attempt : run.pool.At(id).Running()) {
+      // The attempt's total may be in decompressed bytes, so use only its fraction.
+      done = std::max(done, FractionOf(bytes, attempt->bytes_done, attempt->bytes_total));
+      fetched = std::max(fetched, std::min(bytes, attempt->shuffle_bytes_done));
+    }
+    (map ? view.map : view.reduce).bytes_done += done;
+    if (!map) view.shuffle.bytes_done += fetched;
+  }
+}
+
+// The live workers of the cluster, and the map outputs of the job that they keep for --resume.
+void FillWorkers(const CoreContext& core, const JobEntry& job, wire::JobView& view) {
+  for (const Worker& worker : core.workers.workers()) {
+    if (!worker.alive) continue;
+    const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker.id), job.id);
+    view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
+    ++view.workers;
+    view.slots_total += worker.info.slots;
+    view.slots_busy += worker.busy_slots;
+  }
+  if (view.kept_maps > 0) view.kept_until_unix_ms = KeptUntil(core, job);
+}
+
+std::string WaitReason(const CoreContext& core, const JobEntry& job) {
+  if (core.workers.alive_count() == 0) return "no worker is connected";
+  uint32_t largest = 0;
+  for (const Worker& worker : core.workers.workers()) {
+    const Obstacle obstacle = ObstacleFor(core, job, Phase::kMap, worker);
+    if (obstacle == Obstacle::kNone) return "waiting for a free slot";
+    if (obstacle == Obstacle::kSlots) largest = std::max(largest, worker.info.slots);
+  }
+  if (largest == 0) return "no worker takes tasks at the moment; see mrsubmit workers";
+  return StrCat("waiting for a worker with ", job.spec.config.slots_per_task,
+                " slots (--slots-per-task); the largest has ", largest);
+}
+
+wire::AttemptView MakeAttemptView(const Attempt& attempt) {
+  return {.id = attempt.id,
+          .state = attempt.state,
+          .worker_name = attempt.worker_name,
+          .started_unix_ms = attempt.started_unix_ms,
+          .ended_unix_ms = attempt.ended_unix_ms,
+          .bytes_done = attempt.bytes_done,
+          .bytes_total = attempt.bytes_total,
+          .records_done = attempt.records_done,
+          .cause = attempt.cause,
+          .backup = attempt.backup,
+          .cpu_ms = attempt.cpu_ms,
+          .peak_memory_bytes = attempt.peak_memory_bytes,
+          .stages = attempt.stages};
+}
+
+// A winner has read all of its input, but its last report of progress came before its end.
+void FillInput(const Completion& won, uint64_t bytes, wire::AttemptView& view) {
+  view.bytes_done = view.bytes_total = bytes;
+  const bool map = won.attempt.task.phase == Phase::kMap;
+  const auto records = won.counters.find(map ? "mr.map_input_records" : "mr.reduce_input_records");
+  if (records != won.counters.end())
+    view.records_done = static_cast<uint64_t>(std::max<int64_t>(records->second, 0));
+}
+
+const TaskEntry* CompletedEntry(const JobEntry& job, const TaskId& task) {
+  const TaskEntry* entry = job.Find(task);
+  return entry != nullptr && entry->completion ? entry : nullptr;
+}
+
+wire::TaskState ShownState(const JobRun& run, const TaskId& id, const Task& task) {
+  const bool waits =
+      task.state == wire::TaskState::kPending || task.state == wire::TaskState::kBlocked;
+  if (id.phase == Phase::kReduce && waits) {
+    return run.pool.maps_done() ? wire::TaskState::kPending : wire::TaskState::kBlocked;
+  }
+  // The task that ended the job is shown as failed, not as cancelled with the others.
+  if (run.failure && run.failure->attempt.task == id) return wire::TaskState::kFailed;
+  return task.state;
+}
+
+// Looks at the task only if the request restricts more than the phase: it may be packed.
+bool Matches(const wire::ListTasksRequest& request, const JobRun& run, const TaskId& id) {
+  if (request.phase && *request.phase != id.phase) return false;
+  if (!run.pool.ChangedSince(id, request.since_version)) return false;
+  if (!request.state && !request.failed_only) return true;
+  const Task& task = run.pool.At(id);
+  if (request.state && *request.state != ShownState(run, id, task)) return false;
+  if (!request.failed_only) return true;
+  return std::any_of(task.attempts.begin(), task.attempts.end(), [](const Attempt& attempt) {
+    return attempt.state == wire::AttemptState::kFailed;
+  });
+}
+
+// Only requests for this phase get the finish task, and only once it has run.
+bool ShowsFinish(const JobRun& run, const wire::ListTasksRequest& request) {
+  return request.phase == Phase::kFinish && !run.pool.tasks(Phase::kFinish)[0].attempts.empty();
+}
+
+// Of a job whose tasks have been forgotten.
+wire::JobView LastView(const CoreContext& core, const JobEntry& job, const JobRun& run, bool full) {
+  wire::JobView view = *job.last_view;
+  view.version = run.version();
+  view.findings.clear();
+  view.partitions.clear();
+  view.partition_bytes.clear();
+  view.workers = view.slots_busy = view.slots_total = view.kept_maps = 0;
+  view.kept_until_unix_ms = 0;
+  FillWorkers(core, job, view);
+  if (full) return view;
+  view.map.durations_ms.clear();
+  view.reduce.durations_ms.clear();
+  view.files.clear();
+  return view;
+}
+
+}  // namespace
+
+wire::JobState StateOf(const JobEntry& job, const JobRun& run) {
+  if (job.stage == JobStage::kActive) {
+    if (job.paused()) return wire::JobState::kPaused;
+    return run.started_unix_ms == 0 ? wire::JobState::kQueued : wire::JobState::kRunning;
+  }
+  if (job.stage == JobStage::kFinishing) return wire::JobState::kFinishing;
+  if (job.success) return wire::JobState::kSucceeded;
+  return job.killed ? wire::JobState::kKilled : wire::JobState::kFailed;
+}
+
+int64_t KeptUntil(const CoreContext& core, const JobEntry& job) {
+  if (job.stage != JobStage::kEnded || job.success) return 0;
+  const Duration left = core.history.EndOf(job.id) + core.options.keep_failed - core.now.mono;
+  return core.now.unix_ms + std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
+}
+
+wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full) {
+  const JobEntry& job = core.JobOf(id);
+  const JobRun& run = core.RunOf(id);
+  if (job.last_view) return LastView(core, job, run, full);
+  const wire::JobConfig& config = job.spec.config;
+  wire::JobView view;
+  view.id = job.id;
+  view.version = run.version();
+  view.name = config.name;
+  view.user = config.user;
+  view.plugin_name = config.plugin_name;
+  view.job_name = config.job_name;
+  view.priority = config.priority;
+  view.labels = config.labels;
+  view.state = StateOf(job, run);
+  view.reason = view.state == wire::JobState::kQueued   ? WaitReason(core, job)
+                : view.state == wire::JobState::kPaused ? job.pause_reason
+                                                        : job.reason;
+  view.submitted_unix_ms = job.submitted_unix_ms;
+  view.started_unix_ms = run.started_unix_ms;
+  view.ended_unix_ms = job.ended_unix_ms;
+  view.output_dir = config.output_dir;
+  view.input_files = static_cast<uint32_t>(job.plan.inputs().size());
+  view.input_bytes = run.input_bytes;
+  view.map = CountTasks(run.pool, Phase::kMap);
+  view.reduce = CountTasks(run.pool, Phase::kReduce);
+  FillBytes(job, run, view);
+  FillWorkers(core, job, view);
+  view.counters = run.counters;
+  view.failure = run.failure;
+  view.warnings = run.warnings;
+  view.left_behind = job.left_behind;
+  view.cpu_ms = run.cpu_ms;
+  view.peak_memory_bytes = run.peak_memory_bytes;
+  if (full) {
+    view.map.durations_ms = run.map_durations.values();
+    view.reduce.durations_ms = run.reduce_durations.values();
+    if (view.state == wire::JobState::kSucceeded) view.files = PublishedFiles(job);
+  }
+  return view;
+}
+
+wire::TaskView MakeTaskView(const JobEntry& job, const JobRun& run, const TaskId& id,
+                            bool with_counters) {
+  const Task* task = run.pool.Find(id);
+  CHECK(task != nullptr) << ToString(id);
+  wire::TaskView view;
+  view.id = id;
+  view.state = ShownState(run, id, *task);
+  if (id.phase == Phase::kMap) view.input = job.plan.Describe(id.index);
+  if (id.phase == Phase::kReduce) view.input = StrCat("partition ", id.index);
+  for (const Attempt& attempt : task->attempts) {
+    // One that is queued is the last, and Explain says where it is.
+    if (attempt.begun || attempt.state != wire::AttemptState::kRunning)
+      view.attempts.push_back(MakeAttemptView(attempt));
+  }
+  const TaskEntry* entry = CompletedEntry(job, id);
+  if (entry == nullptr) return view;
+  const Completion& won = *entry->completion;
+  if (with_counters) view.counters = won.counters;
+  if (won.attempt.number < view.attempts.size())
+    FillInput(won, job.InputBytesOf(id), view.attempts[won.attempt.number]);
+  return view;
+}
+
+wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker) {
+  wire::WorkerView view;
+  view.ref = worker.ref();
+  view.name = worker.info.name;
+  view.host = worker.info.host;
+  view.version = worker.info.version;
+  view.alive = worker.alive;
+  view.draining = worker.draining;
+  view.slots = worker.info.slots;
+  view.busy = worker.busy_slots;
+  view.last_seen_unix_ms = worker.last_seen_unix_ms;
+  view.tasks_completed = worker.tasks_completed;
+  view.tasks_failed = worker.tasks_failed;
+  view.scratch_free_bytes = worker.scratch_free_bytes;
+  view.labels = worker.info.labels;
+  view.taken_out = worker.taken_out;
+  view.quarantined = core.health.IsQuarantined(worker.id) || core.health.IsProbing(worker.id);
+  const auto known = core.state().workers.find(view.name);
+  if (known != core.state().workers.end() && known->second.drained) {
+    view.note = known->second.reason;
+    view.taken_out_by = known->second.by;
+  } else {
+    view.note = view.quarantined ? core.health.ReasonFor(worker.id) : worker.trouble;
+  }
+  if (view.note.empty() && worker.stuck_slots > 0)
+    view.note = StrCat(Counted(worker.stuck_slots, "slot"),
+                       " unavailable: processes of earlier tasks survive SIGKILL");
+  view.outputs_held = static_cast<uint32_t>(worker.map_outputs.size());
+  view.abi_major = worker.info.abi_major;
+  view.abi_minor = worker.info.abi_minor;
+  view.data_endpoint = worker.data_address();
+  view.clock_ahead_ms = worker.clock_ahead_ms;
+  view.sandbox = worker.info.sandbox;
+  return view;
+}
+
+wire::ListTasksResponse ListTasks(const JobEntry& job, const JobRun& run,
+                                  const wire::ListTasksRequest& request) {
+  wire::ListTasksResponse response;
+  response.version = run.version();
+  const uint32_t limit = std::min(request.limit, kMaxTasksPerPage);
+  const bool takes_all =
+      !request.phase && !request.state && !request.failed_only && request.since_version == 0;
+  for (const Phase phase : {Phase::kMap, Phase::kReduce, Phase::kFinish}) {
+    if (phase == Phase::kFinish && !ShowsFinish(run, request)) continue;
+    const auto count = static_cast<uint32_t>(run.pool.tasks(phase).size());
+    uint32_t index = 0;
+    // A client that reads all pages of a large job should not pay for all tasks with each page.
+    if (takes_all)
+      index = std::min(count, request.offset - std::min(request.offset, response.total));
+    response.total += index;
+    for (; index < count; ++index) {
+      const bool is_full = response.tasks.size() >= limit;
+      if (is_full && takes_all) break;
+      const TaskId id{job.id, phase, index};
+      if (!Matches(request, run, id)) continue;
+      if (response.total++ < request.offset || is_full) continue;
+      response.tasks.push_back(MakeTaskView(job, run, id, !request.without_counters));
+    }
+    response.total += count - index;
+  }
+  return response;
+}
+
+}  // namespace mr::coordinator

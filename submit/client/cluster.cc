@@ -1,0 +1,264 @@
+#include "submit/client/cluster.h"
+
+#include <iterator>
+#include "common/base/hash.h"
+#include "common/base/strings.h"
+#include "common/base/user_name.h"
+#include "common/net/key_file.h"
+#include "common/net/leader_finder.h"
+#include "common/net/name_problem.h"
+#include "common/wire/codec.h"
+#include "common/wire/request_size.h"
+#include "submit/errors/error_codes.h"
+#include "submit/errors/exit_codes.h"
+#include "submit/request/inputs/input_pages.h"
+
+namespace mr::submit {
+namespace {
+
+constexpr std::string_view kDefaultEndpoint = "tcp://127.0.0.1:4610";
+constexpr int64_t kConnectTimeoutMs = 10'000;
+constexpr Duration kLookupPatience = std::chrono::milliseconds(500);
+
+Result<net::Security> ReadKeys(const std::string& path) {
+  Result<net::Security> keys = net::ReadKeyFile(path);
+  if (keys) return keys;
+  const bool is_open_to_others = keys.error().code == ErrorCode::kPermission;
+  return Fail(kUsage,
+              StrCat("--key-file: ", keys.error().text,
+                     is_open_to_others ? "" : ". Make one with: mrsubmit config keygen FILE"));
+}
+
+// `inputs`: how many the job has; most of them may be in pages.
+Status CheckSize(const wire::SubmitJobRequest& request, size_t inputs) {
+  if (request.input_pages.size() > wire::kMaxInputPages) {
+    const size_t per_page = (inputs + request.input_pages.size() - 1) / request.input_pages.size();
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("the job has ", FormatCounted(inputs, "input file"),
+                       "; with names of this length, the limit is about ",
+                       FormatCount(per_page * wire::kMaxInputPages),
+                       ". Split the job, or merge small files"));
+  }
+  const uint64_t bytes = wire::Encode(wire::Request{.cluster = {}, .body = request}).size();
+  if (bytes <= wire::kMaxRequestBytes) return {};
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      StrCat("the job's parameters and environment take ", FormatSize(bytes), "; the limit is ",
+             FormatSize(wire::kMaxRequestBytes), ". Put long values into a side file (--file)"));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Cluster>> Cluster::Connect(const Settings& settings) {
+  MR_ASSIGN_OR_RETURN(const int64_t timeout_ms,
+                      settings.DurationMs("connect-timeout", kConnectTimeoutMs));
+  auto cluster = std::unique_ptr<Cluster>(new Cluster(Console(settings)));
+  cluster->timeout_ = std::chrono::milliseconds(timeout_ms);
+  net::Security security;
+  if (settings.Has("key-file")) {
+    MR_ASSIGN_OR_RETURN(security, ReadKeys(settings.Get("key-file")));
+  }
+  cluster->encrypted_ = security.own.has_value();
+  cluster->context_ = std::make_unique<net::NetContext>(std::move(security));
+  auto client = net::Client::Connect(
+      *cluster->context_, settings.Get("coordinator", kDefaultEndpoint), "", cluster->timeout_);
+  if (!client && client.error().code == ErrorCode::kInvalidArgument)
+    return Fail(kUsage, StrCat("--coordinator: ", client.error().text));
+  if (!client) return Fail(client.error());
+  cluster->client_ = std::move(*client);
+  return cluster;
+}
+
+Result<std::unique_ptr<Cluster>> Cluster::ConnectTo(const std::string& endpoint, Duration timeout) {
+  auto cluster = std::unique_ptr<Cluster>(new Cluster(std::nullopt));
+  cluster->timeout_ = timeout;
+  cluster->context_ = std::make_unique<net::NetContext>();
+  MR_ASSIGN_OR_RETURN(cluster->client_, net::Client::Connect(*cluster->context_, endpoint));
+  return cluster;
+}
+
+std::unique_ptr<Cluster> Cluster::OfLocalRuns(LocalHistory history) {
+  auto cluster = std::unique_ptr<Cluster>(new Cluster(std::nullopt));
+  cluster->local_.emplace(std::move(history));
+  return cluster;
+}
+
+Error Cluster::Unreachable() const {
+  const std::string where = net::EndpointsText(client_->endpoints());
+  const double seconds =
+      static_cast<double>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count()) /
+      1000.0;
+  if (client_->leaderless()) {
+    return Error{ErrorCode::kTimeout,
+                 StrCat("coordinator ", where,
+                        " has no leader: members answer, but none has been leader for ", seconds,
+                        " s. A majority of the members must run and reach each other: check their "
+                        "logs, or wait longer with --connect-timeout.   [",
+                        kCodeUnreachable, "]")};
+  }
+  if (const std::string problem = net::NameProblem(client_->endpoints(), kLookupPatience);
+      !problem.empty()) {
+    return Error{ErrorCode::kTimeout,
+                 StrCat("coordinator ", where, " did not answer within ", seconds, " s: ", problem,
+                        ". Name another with -c.   [", kCodeUnreachable, "]")};
+  }
+  return Error{ErrorCode::kTimeout,
+               StrCat("coordinator ", where, " did not answer within ", seconds,
+                      " s. Is mrcoordinator running there? Name another with -c, wait longer with "
+                      "--connect-timeout, or run without one: --local. ",
+                      encrypted_ ? "If it is running, does its key file allow your key?   ["
+                                 : "If it runs with --auth curve, add --key-file.   [",
+                      kCodeUnreachable, "]")};
+}
+
+void Cluster::TellSilence() const {
+  if (!console_) return;
+  const std::string problem = net::NameProblem(client_->endpoints(), kLookupPatience);
+  console_->Note(StrCat("mrsubmit: no answer yet from coordinator ",
+                        net::EndpointsText(client_->endpoints()), problem.empty() ? "" : ": ",
+                        problem, "; waiting up to ",
+                        std::chrono::duration_cast<std::chrono::seconds>(timeout_).count(),
+                        " s (--connect-timeout)"));
+}
+
+Result<wire::JobView> Cluster::Watch(JobId job, uint64_t since, uint32_t wait_ms,
+                                     int interrupt_fd) {
+  wire::WatchJobRequest request;
+  request.job = job;
+  request.user = UserName();
+  request.mine = true;
+  request.since_version = since;
+  request.wait_ms = wait_ms;
+  MR_ASSIGN_OR_RETURN(wire::JobResponse response,
+                      Ask<wire::JobResponse>(std::move(request), interrupt_fd));
+  return std::move(response.job);
+}
+
+Result<JobId> Cluster::FindJob(const std::string& text) {
+  JobId typed;  // none: the newest
+  if (!text.empty() && text != "last") {
+    MR_ASSIGN_OR_RETURN(typed, ParseJobId(text));
+  }
+  MR_ASSIGN_OR_RETURN(const wire::JobView job, Watch(typed, 0, 0));
+  return job.id;
+}
+
+Status Cluster::Upload(const std::string& sha256, std::string_view bytes, int interrupt_fd) {
+  wire::PutBlobRequest request;
+  request.sha256 = sha256;
+  request.total_bytes = bytes.size();
+  MR_ASSIGN_OR_RETURN(wire::PutBlobResponse answer,
+                      Ask<wire::PutBlobResponse>(request, interrupt_fd));
+  // A coordinator that restarts during the upload asks for the beginning again. This limits how
+  // often.
+  int restarts_left = 10;
+  uint64_t offset = answer.received_bytes;
+  while (!answer.complete) {
+    if (offset >= bytes.size()) offset = 0;
+    request.offset = offset;
+    request.bytes = bytes.substr(offset, wire::kBlobChunkBytes);
+    MR_ASSIGN_OR_RETURN(answer, Ask<wire::PutBlobResponse>(request, interrupt_fd));
+    if (!answer.complete && answer.received_bytes <= offset && restarts_left-- == 0) {
+      return Fail(ErrorCode::kUnavailable,
+                  StrCat("coordinator ", endpoint(),
+                         " does not accept the plugin: it restarts the upload each time"));
+    }
+    offset = answer.received_bytes;
+  }
+  return {};
+}
+
+Result<wire::SubmitJobResponse> Cluster::Submit(wire::SubmitJobRequest request) {
+  std::vector<wire::RequestBody> pages;
+  const size_t inputs = request.spec.inputs.size();
+  for (std::string& page : TakeInputPages(request.spec.inputs)) {
+    request.input_pages.push_back(Sha256Hex(page));
+    pages.push_back(wire::PutBlobRequest{request.input_pages.back(), page.size(), 0,
+                                         std::move(page), /*is_input_page=*/true});
+  }
+  MR_RETURN_IF_ERROR(CheckSize(request, inputs));
+  // The coordinator removes pages if the submission does not follow soon.
+  for (int tries_left = 5;; --tries_left) {
+    for (const wire::RequestBody& page : pages)
+      MR_RETURN_IF_ERROR(Ask<wire::PutBlobResponse>(page));
+    Result<wire::SubmitJobResponse> answer = Ask<wire::SubmitJobResponse>(request);
+    const bool missing = !answer && answer.error().code == ErrorCode::kNotFound && !pages.empty();
+    if (!missing || tries_left == 0) return answer;
+  }
+}
+
+Result<std::string> Cluster::Download(const std::string& sha256) {
+  std::string bytes;
+  for (;;) {
+    MR_ASSIGN_OR_RETURN(wire::GetBlobResponse piece,
+                        Ask<wire::GetBlobResponse>(wire::GetBlobRequest{sha256, bytes.size()}));
+    bytes += piece.bytes;
+    if (bytes.size() >= piece.total_bytes) return bytes;
+    if (piece.bytes.empty()) {
+      return Fail(ErrorCode::kDataLoss, StrCat("the stored plugin ", sha256, " is truncated"));
+    }
+  }
+}
+
+Result<wire::JobConfig> FetchConfig(Cluster& cluster, JobId job) {
+  MR_ASSIGN_OR_RETURN(wire::GetSpecResponse answer,
+                      cluster.Ask<wire::GetSpecResponse>(wire::GetSpecRequest{job, 0, 0}));
+  return std::move(answer.spec.config);
+}
+
+Result<wire::JobSpec> FetchSpec(Cluster& cluster, JobId job) {
+  wire::JobSpec spec;
+  for (;;) {
+    const wire::GetSpecRequest request{job, static_cast<uint32_t>(spec.inputs.size())};
+    MR_ASSIGN_OR_RETURN(wire::GetSpecResponse page, cluster.Ask<wire::GetSpecResponse>(request));
+    spec.config = std::move(page.spec.config);
+    std::move(page.spec.inputs.begin(), page.spec.inputs.end(), std::back_inserter(spec.inputs));
+    if (page.inputs_left == 0 || page.spec.inputs.empty()) return spec;
+  }
+}
+
+Status ForEachTaskPage(Cluster& cluster, wire::ListTasksRequest request,
+                       const std::function<Status(std::vector<wire::TaskView>)>& take) {
+  for (request.offset = 0;;) {
+    MR_ASSIGN_OR_RETURN(wire::ListTasksResponse page,
+                        cluster.Ask<wire::ListTasksResponse>(request));
+    if (page.tasks.empty()) return {};
+    request.offset += static_cast<uint32_t>(page.tasks.size());
+    MR_RETURN_IF_ERROR(take(std::move(page.tasks)));
+    if (request.offset >= page.total) return {};
+  }
+}
+
+Status ForEachTaskPageAndFinish(Cluster& cluster, wire::ListTasksRequest request,
+                                const std::function<Status(std::vector<wire::TaskView>)>& take) {
+  MR_RETURN_IF_ERROR(ForEachTaskPage(cluster, request, take));
+  request.phase = Phase::kFinish;
+  return ForEachTaskPage(cluster, request, take);
+}
+
+Result<std::vector<wire::TaskView>> ListAllTasks(Cluster& cluster, wire::ListTasksRequest request) {
+  std::vector<wire::TaskView> tasks;
+  const auto keep = [&tasks](std::vector<wire::TaskView> page) -> Status {
+    for (wire::TaskView& task : page) tasks.push_back(std::move(task));
+    return {};
+  };
+  MR_RETURN_IF_ERROR(ForEachTaskPage(cluster, std::move(request), keep));
+  return tasks;
+}
+
+Result<std::vector<wire::JobEvent>> ListNewEvents(Cluster& cluster, JobId job,
+                                                  wire::EventNumber& last) {
+  std::vector<wire::JobEvent> events;
+  wire::ListEventsRequest request{job, last};
+  for (;;) {
+    MR_ASSIGN_OR_RETURN(wire::ListEventsResponse page,
+                        cluster.Ask<wire::ListEventsResponse>(request));
+    if (page.events.empty()) break;
+    request.after = page.events.back().seq;
+    for (wire::JobEvent& event : page.events) events.push_back(std::move(event));
+  }
+  last = request.after;
+  return events;
+}
+
+}  // namespace mr::submit

@@ -1,0 +1,134 @@
+// What `mrsubmit help MR2001` prints: for each finding (coordinator/core/views/findings.cc) when it
+// is given, an example, and what to do.
+#pragma once
+
+#include <algorithm>
+#include <iterator>
+
+#include "common/wire/finding.h"
+#include "submit/errors/error_pages.h"
+
+namespace mr::submit {
+
+// In ascending order.
+inline constexpr ErrorCodeRow kFindingRows[] = {
+    {"MR2001", "One partition is much larger than the others.",
+     R"(Each reduce task gets one partition. One that is more than three times as large as the median
+makes the others wait for its task.
+
+  partition 3 has 4.1 GiB; the median partition has 512.0 MiB
+
+- If a few keys make it large, more reduce tasks do not help. Add a combiner, or make the
+  key finer: (country, city) instead of country.
+- Otherwise, --reducers N with a larger N spreads the keys better.
+)"},
+    {"MR2002", "One key has a large share of the map output.",
+     R"(All records with equal keys go to the same reduce task. This key has more than 10 % of them.
+
+  61 % of the map output has the key "-" (41,012,331 records)
+
+- Keys such as "", "-" or "null" often stand for missing values: leave them out in map().
+- A combiner merges the records in the map tasks, before they are sent.
+- Or spread the key: emit "KEY#0" to "KEY#9", and merge these ten in a second job.
+)"},
+    {"MR2003", "A task takes much longer than the others.",
+     R"(It takes more than three times the median of its phase, and more than 5 seconds.
+
+  j42-m107 has run for 41.2 s on node03; the median is 3.1 s; a backup attempt runs on node05
+
+- A backup attempt may finish first. mrsubmit tasks JOB shows both.
+- If the worker is slow in other jobs, too: mrsubmit drain WORKER
+- mrsubmit logs TASK shows what it is doing.
+)"},
+    {"MR2004", "Map tasks are slow on one worker.",
+     R"(They take more than twice as long there as on the other workers.
+
+  tasks take 8.4 s on node03 and 3.1 s on the other workers (medians)
+
+- mrsubmit drain WORKER stops giving it tasks. --undo brings it back.
+- Look for other programs on this host, a full disk, or a disk that fails.
+- mrworker --slots may be too high for its processors.
+)"},
+    {"MR2005", "The combiner removes hardly any records.",
+     R"(It costs time, but the map output stays almost as large.
+
+  the combiner turned 119,000,000 records into 100,000,000 and took 20 % of the map tasks' time
+
+- --combiner off runs the job without it. The result is the same.
+- It may still pay for other inputs, so keep it in the code.
+)"},
+    {"MR2006", "A combiner would make the map output much smaller.",
+     R"(Many records of a map task have equal keys, and all of them are sent to the reduce tasks.
+
+  map output has 9 records per key in each map task, and no combiner merges them
+
+- Write using Combine = … in the job if partial results can be merged, as for sums, maxima
+  and counts. mr::Sum, mr::Min and mr::Max as Reduce do it by themselves.
+- If the job was started with --combiner off, leave that out.
+- mrsubmit test PLUGIN checks that the combiner does not change the result.
+)"},
+    {"MR2007", "Map tasks are so short that starting them takes much of the time.",
+     R"(There are more than 1,000, and half of them take less than half a second.
+
+  the median of 18,684 map tasks took 120 ms, for 1.2 MiB of input each
+
+- --split-size with a larger size gives each task more input. Small files are packed together.
+)"},
+    {"MR2008", "There are too few reduce tasks.",
+     R"(Slots are idle while a few reduce tasks run, or a partition is much larger than the memory that
+a task has to sort it.
+
+  75 % of the slots were idle while 2 reduce tasks ran for 41.0 s
+
+- --reducers N: about one per slot is a good start. The output then has N parts.
+)"},
+    {"MR2009", "Map tasks write their output to disk several times.",
+     R"(A map task collects its output in memory. When this is full, it is sorted and written to the
+scratch disk, and all of these files are merged at the end.
+
+  map tasks spilled 3.2 times each; a map emits 900.0 MiB on average
+
+- --task-memory SIZE with the suggested size holds the output of most tasks.
+- If the workers lack the memory, a smaller --split-size helps as well.
+)"},
+    {"MR2010", "Many attempts have failed.",
+     R"(More than 2 % of the attempts failed through the job's fault. Each of them is run again.
+
+  9 of 170 attempts failed; most often (7): std::runtime_error: connection refused
+
+- mrsubmit tasks JOB --failed lists them.
+- mrsubmit replay TASK repeats such a failure on your machine.
+)"},
+    {"MR2011", "The job is waiting.",
+     R"(None of its tasks has run for more than 10 seconds, although some could.
+
+  no task has run for 12 s: no worker is connected
+
+- mrsubmit explain JOB says what each task waits for.
+- mrsubmit workers shows which workers take tasks.
+)"},
+    {"MR2012", "One task has to read a large file alone.",
+     R"(Most compressed files and CSV files are not split, so other slots are idle while one task reads.
+
+  /data/in/all.tsv.gz (40.0 GiB) cannot be split, so one map task reads all of it; …
+
+- Store the input as several files, about as many as there are slots or more.
+- bgzip makes a .gz file that can be split. bzip2 files are split, too.
+- For CSV without line breaks in its fields, --input-format lines allows splits.
+)"},
+    {"MR2013", "The plugin was built without optimisation.",
+     R"(User code can be several times slower without it.
+
+  the tasks have used 480 s of processor time, and the plugin was built without optimisation
+
+- Compile with -O2. With CMake: -DCMAKE_BUILD_TYPE=Release
+- -g can stay: it costs no time, and failures then name source lines.
+)"},
+};
+static_assert(std::equal(std::begin(kFindingRows), std::end(kFindingRows),
+                         std::begin(wire::kFindingCodes), std::end(wire::kFindingCodes),
+                         [](const ErrorCodeRow& row, std::string_view code) {
+                           return row.code == code;
+                         }));
+
+}  // namespace mr::submit

@@ -1,0 +1,461 @@
+#include "submit/request/inputs/input_files.h"
+
+#include <algorithm>
+#include <cctype>
+#include <deque>
+#include <map>
+#include <set>
+#include <unordered_map>
+#include <utility>
+
+#include "common/base/content.h"
+#include "common/base/limits.h"
+#include "common/base/location.h"
+#include "common/base/strings.h"
+#include "common/io/paths.h"
+#include "submit/errors/error_codes.h"
+#include "submit/request/inputs/data_manifest.h"
+#include "submit/request/inputs/input_objects.h"
+
+namespace mr::submit {
+namespace {
+
+bool HasWildcard(std::string_view text) {
+  return text.find_first_of("*?[") != std::string_view::npos;
+}
+
+// Matches `c` against the set at the front of `pattern` ("[a-z]…"). `length` gets the length of the
+// set, or 0 if it is not closed, which makes '[' an ordinary character.
+bool MatchSet(std::string_view pattern, char c, size_t& length) {
+  size_t i = 1;
+  const bool negated = i < pattern.size() && (pattern[i] == '!' || pattern[i] == '^');
+  if (negated) ++i;
+  bool found = false;
+  for (const size_t first = i; i < pattern.size(); ++i) {
+    if (pattern[i] == ']' && i > first) {
+      length = i + 1;
+      return found != negated;
+    }
+    if (i + 2 < pattern.size() && pattern[i + 1] == '-' && pattern[i + 2] != ']') {
+      found = found || (pattern[i] <= c && c <= pattern[i + 2]);
+      i += 2;
+    } else {
+      found = found || pattern[i] == c;
+    }
+  }
+  length = 0;
+  return false;
+}
+
+// Matches `c` against the first element of `pattern`, which is not '*'. `used` gets its length.
+bool MatchOne(std::string_view pattern, char c, size_t& used) {
+  used = 1;
+  if (pattern.front() == '?') return true;
+  if (pattern.front() == '[') {
+    size_t length = 0;
+    const bool matched = MatchSet(pattern, c, length);
+    if (length > 0) {
+      used = length;
+      return matched;
+    }
+  }
+  if (pattern.front() == '\\' && pattern.size() > 1) {
+    used = 2;
+    return pattern[1] == c;
+  }
+  return pattern.front() == c;
+}
+
+// A directory still to be searched.
+struct Place {
+  std::string path;  // as the user would spell it
+  std::string real;  // links resolved
+  // index of the pattern's part to match names against; kEverything: take all files below
+  size_t at = 0;
+};
+constexpr size_t kEverything = ~size_t{0};
+
+// Finds the files of one input. It searches the nearest directories first and those behind links
+// last. A file therefore keeps the path without a link, and the search ends for any graph of links.
+class Search {
+ public:
+  Search(Env& env, const std::string& output, std::vector<std::string> parts)
+      : env_(env), output_(output), parts_(std::move(parts)) {}
+
+  struct Found {
+    std::string path;
+    FileStat stat;
+  };
+
+  Result<std::vector<Found>> From(const std::string& directory, size_t at) {
+    MR_ASSIGN_OR_RETURN(std::string real, FollowLinks(directory));
+    near_.push_back({directory, std::move(real), at});
+    while (!near_.empty() || !linked_.empty()) {
+      std::deque<Place>& queue = near_.empty() ? linked_ : near_;
+      const Place place = std::move(queue.front());
+      queue.pop_front();
+      MR_RETURN_IF_ERROR(Enter(place));
+    }
+    return DropRepeated();
+  }
+  // Whether the search reached the output directory, which it skips.
+  bool met_output() const { return met_output_; }
+
+ private:
+  Status Enter(const Place& place) {
+    if (place.real == output_) {
+      met_output_ = true;
+      return {};
+    }
+    const bool first = entered_.emplace(place.real, place.at).second;
+    if (!first) return {};
+    if (place.at == kEverything) return EachName(place, "*", kEverything);
+    const std::string& part = parts_[place.at];
+    if (part != "**") {
+      return HasWildcard(part) ? EachName(place, part, place.at + 1)
+                               : OneName(place, part, place.at + 1);
+    }
+    if (place.at + 1 == parts_.size()) return Enter({place.path, place.real, kEverything});
+    // ** may also match no directory at all
+    MR_RETURN_IF_ERROR(Enter({place.path, place.real, place.at + 1}));
+    return EachName(place, "*", place.at);
+  }
+
+  // Handles the names in the directory that match `pattern`. Part `next` applies to entries below.
+  Status EachName(const Place& place, std::string_view pattern, size_t next) {
+    const Result<std::vector<std::string>> names = env_.ListDirectory(place.path);
+    if (!names && !env_.Exists(place.path)) return {};  // removed since
+    if (!names) return Fail(names.error());
+    for (const std::string& name : *names) {
+      if (pattern.front() != name.front() && IsNoInput(place, name)) continue;
+      if (MatchName(pattern, name)) MR_RETURN_IF_ERROR(OneName(place, name, next));
+    }
+    return {};
+  }
+
+  // Whether to skip this name, unless a pattern begins with the same character.
+  bool IsNoInput(const Place& place, const std::string& name) {
+    if (name != kManifestFile) return IsHidden(name);
+    char head[kManifestHeadBytes];
+    const auto file = env_.OpenForRead(JoinPath(place.path, name));
+    const size_t size = file ? (*file)->ReadAt(0, head).value_or(0) : 0;
+    return IsManifest({head, size});
+  }
+
+  Status OneName(const Place& place, const std::string& name, size_t next) {
+    const std::string path = JoinPath(place.path, name);
+    const Result<FileStat> stat = env_.Stat(path);
+    if (!stat && env_.Exists(path)) return Fail(stat.error());
+    if (!stat && !IsLink(path)) return {};  // no match, or removed since
+    if (!stat) {
+      return Refuse(kCodeInputMissing, ErrorCode::kNotFound,
+                    StrCat("input ", path, " is a dangling link; remove or repair it"));
+    }
+    if (stat->is_directory)
+      return Push(place, path, name, next == parts_.size() ? kEverything : next);
+    if (next != kEverything && next < parts_.size()) return {};  // a file has no entries below it
+    found_.push_back({path, *stat});
+    return {};
+  }
+
+  Status Push(const Place& parent, const std::string& path, const std::string& name, size_t at) {
+    MR_ASSIGN_OR_RETURN(std::string real, FollowLinks(path));
+    const bool is_link = real != JoinPath(parent.real, name);
+    (is_link ? linked_ : near_).push_back({path, std::move(real), at});
+    return {};
+  }
+
+  // How closely a path resembles the real one. Of several paths to one file, the closest is kept.
+  static int Likeness(const std::string& path, const std::string& real) {
+    return path == real ? 2 : BaseName(path) == BaseName(real) ? 1 : 0;
+  }
+
+  // Drops links to files that are already in the set. Hard links count as separate files, because
+  // tools that save space hard-link files with equal content.
+  Result<std::vector<Found>> DropRepeated() {
+    std::sort(found_.begin(), found_.end(),
+              [](const auto& a, const auto& b) { return a.path < b.path; });
+    std::unordered_map<uint64_t, size_t> uses;
+    for (const Found& one : found_) ++uses[one.stat.inode];
+    std::map<std::string, size_t> places;  // real path -> index in `kept`
+    std::vector<Found> kept;
+    for (Found& one : found_) {
+      if (uses[one.stat.inode] > 1) {
+        MR_ASSIGN_OR_RETURN(const std::string real, FollowLinks(one.path));
+        const auto [same, is_new] = places.emplace(real, kept.size());
+        if (!is_new) {
+          Found& other = kept[same->second];
+          if (Likeness(one.path, real) > Likeness(other.path, real)) other = std::move(one);
+          continue;
+        }
+      }
+      kept.push_back(std::move(one));
+    }
+    std::sort(kept.begin(), kept.end(),
+              [](const auto& a, const auto& b) { return a.path < b.path; });
+    return kept;
+  }
+
+  Env& env_;
+  const std::string& output_;  // real path, or empty
+  const std::vector<std::string> parts_;
+  std::deque<Place> near_;
+  std::deque<Place> linked_;
+  std::set<std::pair<std::string, size_t>> entered_;
+  std::vector<Found> found_;
+  bool met_output_ = false;
+};
+
+// Resolves paths. Inputs share the look-ups of the directories above them.
+class Whereabouts {
+ public:
+  struct Place {
+    std::string real;  // without links
+    bool depends_on_process = false;
+  };
+  // Where the path leads. `is_link`: whether its last name is a link.
+  Result<Place> Find(const std::string& path, bool is_link) {
+    if (PlaceOf(path) != Scheme::kFile) return Place{path};
+    if (is_link) {
+      if (DependsOnProcess(path)) return Place{path, true};  // a pipe there has no real path
+      MR_ASSIGN_OR_RETURN(std::string real, FollowLinks(path));
+      return Place{std::move(real)};
+    }
+    if (path == "/") return Place{path};
+    MR_ASSIGN_OR_RETURN(const Place* directory, FindDirectoryOf(path));
+    return Place{JoinPath(directory->real, BaseName(path)), directory->depends_on_process};
+  }
+
+  // Where the directory that holds `path` leads. Valid until the next call.
+  Result<const Place*> FindDirectoryOf(std::string_view path) {
+    const std::string_view directory = path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+    if (last_ != nullptr && last_->first == directory) return &last_->second;
+    const std::string name(directory);
+    auto known = known_.find(name);
+    if (known == known_.end()) {
+      MR_ASSIGN_OR_RETURN(Place place, Find(name, IsLink(name)));
+      if (known_.size() >= kKnownMax) known_.clear();
+      known = known_.emplace(name, std::move(place)).first;
+    }
+    last_ = &*known;
+    return &last_->second;
+  }
+
+ private:
+  static constexpr size_t kKnownMax = 10'000;
+  std::unordered_map<std::string, Place> known_;               // by directory
+  const std::pair<const std::string, Place>* last_ = nullptr;  // in known_
+};
+
+class Expander {
+ public:
+  Expander(Env& env, const std::string& output_dir) : env_(env), output_dir_(output_dir) {
+    // A directory that does not exist holds no input.
+    if (!output_dir.empty()) output_ = FollowLinks(output_dir).value_or("");
+  }
+
+  Status Add(const InputPattern& pattern) {
+    const Result<std::string> path = DataPath(pattern.text);
+    if (!path)
+      return Refuse(kCodeInputMissing, path.error().code,
+                    StrCat("input ", pattern.text, ": ", path.error().text));
+    MR_ASSIGN_OR_RETURN(ObjectStore* const store, env_.StoreOf(*path));
+    if (store != nullptr) return AddObjects(pattern, *path, *store);
+    const Result<FileStat> stat = env_.Stat(*path);
+    if (stat) return AddExisting(pattern, *path, *stat);
+    if (env_.Exists(*path)) return Fail(stat.error());
+    if (!HasWildcard(pattern.text)) {
+      return Refuse(kCodeInputMissing, ErrorCode::kNotFound,
+                    StrCat("input ", pattern.text, " does not exist"));
+    }
+    // "/", or the root of a store: "hdfs://host:9870/"
+    const size_t root =
+        PlaceOf(*path) == Scheme::kFile ? 1 : path->size() - ParseLocation(*path)->path.size();
+    const std::vector<std::string_view> parts = Split(std::string_view(*path).substr(root), '/');
+    Search search(env_, output_, std::vector<std::string>(parts.begin(), parts.end()));
+    MR_ASSIGN_OR_RETURN(const auto found, search.From(path->substr(0, root), 0));
+    if (!found.empty()) return AddFiles(pattern, found);
+    if (search.met_output()) return RefuseOutput(pattern.text);
+    return RefuseNoMatch(pattern.text);
+  }
+
+  std::vector<wire::InputFile> Take() { return std::move(files_); }
+
+ private:
+  Status AddExisting(const InputPattern& pattern, const std::string& path, const FileStat& stat) {
+    // The usual case: a file is in the output if its directory is.
+    if (stat.is_regular && !stat.is_link) {
+      MR_ASSIGN_OR_RETURN(const Whereabouts::Place* directory, whereabouts_.FindDirectoryOf(path));
+      MR_RETURN_IF_ERROR(CheckPlace(pattern, path, *directory));
+      return AddFile(pattern, path, stat);
+    }
+    MR_ASSIGN_OR_RETURN(const Whereabouts::Place place, whereabouts_.Find(path, stat.is_link));
+    MR_RETURN_IF_ERROR(CheckPlace(pattern, path, place));
+    if (!stat.is_directory) return AddFile(pattern, path, stat);
+    MR_ASSIGN_OR_RETURN(const auto found, Search(env_, output_, {}).From(path, kEverything));
+    if (!found.empty()) return AddFiles(pattern, found);
+    return Refuse(kCodeInputMissing, ErrorCode::kNotFound,
+                  StrCat("input directory ", path,
+                         " contains no files (names that begin with '_' or '.' are skipped)"));
+  }
+
+  Status AddObjects(const InputPattern& pattern, const std::string& path, ObjectStore& store) {
+    const std::string key = ParseLocation(path)->path;
+    const std::string bucket = path.substr(0, path.size() - key.size());
+    MR_ASSIGN_OR_RETURN(const std::vector<ObjectInfo> found, FindObjects(store, key));
+    const size_t before = files_.size();
+    for (const ObjectInfo& object : found) {
+      const std::string name = StrCat(bucket, object.key);
+      if (!output_.empty() && IsWithin(name, output_)) continue;
+      FileStat stat;
+      stat.size_bytes = object.size_bytes;
+      stat.is_regular = true;
+      MR_RETURN_IF_ERROR(AddFile(pattern, name, stat));
+      files_.back().etag = object.etag;
+    }
+    if (files_.size() > before) return {};
+    if (!found.empty()) return RefuseOutput(pattern.text);
+    if (HasWildcard(pattern.text)) return RefuseNoMatch(pattern.text);
+    return Refuse(kCodeInputMissing, ErrorCode::kNotFound,
+                  StrCat("input ", pattern.text, " does not exist, and nothing is below it"));
+  }
+
+  Status CheckPlace(const InputPattern& pattern, const std::string& path,
+                    const Whereabouts::Place& place) const {
+    if (place.depends_on_process) {
+      return Refuse(kCodeInputMissing, ErrorCode::kInvalidArgument,
+                    StrCat("input ", pattern.text,
+                           " is a different file in every process; use - to read standard input"));
+    }
+    if (!output_.empty() && IsWithin(place.real, output_)) return RefuseOutput(path);
+    return {};
+  }
+
+  tl::unexpected<Error> RefuseOutput(const std::string& input) const {
+    return Refuse(kCodeOutputExists, ErrorCode::kAlreadyExists,
+                  StrCat("input ", input, " is in the output directory ", output_dir_,
+                         ", which the job replaces. Choose another -o."));
+  }
+
+  static tl::unexpected<Error> RefuseNoMatch(const std::string& input) {
+    return Refuse(kCodeNoMatch, ErrorCode::kNotFound,
+                  StrCat("input '", input, "' matches no file"));
+  }
+
+  Status AddFiles(const InputPattern& pattern, const std::vector<Search::Found>& found) {
+    for (const auto& [path, stat] : found) MR_RETURN_IF_ERROR(AddFile(pattern, path, stat));
+    return {};
+  }
+
+  Status AddFile(const InputPattern& pattern, const std::string& path, const FileStat& stat) {
+    if (!stat.is_regular) {
+      return Refuse(kCodeInputMissing, ErrorCode::kInvalidArgument,
+                    StrCat("input ", path,
+                           " is a pipe, a socket or a device. Save its data to a file, or leave it "
+                           "out"));
+    }
+    if (stat.size_bytes > kMaxInputBytes - bytes_) {
+      return Refuse(kCodeInputMissing, ErrorCode::kInvalidArgument,
+                    StrCat("with ", path, ", the input is larger than ", FormatSize(kMaxInputBytes),
+                           ". Does it include a sparse file (du and ls -l differ)?"));
+    }
+    bytes_ += stat.size_bytes;
+    files_.push_back({path, pattern.tag, stat.size_bytes, stat.mtime_ns, wire::Compression::kAuto});
+    return {};
+  }
+
+  Env& env_;
+  const std::string& output_dir_;
+  std::string output_;  // its real path, or empty
+  Whereabouts whereabouts_;
+  uint64_t bytes_ = 0;
+  std::vector<wire::InputFile> files_;
+};
+
+bool IsTag(std::string_view text) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
+  });
+}
+
+// Whether `text` names something that exists. In a pattern such as date=*/f.txt, only the first
+// name with a wildcard must match.
+bool IsThere(Env& env, std::string_view text) {
+  const size_t wildcard = text.find_first_of("*?[");
+  const Result<std::string> path = AbsolutePath(text);
+  if (path && env.Exists(*path)) return true;
+  if (wildcard == std::string_view::npos) return false;
+  const size_t begin = text.rfind('/', wildcard) + 1;  // npos + 1 is 0
+  const std::string_view name = text.substr(begin, text.find('/', wildcard) - begin);
+  const Result<std::string> directory = AbsolutePath(begin == 0 ? "." : text.substr(0, begin));
+  if (!directory) return false;
+  const Result<std::vector<std::string>> names = env.ListDirectory(*directory);
+  return names && std::any_of(names->begin(), names->end(),
+                              [&](const auto& one) { return MatchName(name, one); });
+}
+
+}  // namespace
+
+bool IsUnchanged(const wire::InputFile& then, const FileStat& now) {
+  if (!then.etag.empty()) return then.etag == now.etag;
+  return then.size_bytes == now.size_bytes && then.mtime_ns == now.mtime_ns;
+}
+
+bool IsHidden(std::string_view name) { return name.starts_with('_') || name.starts_with('.'); }
+
+bool MatchName(std::string_view pattern, std::string_view name) {
+  // Backtracking to the last '*' is enough: the length that an earlier one matched does not matter.
+  size_t p = 0, n = 0, star = std::string_view::npos, star_n = 0;
+  while (n < name.size()) {
+    size_t used = 0;
+    if (p < pattern.size() && pattern[p] == '*') {
+      star = p++;
+      star_n = n;
+    } else if (p < pattern.size() && MatchOne(pattern.substr(p), name[n], used)) {
+      p += used;
+      ++n;
+    } else if (star != std::string_view::npos) {
+      p = star + 1;
+      n = ++star_n;
+    } else {
+      return false;
+    }
+  }
+  while (p < pattern.size() && pattern[p] == '*') ++p;
+  return p == pattern.size();
+}
+
+Result<InputPattern> ParseTaggedInput(Env& env, std::string_view text, char separator) {
+  const size_t end = text.find(separator);
+  const bool tagged =
+      end != std::string_view::npos && IsTag(text.substr(0, end)) && !IsThere(env, text);
+  const std::string_view path = tagged ? text.substr(end + 1) : text;
+  const Result<std::string> local = ParseDataPath(path);
+  if (!local && path.empty())
+    return Fail(ErrorCode::kInvalidArgument, StrCat("'", text, "': the path is missing"));
+  if (!local) return Fail(local.error());
+  return InputPattern{std::string(path), std::string(tagged ? text.substr(0, end) : "")};
+}
+
+Result<std::vector<InputPattern>> ParseInputList(Env& env, std::string_view text, char end) {
+  std::vector<InputPattern> inputs;
+  if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
+  for (std::string_view name : Split(text, end)) {
+    // Lists written on Windows end their lines with CR LF.
+    if (end == '\n' && name.ends_with('\r') && !IsThere(env, name)) name.remove_suffix(1);
+    if (name.empty()) continue;
+    MR_ASSIGN_OR_RETURN(InputPattern input, ParseTaggedInput(env, name, '\t'));
+    inputs.push_back(std::move(input));
+  }
+  return inputs;
+}
+
+Result<std::vector<wire::InputFile>> ExpandInputs(Env& env,
+                                                  const std::vector<InputPattern>& patterns,
+                                                  const std::string& output_dir) {
+  Expander expander(env, output_dir);
+  for (const InputPattern& pattern : patterns) MR_RETURN_IF_ERROR(expander.Add(pattern));
+  return expander.Take();
+}
+
+}  // namespace mr::submit

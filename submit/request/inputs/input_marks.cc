@@ -1,0 +1,81 @@
+#include "submit/request/inputs/input_marks.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "common/base/location.h"
+#include "common/base/strings.h"
+#include "common/io/file_sample.h"
+#include "common/options/input_format.h"
+#include "submit/errors/error_codes.h"
+
+namespace mr::submit {
+namespace {
+
+constexpr size_t kSampledMax = 300;  // each costs a round trip on a network disk
+
+// Whether several tasks could read the file if they knew where its data begins. Files of stanzas
+// rarely have a header, so it is not worth a search: one task reads them.
+bool NeedsDataBegin(const wire::JobConfig& config, const wire::InputFile& file) {
+  const wire::InputFormat format = config.input_format;
+  const bool has_cheap_ends =
+      format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks ||
+      format == wire::InputFormat::kFixed || format == wire::InputFormat::kDelimited;
+  return config.skip_header > 0 && has_cheap_ends && file.size_bytes > config.split_bytes &&
+         file.compression == wire::Compression::kNone;
+}
+
+// Returns the offset of the first record behind the header, or 0 if there is none. Then one task
+// reads the file.
+Result<uint64_t> FindDataBegin(const ReadableFile& file, uint64_t size,
+                               const wire::JobConfig& config) {
+  const uint64_t count = config.skip_header;
+  const auto unless_empty = [size](uint64_t begin) { return begin < size ? begin : 0; };
+  if (config.input_format == wire::InputFormat::kFixed)
+    return unless_empty(std::min(size / config.record_bytes, count) * config.record_bytes);
+  const std::string end =
+      config.input_format == wire::InputFormat::kDelimited ? config.delimiter : "\n";
+  std::string head(std::min(size, kHeaderBytesMax), '\0');
+  MR_ASSIGN_OR_RETURN(const size_t got, file.ReadAt(0, head));
+  head.resize(got);
+  size_t begin = 0;
+  for (uint64_t i = 0; i < count; ++i) {
+    const size_t found = head.find(end, begin);
+    if (found == std::string::npos && got == size) return 0;
+    if (found == std::string::npos) {
+      return Refuse(
+          kCodeInputContent, ErrorCode::kInvalidArgument,
+          StrCat("--skip-header ", count, ": the first ", Counted(count, "record"), " of ",
+                 file.path(), " would take more than ", FormatSize(kHeaderBytesMax)));
+    }
+    begin = found + end.size();
+  }
+  return unless_empty(begin);
+}
+
+}  // namespace
+
+Status MarkInputs(Env& env, wire::JobSpec& spec) {
+  const wire::JobConfig& config = spec.config;
+  std::set<std::string> sampled;  // directories
+  for (wire::InputFile& file : spec.inputs) {
+    const bool has_header = NeedsDataBegin(config, file);
+    // Stores have their own marks.
+    const bool is_local = PlaceOf(file.path) == Scheme::kFile;
+    const bool is_sampled =
+        is_local && (config.growing_inputs || (sampled.size() < kSampledMax &&
+                                               sampled.insert(ParentPath(file.path)).second));
+    if (!has_header && !is_sampled) continue;
+    MR_ASSIGN_OR_RETURN(const auto opened, env.OpenForRead(file.path));
+    if (is_sampled) {
+      MR_ASSIGN_OR_RETURN(file.sample_hash, SampleHash(*opened, file.size_bytes));
+    }
+    if (has_header) {
+      MR_ASSIGN_OR_RETURN(file.data_begin, FindDataBegin(*opened, file.size_bytes, config));
+    }
+  }
+  return {};
+}
+
+}  // namespace mr::submit

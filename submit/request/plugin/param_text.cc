@@ -1,0 +1,132 @@
+#include "submit/request/plugin/param_text.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <limits>
+
+#include "common/base/strings.h"
+
+namespace mr::submit {
+namespace {
+
+// Prefixes of composite types.
+constexpr std::string_view kListType = "list:";
+constexpr std::string_view kEnumType = "enum:";
+constexpr double kMaxNumber = 9.2e18;  // of a size in bytes, or a duration in milliseconds
+
+template <class T>
+bool IsNumber(std::string_view text) {
+  T value{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+// The number of bits in "int" or "uint16": 64 if none is given, 0 if `type` is not a `name` type.
+int BitsOf(std::string_view type, std::string_view name) {
+  if (!type.starts_with(name)) return 0;
+  type.remove_prefix(name.size());
+  int bits = 64;
+  if (!type.empty() && !IsNumber<int>(type)) return 0;
+  std::from_chars(type.data(), type.data() + type.size(), bits);
+  return bits >= 8 && bits <= 64 ? bits : 0;
+}
+
+std::string WantedInteger(std::string_view value, int bits) {
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+  const int64_t max = std::numeric_limits<int64_t>::max() >> (64 - bits);
+  if (error == std::errc() && end == value.data() + value.size() && number <= max &&
+      number >= -max - 1)
+    return "";
+  return bits == 64 ? "a whole number, for instance 3"
+                    : StrCat("a whole number from ", -max - 1, " to ", max);
+}
+
+std::string WantedUnsigned(std::string_view value, int bits) {
+  uint64_t number = 0;
+  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+  const uint64_t max = std::numeric_limits<uint64_t>::max() >> (64 - bits);
+  if (error == std::errc() && end == value.data() + value.size() && number <= max) return "";
+  return bits == 64 ? "a whole number of 0 or more, for instance 3"
+                    : StrCat("a whole number from 0 to ", max);
+}
+
+// Removes the number in front of a unit from `text`.
+bool TakeAmount(std::string_view& text, double& number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  text.remove_prefix(static_cast<size_t>(end - text.data()));
+  return error == std::errc() && number >= 0;
+}
+
+bool IsSize(std::string_view text) {
+  double number = 0;
+  if (!TakeAmount(text, number)) return false;
+  if (text.ends_with('B')) text.remove_suffix(1);
+  double scale = 1;
+  if (!text.empty()) {
+    const bool binary = text.size() == 2 && text[1] == 'i';
+    const size_t power = std::string_view("kMGTP").find(text[0] == 'K' ? 'k' : text[0]);
+    if (power == std::string_view::npos || (text.size() > 1 && !binary)) return false;
+    for (size_t i = 0; i <= power; ++i) scale *= binary ? 1024 : 1000;
+  }
+  return number * scale < kMaxNumber;
+}
+
+bool IsDuration(std::string_view text) {
+  double number = 0;
+  if (!TakeAmount(text, number)) return false;
+  const double scale = text == "ms"  ? 1
+                       : text == "s" ? 1e3
+                       : text == "m" ? 6e4
+                       : text == "h" ? 3.6e6
+                       : text == "d" ? 8.64e7
+                                     : 0;
+  return scale == 0 ? number == 0 && text.empty() : number * scale < kMaxNumber;
+}
+
+bool IsBool(std::string_view text) {
+  constexpr std::string_view kWords[] = {"true", "yes", "on", "1", "false", "no", "off", "0"};
+  return std::find(std::begin(kWords), std::end(kWords), text) != std::end(kWords);
+}
+
+std::string WantedItem(std::string_view type, std::string_view list) {
+  if (list.empty()) return "";
+  for (const std::string_view item : Split(list, ',')) {
+    const std::string wanted = WantedForm(type, item);
+    if (!wanted.empty()) return StrCat("a comma-separated list: '", item, "' is not ", wanted);
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string WantedForm(std::string_view type, std::string_view value) {
+  if (type.starts_with(kListType)) return WantedItem(type.substr(kListType.size()), value);
+  if (type.starts_with(kEnumType)) {
+    const std::vector<std::string_view> split = Split(type.substr(kEnumType.size()), '|');
+    const std::vector<std::string> names(split.begin(), split.end());
+    return std::find(names.begin(), names.end(), value) == names.end()
+               ? StrCat("one of ", Join(names, ", "))
+               : "";
+  }
+  if (const int bits = BitsOf(type, "int"); bits > 0) return WantedInteger(value, bits);
+  if (const int bits = BitsOf(type, "uint"); bits > 0) return WantedUnsigned(value, bits);
+  if (type == "float32" && !IsNumber<float>(value)) return "a number, for instance 0.5";
+  if (type == "float" && !IsNumber<double>(value)) return "a number, for instance 0.5";
+  if (type == "bool" && !IsBool(value)) return "true or false";
+  if (type == "bytes" && !IsSize(value)) return "a size, for instance 64MiB";
+  if (type == "duration" && !IsDuration(value)) return "a duration, for instance 250ms or 10s";
+  return "";
+}
+
+std::string ShownType(std::string_view type) {
+  if (type.starts_with(kEnumType)) return std::string(type.substr(kEnumType.size()));
+  if (type.starts_with(kListType)) {
+    const std::string item = ShownType(type.substr(kListType.size()));
+    return StrCat(item, ",", item, ",…");
+  }
+  return std::string(type.substr(0, type.find_first_of("0123456789")));  // without the width
+}
+
+}  // namespace mr::submit

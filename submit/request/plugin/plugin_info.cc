@@ -1,0 +1,276 @@
+#include "submit/request/plugin/plugin_info.h"
+
+#include <algorithm>
+
+#include "common/base/strings.h"
+#include "common/json/json.h"
+#include "submit/errors/error_codes.h"
+#include "submit/local/child_process.h"
+#include "submit/request/plugin/param_text.h"
+
+namespace mr::submit {
+namespace {
+
+constexpr std::chrono::seconds kDescribeTimeout{30};
+
+PluginJob ReadJob(const Json& entry) {
+  PluginJob job;
+  job.name = entry.at("name").get<std::string>();
+  job.help = entry.value("help", "");
+  job.key_type = entry.value("key_type", "");
+  job.value_type = entry.value("value_type", "");
+  job.input_format = entry.value("input_format", "lines");
+  job.output_format = entry.value("output_format", "tsv");
+  job.map_only = entry.value("map_only", false);
+  job.range_partition = entry.value("range_partition", false);
+  job.splits_files = entry.value("splits_files", false);
+  job.has_combine = entry.value("has_combine", false);
+  job.has_reduce = entry.value("has_reduce", false);
+  job.contract = entry.value("contract", job.contract);
+  for (const Json& one : entry.value("params", Json::array())) {
+    ParamInfo param;
+    param.name = one.at("name").get<std::string>();
+    param.type = one.value("type", "string");
+    if (one.contains("default") && !one.at("default").is_null()) {
+      param.default_value = one.at("default").get<std::string>();
+    }
+    param.help = one.value("help", "");
+    job.params.push_back(std::move(param));
+  }
+  job.own_combiner = job.has_combine && entry.value("fold", "none") == "none";
+  for (const Json& file : entry.value("side_files", Json::array())) {
+    job.side_files.push_back(
+        {file.at("name").get<std::string>(), file.value("required", true), file.value("help", "")});
+  }
+  return job;
+}
+
+std::vector<std::string> NamesOf(const std::vector<ParamInfo>& params) {
+  std::vector<std::string> names;
+  for (const ParamInfo& param : params) names.push_back(param.name);
+  return names;
+}
+
+tl::unexpected<Error> UnknownParam(const PluginJob& job, const std::string& name) {
+  const std::vector<std::string> names = NamesOf(job.params);
+  if (names.empty()) {
+    return Refuse(kCodeParameter, ErrorCode::kInvalidArgument,
+                  StrCat("parameter '", name, "' was given, but ", job.name, " takes none."));
+  }
+  const std::string_view near = Nearest(name, names);
+  return Refuse(kCodeParameter, ErrorCode::kInvalidArgument,
+                StrCat("parameter '", name, "' is not one of ", job.name, "'s (", Join(names, ", "),
+                       ").", near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+}
+
+}  // namespace
+
+PluginReference ParsePluginReference(std::string_view text) {
+  const size_t colon = text.rfind(':');
+  if (colon == std::string_view::npos || colon == 0 ||
+      text.find('/', colon) != std::string_view::npos) {
+    return {std::string(text), ""};
+  }
+  return {std::string(text.substr(0, colon)), std::string(text.substr(colon + 1))};
+}
+
+std::vector<std::string> PluginFolders(const std::string& program_directory) {
+  const std::string above = ParentPath(program_directory);
+  return {JoinPath(above, "plugins"), JoinPath(above, "lib/millrace/plugins")};
+}
+
+Result<std::string> FindPlugin(Env& env, const std::string& plugin,
+                               const std::string& program_directory) {
+  const auto is_file = [&](const std::string& path) {
+    const Result<FileStat> stat = env.Stat(path);
+    return stat && stat->is_regular;
+  };
+  if (is_file(plugin)) return AbsolutePath(plugin);
+  if (plugin.find('/') != std::string::npos) {
+    // file:///…, or an unsupported URL, which the error names
+    MR_ASSIGN_OR_RETURN(std::string path, AbsolutePath(plugin));
+    if (is_file(path)) return path;
+    return Refuse(kCodePlugin, ErrorCode::kNotFound, StrCat("there is no plugin ", plugin, "."));
+  }
+  const std::string file = plugin.ends_with(".so") ? plugin : plugin + ".so";
+  std::vector<std::string> folders;
+  std::vector<std::string> known;
+  for (const std::string& folder : PluginFolders(program_directory)) {
+    const std::string path = JoinPath(folder, file);
+    if (is_file(path)) return path;
+    const Result<std::vector<std::string>> names = env.ListDirectory(folder);
+    if (!names) continue;
+    folders.push_back(folder);
+    for (const std::string& name : *names) {
+      if (name.ends_with(".so")) known.push_back(name.substr(0, name.size() - 3));
+    }
+  }
+  const std::string_view near = Nearest(plugin, known);
+  return Refuse(
+      kCodePlugin, ErrorCode::kNotFound,
+      StrCat("there is no plugin '", plugin, "' here",
+             folders.empty() ? std::string() : StrCat(" or in ", Join(folders, ", ")), ".",
+             near.empty() ? std::string(" Give its path, for instance ./build/wordcount.so.")
+                          : StrCat(" Did you mean ", near, "?")));
+}
+
+Result<PluginInfo> ParsePluginInfo(std::string_view text, int64_t file_unix_ms) {
+  try {
+    PluginInfo info;
+    info.json = text;
+    info.build.file_unix_ms = file_unix_ms;
+    const Json document = Json::parse(text);
+    const Json abi = document.value("abi", Json::object());
+    info.build.abi_major = abi.value("major", 0u);
+    info.build.abi_minor = abi.value("minor", 0u);
+    info.build.build_id = document.value("build_id", "");
+    info.flags = abi.value("flags", info.flags);
+    for (const Json& job : document.at("jobs")) info.jobs.push_back(ReadJob(job));
+    return info;
+  } catch (const Json::exception& error) {
+    return Fail(ErrorCode::kInternal,
+                StrCat("mrtask describe printed something unexpected: ", error.what()));
+  }
+}
+
+bool PluginInfo::HasFlag(std::string_view flag) const {
+  return std::find(flags.begin(), flags.end(), flag) != flags.end();
+}
+
+std::string TellUnoptimized(const PluginInfo& info, std::string_view path) {
+  if (info.HasFlag("optimized")) return "";
+  return StrCat(BaseName(path),
+                " was built without optimisation, so it takes about four times the CPU time. Build "
+                "it with -O2, or with CMAKE_BUILD_TYPE=Release");
+}
+
+Result<PluginInfo> DescribePlugin(const PluginCopy& plugin, Sanitized sanitized) {
+  const std::string& path = plugin.source();
+  MR_ASSIGN_OR_RETURN(const std::string program, SiblingProgram("mrtask"));
+  MR_ASSIGN_OR_RETURN(const std::string copy, plugin.path());
+  std::vector<std::string> command = {program,        "describe", copy, "--name",
+                                      BaseName(path), "--source", path, "--json"};
+  if (sanitized == Sanitized::kAccept) command.emplace_back("--sanitized");
+  const Result<CapturedRun> ran = RunCaptured(command, kDescribeTimeout);
+  if (!ran && ran.error().code == ErrorCode::kTimeout) {
+    return Refuse(
+        kCodePlugin, ErrorCode::kInvalidArgument,
+        StrCat(path, " did not load within ", kDescribeTimeout.count(),
+               " s. Does the constructor of a global object wait for something, or loop?"));
+  }
+  if (!ran) return Fail(ran.error());
+  const CapturedRun& run = *ran;
+  if (run.exit_code == 0 && !Trim(run.out).empty()) {
+    return ParsePluginInfo(run.out, plugin.file_unix_ms());
+  }
+  std::string text(Trim(run.err));
+  for (const std::string_view prefix : {"mrtask: ", "mrsubmit: "}) {
+    if (text.starts_with(prefix)) text.erase(0, prefix.size());
+  }
+  if (run.exit_code >= 128) {
+    const bool loaded = !Trim(run.out).empty();  // the description is complete
+    text = StrCat(path, " crashed while it was being ", loaded ? "unloaded" : "loaded", " (signal ",
+                  run.exit_code - 128, "). Does a ", loaded ? "destructor" : "constructor",
+                  " of a global object fail?", text.empty() ? "" : "\n", text);
+  }
+  if (text.empty() && run.exit_code == 0)
+    text = StrCat(
+        path, " called exit() while it was being loaded: a global object must not end the process");
+  if (text.empty())
+    text = StrCat(path, " cannot be used as a plugin (mrtask exit code ", run.exit_code, ")");
+  if (text.ends_with(']')) return Fail(ErrorCode::kInvalidArgument, text);
+  return Refuse(kCodePlugin, ErrorCode::kInvalidArgument, text);
+}
+
+wire::PluginBuild BuildOf(const PluginInfo& info, const PluginJob& job) {
+  wire::PluginBuild build = info.build;
+  build.contract = job.contract;
+  build.unoptimized = !info.HasFlag("optimized");
+  return build;
+}
+
+Result<const PluginJob*> ChooseJob(const PluginInfo& info, const PluginReference& reference) {
+  std::vector<std::string> names;
+  for (const PluginJob& job : info.jobs) {
+    if (job.name == reference.job) return &job;
+    names.push_back(job.name);
+  }
+  if (reference.job.empty() && info.jobs.size() == 1) return &info.jobs.front();
+  if (reference.job.empty()) {
+    return Refuse(
+        kCodeNoJobNamed, ErrorCode::kInvalidArgument,
+        StrCat(reference.plugin, " holds ", info.jobs.size(), " jobs (", Join(names, ", "),
+               "); say which one: ", reference.plugin, ":", names.empty() ? "JOB" : names.front()));
+  }
+  const std::string_view near = Nearest(reference.job, names);
+  return Refuse(
+      kCodeNoJobNamed, ErrorCode::kInvalidArgument,
+      StrCat(reference.plugin, " has no job '", reference.job, "' (it has ", Join(names, ", "),
+             ").", near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+}
+
+Result<std::map<std::string, std::string>> CheckParams(const PluginJob& job,
+                                                       const std::vector<std::string>& params) {
+  std::map<std::string, std::string> given;
+  for (const std::string& text : params) {
+    const size_t equals = text.find('=');
+    if (equals == std::string::npos || equals == 0) {
+      return Refuse(kCodeParameter, ErrorCode::kInvalidArgument,
+                    StrCat("'-P ", text, "' lacks its value; write -P NAME=VALUE."));
+    }
+    given[text.substr(0, equals)] = text.substr(equals + 1);
+  }
+  std::map<std::string, std::string> complete;
+  std::vector<std::string> missing;
+  for (const ParamInfo& param : job.params) {
+    const auto it = given.find(param.name);
+    if (it == given.end()) {
+      if (param.default_value)
+        complete[param.name] = *param.default_value;
+      else
+        missing.push_back(param.name);
+      continue;
+    }
+    const std::string wanted = WantedForm(param.type, it->second);
+    if (!wanted.empty()) {
+      return Refuse(kCodeParameterValue, ErrorCode::kInvalidArgument,
+                    StrCat("parameter '", param.name, "' of ", job.name, " is '", it->second,
+                           "', which is not ", wanted, "."));
+    }
+    complete[param.name] = it->second;
+    given.erase(it);
+  }
+  // Report the unknown name first: it may be the missing one, misspelt.
+  if (!given.empty()) return UnknownParam(job, given.begin()->first);
+  if (!missing.empty()) {
+    return Refuse(kCodeParameter, ErrorCode::kInvalidArgument,
+                  StrCat(job.name, " needs the parameter", missing.size() > 1 ? "s " : " ",
+                         Join(missing, ", "), "; give it with -P ", missing.front(), "=VALUE."));
+  }
+  return complete;
+}
+
+Status CheckSideFiles(const PluginJob& job, const wire::JobConfig& config) {
+  if (job.side_files.empty()) return {};
+  std::vector<std::string> names;
+  for (const SideFileInfo& file : job.side_files) names.push_back(file.name);
+  // Report the unknown name first: it may be the missing one, misspelt.
+  for (const auto& [name, path] : config.side_files) {
+    if (config.stages > 0 || std::find(names.begin(), names.end(), name) != names.end()) continue;
+    const std::string_view near = Nearest(name, names);
+    return Refuse(
+        kCodeSideFile, ErrorCode::kInvalidArgument,
+        StrCat("side file '", name, "' is not one of ", job.name, "'s (", Join(names, ", "), ").",
+               near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+  }
+  for (const SideFileInfo& file : job.side_files) {
+    if (!file.required || config.side_files.contains(file.name)) continue;
+    return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                  StrCat(job.name, " needs the side file ", file.name,
+                         file.help.empty() ? "" : StrCat(" (", file.help, ")"),
+                         "; give it with -f ", file.name, "=PATH."));
+  }
+  return {};
+}
+
+}  // namespace mr::submit

@@ -1,0 +1,218 @@
+#include "coordinator/core/live/task_pool.h"
+
+#include <gtest/gtest.h>
+
+#include "test/unit/coordinator/support/one_job.h"
+
+namespace mr::coordinator {
+namespace {
+
+using std::chrono::milliseconds;
+using test::OneJob;
+using Fit = TaskPool::Fit;
+
+constexpr TaskId kFinish{OneJob::kId, Phase::kFinish, 0};
+
+std::optional<TaskId> Next(const TaskPool& pool) {
+  return pool.NextPending([](const TaskId&) { return Fit::kWell; });
+}
+
+Attempt FailedBeforeTheRestart(uint32_t number) {
+  Attempt attempt;
+  attempt.id = {OneJob::Map(0), number, 1};
+  attempt.state = wire::AttemptState::kFailed;
+  return attempt;
+}
+
+class TaskPoolTest : public testing::Test {
+ protected:
+  void Abort(const AttemptId& attempt, std::optional<Time> retry_at = std::nullopt) {
+    pool_.End(attempt, wire::AttemptState::kAborted, "aborted", 5, retry_at);
+  }
+  wire::TaskState StateOf(const TaskId& task) const { return pool_.At(task).state; }
+
+  OneJob one_{2, 1};
+  const WorkerId a_ = one_.AddWorker("a"), b_ = one_.AddWorker("b");
+  TaskPool& pool_ = one_.run().pool;
+};
+
+TEST_F(TaskPoolTest, NextPending_MapsFirstThenReducesAndTheFinishTaskAtTheEnd) {
+  EXPECT_EQ(Next(pool_), OneJob::Map(0));
+  const AttemptId first = one_.Start(OneJob::Map(0), a_), second = one_.Start(OneJob::Map(1), a_);
+  one_.CompleteMap(first);
+  EXPECT_EQ(Next(pool_), std::nullopt) << "the reduce needs both maps";
+  one_.CompleteMap(second);
+  EXPECT_EQ(Next(pool_), OneJob::Reduce(0));
+  pool_.Stop();
+  pool_.OpenFinish();
+  EXPECT_EQ(Next(pool_), kFinish);
+}
+
+TEST_F(TaskPoolTest, Queue_KeepsTheTaskPendingUntilItsAttemptBegins) {
+  const Now now = one_.clock.Read();
+  const AttemptId queued = pool_.Queue(OneJob::Map(0), one_.worker(a_).ref(), "a", now).id;
+  EXPECT_EQ(StateOf(OneJob::Map(0)), wire::TaskState::kPending);
+  EXPECT_EQ(Next(pool_), OneJob::Map(1)) << "no other worker may run it";
+  EXPECT_EQ(pool_.running_count(Phase::kMap), 0u);
+  EXPECT_EQ(pool_.attempt_count(), 1u);
+  one_.Start(OneJob::Map(1), a_);
+  EXPECT_FALSE(pool_.NoneWaits(Phase::kMap));
+  pool_.Begin(queued, now);
+  EXPECT_EQ(StateOf(OneJob::Map(0)), wire::TaskState::kRunning);
+  EXPECT_EQ(pool_.running_count(Phase::kMap), 2u);
+  EXPECT_TRUE(pool_.NoneWaits(Phase::kMap));
+}
+
+TEST_F(TaskPoolTest, Queue_AnAttemptThatIsReturnedIsNoRetry) {
+  const auto queue = [&] {
+    return pool_.Queue(OneJob::Map(0), one_.worker(a_).ref(), "a", one_.clock.Read()).id;
+  };
+  Abort(queue());
+  EXPECT_EQ(Next(pool_), OneJob::Map(0));
+  Abort(one_.Start(OneJob::Map(0), a_));
+  EXPECT_EQ(pool_.retried_count(Phase::kMap), 0u);
+  Abort(queue());
+  EXPECT_EQ(pool_.retried_count(Phase::kMap), 0u);
+  pool_.Begin(queue(), one_.clock.Read());
+  EXPECT_EQ(pool_.retried_count(Phase::kMap), 1u);
+  EXPECT_EQ(pool_.queued_count(), 0u);
+}
+
+TEST(TaskPool, NextPending_PrefersAGoodFitAmongTheFirst64) {
+  const TaskPool pool(OneJob::kId, 1, 100, 0);
+  const auto next = [&](uint32_t good) {
+    return pool.NextPending([&](const TaskId& task) {
+      return task.index == good ? Fit::kWell : task.index == 3 ? Fit::kPoorly : Fit::kNotAtAll;
+    });
+  };
+  EXPECT_EQ(next(63), OneJob::Map(63));
+  EXPECT_EQ(next(64), OneJob::Map(3));
+  EXPECT_EQ(pool.NextPending([](const TaskId&) { return Fit::kNotAtAll; }), std::nullopt);
+  const auto far = pool.NextPending(
+      [&](const TaskId& task) { return task.index == 7 ? Fit::kFar : Fit::kPoorly; });
+  EXPECT_EQ(far, OneJob::Map(7));
+}
+
+TEST(TaskPool, MayStartEarly_WhenNoMapWaitsAndOneIn20IsCompleted) {
+  OneJob one(40, 1);
+  const WorkerId worker = one.AddWorker("a");
+  const TaskPool& pool = one.run().pool;
+  std::vector<AttemptId> maps;
+  for (uint32_t i = 0; i < 39; ++i) maps.push_back(one.Start(OneJob::Map(i), worker));
+  one.CompleteMap(maps[0]);
+  one.CompleteMap(maps[1]);
+  EXPECT_FALSE(pool.MayStartEarly()) << "a map is waiting";
+  const AttemptId last = one.Start(OneJob::Map(39), worker);
+  EXPECT_TRUE(pool.MayStartEarly());
+  one.run().pool.LoseOutput(maps[1]);
+  one.Start(OneJob::Map(1), worker);
+  EXPECT_FALSE(pool.MayStartEarly()) << "1 in 40 is too few";
+  one.CompleteMap(last);
+  EXPECT_TRUE(pool.MayStartEarly());
+}
+
+TEST_F(TaskPoolTest, End_WithRetryAt_DelaysTheNextAttempt) {
+  const Time now = one_.clock.Read().mono;
+  Abort(one_.Start(OneJob::Map(0), a_), now + milliseconds(100));
+  EXPECT_EQ(Next(pool_), OneJob::Map(1));
+  EXPECT_EQ(pool_.next_deadline(), now + milliseconds(100));
+  pool_.ReleaseDelayed(now + milliseconds(99));
+  EXPECT_FALSE(pool_.MayStart(OneJob::Map(0)));
+  pool_.ReleaseDelayed(now + milliseconds(100));
+  EXPECT_EQ(one_.Start(OneJob::Map(0), b_).number, 1u);
+  EXPECT_EQ(pool_.retried_count(Phase::kMap), 1u);
+}
+
+TEST_F(TaskPoolTest, Backup_TheTaskRunsUntilBothHaveEndedOrOneHasWon) {
+  const WorkerRef b = one_.worker(b_).ref();
+  const AttemptId first = one_.Start(OneJob::Map(0), a_);
+  const AttemptId second = pool_.StartBackup(OneJob::Map(0), b, "b", one_.clock.Read()).id;
+  EXPECT_EQ(pool_.running_count(Phase::kMap), 1u);
+  EXPECT_EQ(pool_.attempt_count(), 2u);
+  Abort(first);
+  EXPECT_EQ(StateOf(OneJob::Map(0)), wire::TaskState::kRunning);
+  Abort(second);
+  EXPECT_EQ(StateOf(OneJob::Map(0)), wire::TaskState::kPending);
+
+  const AttemptId third = one_.Start(OneJob::Map(0), a_);
+  pool_.Complete(pool_.StartBackup(OneJob::Map(0), b, "b", one_.clock.Read()).id, 5);
+  Abort(third);
+  EXPECT_EQ(StateOf(OneJob::Map(0)), wire::TaskState::kCompleted);
+  EXPECT_EQ(pool_.backups_started(Phase::kMap), 2u);
+  EXPECT_EQ(pool_.backups_won(Phase::kMap), 1u);
+  EXPECT_EQ(pool_.retried_count(Phase::kMap), 1u) << "backups are not retries";
+}
+
+TEST_F(TaskPoolTest, Stop_CancelsEverythingButRetriesTheFinishTask) {
+  const AttemptId map = one_.Start(OneJob::Map(0), a_);
+  pool_.Stop();
+  EXPECT_TRUE(pool_.At(map).cancelling);
+  EXPECT_EQ(StateOf(OneJob::Map(1)), wire::TaskState::kCancelled);
+  Abort(map, one_.clock.Read().mono);
+  EXPECT_EQ(StateOf(OneJob::Map(0)), wire::TaskState::kCancelled);
+  EXPECT_EQ(pool_.next_deadline(), std::nullopt);
+  pool_.OpenFinish();
+  Abort(one_.Start(kFinish, a_));
+  EXPECT_TRUE(pool_.MayStart(kFinish));
+}
+
+TEST_F(TaskPoolTest, ChangedSince_EveryChangeIsNewerThanTheVersionBeforeIt) {
+  const TaskPool& pool = pool_;
+  const AttemptId first = one_.Start(OneJob::Map(0), a_), second = one_.Start(OneJob::Map(1), a_);
+  one_.run().Changed();
+  uint64_t seen = pool.job_version();
+  const auto changed = [&] {
+    std::vector<TaskId> tasks;
+    for (const TaskId& task : {OneJob::Map(0), OneJob::Map(1), OneJob::Reduce(0)}) {
+      if (pool.ChangedSince(task, seen)) tasks.push_back(task);
+    }
+    return tasks;
+  };
+  EXPECT_TRUE(changed().empty());
+  pool_.At(first).records_done = 7;
+  EXPECT_EQ(changed(), std::vector{OneJob::Map(0)}) << "before the job has its next version";
+  one_.run().Changed();
+  EXPECT_EQ(changed(), std::vector{OneJob::Map(0)});
+  seen = pool.job_version();
+  EXPECT_TRUE(changed().empty());
+
+  one_.CompleteMap(first);
+  one_.run().Changed();
+  seen = pool.job_version();
+  one_.CompleteMap(second);
+  EXPECT_EQ(changed(), (std::vector{OneJob::Map(1), OneJob::Reduce(0)}))
+      << "the reduce may start now";
+}
+
+TEST(TaskPool, ChangedSince_AVersionOfAnEarlierLife_IsOlderThanEverything) {
+  TaskPool pool(OneJob::kId, 2, 1, 1);
+  pool.BeginVersions(1000);
+  EXPECT_TRUE(std::as_const(pool).ChangedSince(OneJob::Reduce(0), 999));
+  EXPECT_FALSE(std::as_const(pool).ChangedSince(OneJob::Reduce(0), 1000));
+}
+
+TEST(TaskPool, Restore_FillsGapsAndCountsRetries) {
+  TaskPool pool(OneJob::kId, 2, 1, 0);
+  pool.Restore(OneJob::Map(0), {FailedBeforeTheRestart(2)}, false, false);
+  ASSERT_EQ(pool.At(OneJob::Map(0)).attempts.size(), 3u);
+  EXPECT_EQ(pool.At(OneJob::Map(0)).attempts[0].cause,
+            "started before a coordinator restart; its outcome is unknown");
+  EXPECT_EQ(pool.retried_count(Phase::kMap), 2u);
+}
+
+TEST(TaskPool, Adopt_OnlyAnAttemptThatIsNewerThanTheKnownOnes) {
+  TaskPool pool(OneJob::kId, 2, 1, 0);
+  const WorkerRef worker{WorkerId{1}, SessionId{1}};
+  const auto adopt = [&](uint32_t number) {
+    return pool.Adopt({OneJob::Map(0), number, 1}, worker, "a", ManualClock().Read());
+  };
+  pool.Restore(OneJob::Map(0), {FailedBeforeTheRestart(1)}, false, false);
+  EXPECT_FALSE(adopt(1));
+  EXPECT_FALSE(adopt(UINT32_MAX)) << "it would need four billion placeholders";
+  EXPECT_TRUE(adopt(3));
+  EXPECT_FALSE(adopt(4)) << "the task is running";
+  EXPECT_EQ(pool.At(OneJob::Map(0)).Running().at(0)->id.number, 3u);
+}
+
+}  // namespace
+}  // namespace mr::coordinator

@@ -1,0 +1,83 @@
+#include "submit/request/inputs/input_objects.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "submit/request/inputs/input_files.h"
+#include "test/support/memory_store.h"
+
+namespace mr::submit {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class FindObjectsTest : public testing::Test {
+ protected:
+  FindObjectsTest() {
+    for (const char* key :
+         {"a", "logs", "logs/2026/01/x.gz", "logs/2026/02/x.gz", "logs/2026/02/_tmp/y",
+          "logs/2026/empty/", "logs/2027/x.gz", "logs/.old/z", "logs/_SUCCESS", "odd//key", "w*ld"})
+      store_.Write(key, "text");
+  }
+  std::vector<std::string> Find(const std::string& key) {
+    std::vector<std::string> keys;
+    const std::vector<ObjectInfo> objects = FindObjects(store_, key).value();
+    for (const ObjectInfo& object : objects) keys.push_back(object.key);
+    return keys;
+  }
+  test::MemoryStore store_;
+};
+
+TEST_F(FindObjectsTest, Key_IsTheObjectOrADirectory) {
+  EXPECT_THAT(Find("a"), ElementsAre("a"));
+  EXPECT_THAT(Find("logs"), ElementsAre("logs"));
+  EXPECT_THAT(Find("logs/"),
+              ElementsAre("logs/2026/01/x.gz", "logs/2026/02/x.gz", "logs/2027/x.gz"));
+  EXPECT_THAT(Find("logs/2026"), ElementsAre("logs/2026/01/x.gz", "logs/2026/02/x.gz"));
+  EXPECT_THAT(Find("logs/_SUCCESS"), ElementsAre("logs/_SUCCESS"));
+  EXPECT_THAT(Find("log"), ElementsAre());
+  EXPECT_THAT(Find("logs/2026/empty"), ElementsAre());
+  EXPECT_THAT(Find("w*ld"), ElementsAre("w*ld"));  // what exists is no pattern
+}
+
+TEST_F(FindObjectsTest, Patterns_MatchAsInDirectories) {
+  EXPECT_THAT(Find("logs/*/x.gz"), ElementsAre("logs/2027/x.gz"));
+  EXPECT_THAT(Find("logs/*/0?/x.gz"), ElementsAre("logs/2026/01/x.gz", "logs/2026/02/x.gz"));
+  EXPECT_THAT(Find("logs/**/x.gz"),
+              ElementsAre("logs/2026/01/x.gz", "logs/2026/02/x.gz", "logs/2027/x.gz"));
+  EXPECT_THAT(Find("logs/2026/0[12]"), ElementsAre("logs/2026/01/x.gz", "logs/2026/02/x.gz"));
+  EXPECT_THAT(Find("logs/**"),
+              ElementsAre("logs/2026/01/x.gz", "logs/2026/02/x.gz", "logs/2027/x.gz"));
+  EXPECT_THAT(Find("logs/.o*/z"), ElementsAre("logs/.old/z"));
+  EXPECT_THAT(Find("log?"),
+              ElementsAre("logs", "logs/2026/01/x.gz", "logs/2026/02/x.gz", "logs/2027/x.gz"));
+}
+
+TEST_F(FindObjectsTest, Pattern_ListsOnlyWhatBeginsLikeIt) {
+  std::vector<std::string> listed;
+  store_.SetPlan([&](const test::StoreCall& call) {
+    if (call.op == "List") listed.emplace_back(call.key);
+    return test::StoreFault::kNone;
+  });
+  Find("logs/2026/0*/x.gz");
+  EXPECT_THAT(listed, ElementsAre("logs/2026/0"));
+}
+
+TEST_F(FindObjectsTest, ExpandInputs_NotesETagsAndSkipsTheOutput) {
+  const auto env = test::MakeBucketEnv(store_);
+  const auto files = ExpandInputs(*env, {{"s3://b/logs/", "t"}}, "s3://b/logs/2026").value();
+  ASSERT_EQ(files.size(), 1u);
+  EXPECT_EQ(files[0].path, "s3://b/logs/2027/x.gz");
+  EXPECT_EQ(files[0].tag, "t");
+  EXPECT_EQ(files[0].size_bytes, 4u);
+  EXPECT_EQ(files[0].etag, store_.objects().at("logs/2027/x.gz").etag);
+  EXPECT_EQ(files[0].mtime_ns, 0);  // the ETag tells more
+  EXPECT_THAT(ExpandInputs(*env, {{"s3://b/logs/2026", ""}}, "s3://b/logs").error().text,
+              HasSubstr("is in the output directory"));
+  EXPECT_THAT(ExpandInputs(*env, {{"s3://b/none", ""}}).error().text, HasSubstr("does not exist"));
+  EXPECT_THAT(ExpandInputs(*env, {{"s3://b/n*", ""}}).error().text, HasSubstr("matches no file"));
+}
+
+}  // namespace
+}  // namespace mr::submit

@@ -1,0 +1,530 @@
+#include "worker/task/attempt/attempt_runner.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cctype>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <new>
+#include <system_error>
+#include <utility>
+#include <variant>
+
+#include "common/base/location.h"
+#include "common/base/output.h"
+#include "common/base/strings.h"
+#include "common/io/private_files.h"
+#include "common/io/process_use.h"
+#include "common/output/place_mark.h"
+#include "worker/diagnosis/examine_death.h"
+#include "worker/input/record_reader.h"
+#include "worker/map/map_attempt.h"
+#include "worker/output/output_layout.h"
+#include "worker/output/output_writer.h"
+#include "worker/process/limits.h"
+#include "worker/reduce/reduce_attempt.h"
+#include "worker/run/map_result.h"
+#include "worker/run/run_reader.h"
+#include "worker/sandbox/sandbox.h"
+#include "worker/shuffle/run_files.h"
+#include "worker/task/attempt/job_files.h"
+#include "worker/task/attempt/job_user.h"
+#include "worker/task/attempt/side_files.h"
+#include "worker/userjob/host_scope.h"
+#include "worker/userjob/record_gate.h"
+
+namespace mr::worker {
+namespace {
+
+// Counting lines requires reading the file up to the record. A line number in a message is not
+// worth reading more than this.
+constexpr uint64_t kLineCountBytesMax = 2u << 30;
+
+const wire::InputFile* InputNamed(const wire::Assignment& assignment, const std::string& path) {
+  const auto* map = std::get_if<wire::MapWork>(&assignment.work);
+  if (map == nullptr) return nullptr;
+  for (const wire::Split& split : map->splits) {
+    if (split.file.path == path) return &split.file;
+  }
+  return nullptr;
+}
+
+void AddLineNumber(Env& env, const wire::Assignment& assignment, wire::Failure& failure) {
+  const bool text = wire::IsText(assignment.config.input_format);
+  if (!text || failure.input_path.empty() || failure.record_offset > kLineCountBytesMax) return;
+  if (const wire::InputFile* file = InputNamed(assignment, failure.input_path)) {
+    failure.line_no = LineNumberAt(env, *file, failure.record_offset);
+  }
+}
+
+// Whether the system has refused to read or write a file of the engine for this reason.
+bool EndsWithErrno(const wire::Failure& failure, int errno_value) {
+  return failure.cause == wire::FailureCause::kIo &&
+         failure.message.ends_with(std::generic_category().message(errno_value));
+}
+
+// Adds the memory limit and the option that raises it, because a bare bad_alloc names neither.
+void AddMemoryLimit(uint64_t limit_bytes, const wire::Assignment& assignment,
+                    wire::Failure& failure) {
+  if (failure.cause != wire::FailureCause::kMemory) return;
+  failure.message = StrCat(failure.message, ": out of memory; the task's peak was ",
+                           FormatSize(PeakMemoryBytes()), ", its limit is ",
+                           DescribeMemoryLimit(limit_bytes, assignment.config.memory_limit_bytes));
+}
+
+// Nothing is wrong with the worker or its disks, and the file would be too large again.
+void ExplainFileLimit(wire::Failure& failure) {
+  if (!EndsWithErrno(failure, EFBIG)) return;
+  failure.cause = wire::FailureCause::kBadParameter;
+  failure.message = StrCat(failure.message, "; this worker's tasks may write files of up to ",
+                           FormatSize(FileLimit()), " (--task-file-size)");
+}
+
+// Adds what the user needs to understand the failure.
+void AddExplanation(Env& env, const AttemptContext& context, uint64_t memory_limit_bytes,
+                    wire::Failure& failure) {
+  const wire::Assignment& assignment = context.assignment;
+  AddLineNumber(env, assignment, failure);
+  AddMemoryLimit(memory_limit_bytes, assignment, failure);
+  ExplainFileLimit(failure);
+  if (!wire::IsFromUserCode(failure.cause)) return;
+  const std::string program = JoinPath(ProgramDirectory().value_or("."), "mrtask");
+  ExplainThrow(context.thrown_at, program, assignment.config.plugin_name, failure);
+}
+
+wire::Failure Internal(std::string message) {
+  wire::Failure failure;
+  failure.cause = wire::FailureCause::kInternal;
+  failure.message = std::move(message);
+  return failure;
+}
+
+// Whether the attempt was stopped because its gate has let the last record or group through.
+bool HasEnded(const RecordGate* gate, const Attempted<wire::AttemptResult>& result) {
+  return gate != nullptr && gate->ended() && !result &&
+         result.error().cause == wire::FailureCause::kCancelled;
+}
+
+wire::AttemptResult EmptyResult(const wire::Work& work) {
+  if (std::holds_alternative<wire::MapWork>(work)) return wire::MapResult{};
+  return wire::ReduceResult{};
+}
+
+// If user code damaged its own process, returns that as the failure. It explains the attempt's
+// result, whatever that is.
+std::optional<wire::Failure> MisuseOf(const BlackBox& black_box, const AttemptId& attempt,
+                                      const Attempted<wire::AttemptResult>& result) {
+  wire::Failure failure;
+  failure.cause = wire::FailureCause::kBadOutput;
+  if (black_box.forked_came_back.load() != 0) {
+    failure.message =
+        StrCat(PhaseName(attempt.task.phase),
+               "() called fork(), and the child returned from it: end the child with _exit()");
+    return failure;
+  }
+  // On a file that the engine has open, this error means that user code has closed it.
+  if (result || !EndsWithErrno(result.error(), EBADF)) return std::nullopt;
+  failure.message = StrCat("user code closed a file that Millrace had open (",
+                           result.error().message, "): it may close only files that it opened");
+  return failure;
+}
+
+}  // namespace
+
+std::string EnvironmentName(std::string_view prefix, std::string_view name) {
+  std::string out(prefix);
+  for (const char c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    out += std::isalnum(byte) && byte < 0x80 ? static_cast<char>(std::toupper(byte)) : '_';
+  }
+  return out;
+}
+
+void WriteLogLine(const Clock& clock, int level, std::string_view message) {
+  constexpr char kLetters[] = {'D', 'I', 'W', 'E'};
+  const char letter = level >= MR_LOG_DEBUG && level <= MR_LOG_ERROR ? kLetters[level] : '?';
+  const int64_t now_ms = clock.Read().unix_ms;
+  char millis[8];
+  std::snprintf(millis, sizeof millis, ".%03d", static_cast<int>(now_ms % 1000));
+  const std::string line =
+      StrCat(FormatLocalTime(now_ms), millis, " ", std::string(1, letter), "  ", message, "\n");
+  // Flush stdout, so that earlier output of user code comes before this line. Write the line at
+  // once, so that lines of several threads do not mix.
+  std::fflush(stdout);
+  PrintErrorBytes(line);
+}
+
+AttemptRunner::AttemptRunner(Env& env, const Clock& clock, BlackBox& black_box,
+                             wire::TaskHello hello, AttemptLink& link, SealedFile plugin,
+                             FindKeys find_keys)
+    : env_(env),
+      find_keys_(std::move(find_keys)),
+      clock_(clock),
+      black_box_(black_box),
+      hello_(std::move(hello)),
+      link_(link),
+      plugin_(std::move(plugin)) {}
+
+void AttemptRunner::ReachStores(const wire::JobConfig& config) {
+  if (data_env_) return;  // all attempts of this process belong to one job
+  StoreAccess access{config.stores, config.user, find_keys_};
+  access.on_request = [this] { ++store_requests_; };
+  // The attempt is alive while it waits, and `mrsubmit tasks` shows why.
+  access.on_retry = [this](const std::string& why) {
+    ++store_retries_;
+    WriteLogLine(clock_, MR_LOG_WARNING, StrCat(why, "; trying again"));
+    std::snprintf(black_box_.status, sizeof black_box_.status, "waited for %s", why.c_str());
+    black_box_.Beat();
+  };
+  data_env_ = MakeStoreEnv(env_, access);
+  output_env_ = MakeStoreEnv(ForOutputs(env_), access);
+}
+
+void AttemptRunner::CountStoreRequests(wire::Counters& counters) {
+  if (const int64_t requests = store_requests_.exchange(0))
+    counters["mr.store_requests"] = requests;
+  if (const int64_t retries = store_retries_.exchange(0)) counters["mr.store_retries"] = retries;
+}
+
+void AttemptRunner::ResetBlackBox() {
+  black_box_.where = mr_where{};
+  black_box_.where.size = sizeof(mr_where);
+  black_box_.bytes_done = 0;
+  black_box_.bytes_total = 0;
+  black_box_.records_done = 0;
+  black_box_.shuffle_bytes_done = 0;
+  black_box_.input_path[0] = '\0';
+  black_box_.status[0] = '\0';
+  black_box_.excerpt_size = 0;
+  black_box_.record_offset = 0;
+  black_box_.record_size = 0;
+  black_box_.forked_came_back.store(0);
+  black_box_.Beat();
+}
+
+// Sets the working directory of user code. The name of the job's shared directory begins with the
+// job's name, so that it is removed together with the job's other files.
+Status AttemptRunner::EnterWorkdir(const wire::Assignment& assignment,
+                                   const std::string& scratch_dir) {
+  if (assignment.config.workdir == wire::Workdir::kWorkers) return {};
+  std::string directory = scratch_dir;
+  if (assignment.config.workdir == wire::Workdir::kShared) {
+    directory = JoinPath(hello_.scratch_dirs.front(),
+                         JobFileName(assignment.attempt.task.job) + "-workdir");
+    MR_RETURN_IF_ERROR(env_.CreateDirectories(directory));
+  }
+  if (::chdir(directory.c_str()) != 0) return FailErrno(errno, StrCat("cannot enter ", directory));
+  return {};
+}
+
+Status AttemptRunner::PlaceJobFiles(const wire::JobConfig& config, JobId job) {
+  if (hello_.plugin_path.empty() || has_files_ == false) return {};
+  const std::string directory = JoinPath(hello_.scratch_dirs.front(), JobFileName(job) + "-files");
+  if (!has_files_) {
+    const std::string plugin = plugin_.empty() ? hello_.plugin_path : plugin_.path();
+    MR_ASSIGN_OR_RETURN(has_files_, UnpackJobFiles(env_, plugin, directory));
+  }
+  if (!*has_files_) return {};
+  ::setenv("MR_FILES", directory.c_str(), 1);
+  if (config.workdir == wire::Workdir::kWorkers) return {};
+  return LinkJobFiles(env_, directory);
+}
+
+void AttemptRunner::ExportEnvironment(const wire::Assignment& assignment,
+                                      const std::string& scratch_dir) {
+  // Most variables are the same for all attempts, and setting one takes long: the C library
+  // compares all others, and never frees the old value.
+  const auto set = [](const std::string& name, const std::string& value) {
+    const char* const now = std::getenv(name.c_str());
+    if (now == nullptr || value != now) ::setenv(name.c_str(), value.c_str(), 1);
+  };
+  const TaskId& task = assignment.attempt.task;
+  const wire::JobConfig& config = assignment.config;
+  ::umask(config.umask & 0777);  // what user code writes is as private as its user wants
+  for (const auto& [name, value] : config.environment) set(name, value);
+  for (const auto& [name, value] : config.params) set(EnvironmentName("MR_PARAM_", name), value);
+  for (const auto& [name, path] : config.side_files) set(EnvironmentName("MR_SIDE_", name), path);
+  set("MR_JOB", ToString(task.job));
+  set("MR_TASK", ToString(task));
+  set("MR_ATTEMPT", ToString(assignment.attempt));
+  set("MR_PHASE", std::string(PhaseName(task.phase)));
+  set("MR_WORKER", hello_.worker_name);
+  set("MR_SCRATCH", scratch_dir);
+  const bool sandboxed = hello_.sandbox.level != wire::SandboxLevel::kOff;
+  if (sandboxed && !config.environment.contains("TMPDIR")) set("TMPDIR", scratch_dir);
+  if (!config.job_dir.empty()) set("MR_JOB_DIR", config.job_dir);
+  const auto* reduce = std::get_if<wire::ReduceWork>(&assignment.work);
+  if (reduce != nullptr)
+    set("MR_PARTITION", std::to_string(reduce->partition));
+  else
+    ::unsetenv("MR_PARTITION");
+  const auto* map = std::get_if<wire::MapWork>(&assignment.work);
+  if (map != nullptr && !map->splits.empty()) {
+    const wire::Split& first = map->splits.front();
+    set("MR_INPUT_FILE", first.file.path);
+    set("MR_INPUT_OFFSET", std::to_string(first.begin));
+    set("MR_INPUT_SIZE", std::to_string(first.end - first.begin));
+  } else {
+    for (const char* name : {"MR_INPUT_FILE", "MR_INPUT_OFFSET", "MR_INPUT_SIZE"}) ::unsetenv(name);
+  }
+}
+
+// Called before user code is loaded. By then, the output directory exists.
+Attempted<void> AttemptRunner::EnterSandboxOf(const wire::JobConfig& config) {
+  if (in_sandbox_) return {};
+  std::vector<std::string> own = FoldersOf(hello_);
+  for (const std::string& directory : {config.output_dir, config.job_dir}) {
+    if (!directory.empty() && PlaceOf(directory) == Scheme::kFile) own.push_back(directory);
+  }
+  const Status entered = EnterSandbox(hello_.sandbox, own);
+  in_sandbox_ = entered.has_value();
+  if (entered) return {};
+  wire::Failure failure =
+      Internal(StrCat("worker ", hello_.worker_name, " ", entered.error().text));
+  // Otherwise, the worker has promised it.
+  const bool asked = config.sandbox == hello_.sandbox.level;
+  if (asked) failure.cause = wire::FailureCause::kBadParameter;
+  return tl::unexpected(std::move(failure));
+}
+
+Result<std::unique_ptr<AppLibrary>> AttemptRunner::Load(const AttemptContext& context) {
+  PhaseScope scope(black_box_, MR_PHASE_CREATE);  // static constructors are user code
+  const std::string& name = context.assignment.config.plugin_name;
+  if (!plugin_.empty() && !plugin_.allows_code()) {
+    MR_ASSIGN_OR_RETURN(plugin_, plugin_.CopyToDisk(context.scratch_dir));
+  }
+  auto app = AppLibrary::Load(env_, hello_.plugin_path,
+                              name.empty() ? BaseName(hello_.plugin_path) : name, plugin_);
+  if (app) plugin_ = SealedFile();
+  return app;
+}
+
+Attempted<const mr_job_def*> AttemptRunner::FindJob(const AttemptContext& context) {
+  const auto bad_plugin = [&](const Error& error) {
+    wire::Failure failure = FailureOf(error);
+    failure.cause = wire::FailureCause::kBadPlugin;
+    return tl::unexpected(std::move(failure));
+  };
+  if (!app_) {
+    if (auto ready = EnterSandboxOf(context.assignment.config); !ready)
+      return tl::unexpected(std::move(ready).error());
+    auto loaded = Load(context);
+    if (!loaded) return bad_plugin(loaded.error());
+    app_ = std::move(*loaded);
+  }
+  auto job = app_->FindJob(context.assignment.config.job_name);
+  if (!job) return bad_plugin(job.error());
+  return *job;
+}
+
+// Takes over the output of a finished map of an earlier job, if it is still here unchanged. The
+// file stays on its disk, even if this attempt was assigned another one.
+std::optional<wire::MapResult> AttemptRunner::TakeOver(AttemptContext& context,
+                                                       const wire::EarlierOutput& earlier) {
+  const std::string path = FindRunFile(env_, OutputFoldersOf(hello_), earlier.attempt);
+  const Result<FileStat> stat = env_.Stat(path);
+  if (!stat || stat->size_bytes != earlier.result.output_bytes) return std::nullopt;
+  wire::MapResult result = earlier.result;
+  if (result.banded_partitions > 0) {  // only the file knows the size of each partition
+    const auto extents =
+        env_.OpenForRead(path).and_then([](const auto& file) { return ReadRunIndex(*file); });
+    if (!extents || extents->size() != result.banded_partitions) return std::nullopt;
+    SetPartitions(*extents, result);
+  }
+  if (!env_.RenameNoReplace(path, RunFilePath(ParentPath(path), context.assignment.attempt)))
+    return std::nullopt;
+  context.counters = earlier.counters;
+  context.counters["mr.reused_map_tasks"] = 1;
+  context.log(MR_LOG_INFO, StrCat("taking over the output of ", ToString(earlier.attempt)));
+  return result;
+}
+
+// Fails if the output's path leads to another directory than on the submitter's machine.
+Attempted<void> AttemptRunner::FindOutput(const AttemptContext& context) {
+  const wire::JobConfig& config = context.assignment.config;
+  if (has_output_ || SeesOutput(context.outputs(), context.assignment.attempt.task.job, config))
+    return {};
+  wire::Failure failure;
+  failure.cause = wire::FailureCause::kOtherDirectory;
+  failure.message = StrCat(config.output_dir,
+                           " is not the directory that mrsubmit sees: the path is not shared with "
+                           "this worker. Compare them: mrsubmit doctor --paths ",
+                           ParentPath(config.output_mark));
+  return tl::unexpected(std::move(failure));
+}
+
+Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
+  const wire::Assignment& assignment = context.assignment;
+  if (auto found = FindOutput(context); !found) return tl::unexpected(std::move(found).error());
+  if (const auto* finish = std::get_if<wire::FinishWork>(&assignment.work)) {
+    const Status done =
+        FinishJob(context.outputs(), assignment.attempt.task.job, assignment.config, *finish);
+    if (!done) return tl::unexpected(FailureOfOutput(done.error()));
+    RemovePlaceMark(context.outputs(), assignment.config);
+    return wire::AttemptResult(wire::FinishResult{});
+  }
+  // Claim the output directory before any work, so that a job that cannot write its output fails at
+  // once.
+  if (!has_output_ && !assignment.config.output_dir.empty()) {
+    const Status taken = ClaimForJob(context.outputs(), assignment.attempt.task.job,
+                                     assignment.config, assignment.earlier_writers);
+    if (!taken) return tl::unexpected(FailureOfOutput(taken.error()));
+    has_output_ = true;
+  }
+  if (assignment.earlier) {
+    if (auto taken = TakeOver(context, *assignment.earlier))
+      return wire::AttemptResult(std::move(*taken));
+  }
+  auto job = FindJob(context);
+  if (!job) return tl::unexpected(std::move(job).error());
+  if (const auto* map = std::get_if<wire::MapWork>(&assignment.work)) {
+    auto result = RunMapAttempt(context, **job, *map);
+    if (!result) return tl::unexpected(std::move(result).error());
+    return wire::AttemptResult(std::move(*result));
+  }
+  kept_memory_ = Arena(0);
+  FetchOptions fetch;
+  fetch.own_endpoint = hello_.own_endpoint;
+  fetch.own_output_dirs = OutputFoldersOf(hello_);
+  auto result =
+      RunReduceAttempt(context, **job, std::get<wire::ReduceWork>(assignment.work), fetch);
+  if (!result) return tl::unexpected(std::move(result).error());
+  return wire::AttemptResult(std::move(*result));
+}
+
+Attempted<wire::AttemptResult> AttemptRunner::PrepareAndWork(AttemptContext& context) {
+  if (const Status made = MakeFolders(context); !made)
+    return tl::unexpected(FailureOf(made.error()));
+  auto copies = CopySideFiles(context.env, context.assignment.config, hello_.scratch_dirs.front());
+  if (!copies) return tl::unexpected(FailureOf(copies.error()));
+  context.side_copies = std::move(*copies);
+  ExportEnvironment(context.assignment, context.scratch_dir);
+  for (const auto& [name, path] : context.side_copies)
+    ::setenv(EnvironmentName("MR_SIDE_", name).c_str(), path.c_str(), 1);
+  const Status entered = EnterWorkdir(context.assignment, context.scratch_dir);
+  if (!entered) return tl::unexpected(FailureOf(entered.error()));
+  const Status placed =
+      PlaceJobFiles(context.assignment.config, context.assignment.attempt.task.job);
+  if (!placed) return tl::unexpected(FailureOf(placed.error()));
+  try {
+    return Work(context);
+  } catch (const std::bad_alloc&) {
+    wire::Failure failure = Internal("the engine itself (--task-memory sets its share)");
+    failure.cause = wire::FailureCause::kMemory;
+    return tl::unexpected(std::move(failure));
+  } catch (const std::exception& error) {
+    return tl::unexpected(
+        Internal(StrCat("uncaught exception in the engine's own code: ", error.what())));
+  }
+}
+
+AttemptRunner::~AttemptRunner() {
+  for (const auto& [path, mtime_ns] : scratch_folders_) [[maybe_unused]]
+    const Status removed = env_.RemoveDirectory(path);
+}
+
+// The attempts of a process share one directory, which is empty when they begin. File systems need
+// longer than a small task for a new one: ext4 looks at each directory that was removed lately.
+std::string AttemptRunner::ScratchFolder(const AttemptId& attempt, size_t scratch) {
+  if (scratch_name_.empty()) scratch_name_ = ProcessFolderName(attempt);
+  return JoinPath(hello_.scratch_dirs.at(scratch), scratch_name_);
+}
+
+Status AttemptRunner::MakeFolders(const AttemptContext& context) {
+  if (scratch_folders_.contains(context.scratch_dir)) return {};
+  MR_RETURN_IF_ERROR(env_.CreateDirectories(context.scratch_dir));
+  scratch_folders_[context.scratch_dir] = 0;
+  // Without this one, the output goes to the disk.
+  if (!hello_.memory_output_dir.empty()) [[maybe_unused]]
+    const Status in_memory = env_.CreateDirectories(hello_.memory_output_dir);
+  return env_.CreateDirectories(ParentPath(context.map_output_path));
+}
+
+Status AttemptRunner::EmptyScratch(const std::string& path) {
+  constexpr uint32_t kOwnersRights = 0700;
+  // A change sets the kernel's clock as modification time, which stands still for up to 10 ms.
+  constexpr int64_t kClockTickNs = 20'000'000;
+  int64_t& empty_at_ns = scratch_folders_[path];
+  const auto stat = env_.Stat(path);
+  // User code may have changed the rights.
+  const bool sound = stat && (stat->mode & kOwnersRights) == kOwnersRights;
+  if (sound && empty_at_ns != 0 && stat->mtime_ns == empty_at_ns) return {};
+  const auto names = env_.ListDirectory(path);
+  if (sound && names && names->empty()) {
+    const bool settled = clock_.Read().unix_ms * 1'000'000 - stat->mtime_ns > kClockTickNs;
+    empty_at_ns = settled ? stat->mtime_ns : 0;
+    return {};
+  }
+  scratch_folders_.erase(path);
+  return env_.RemoveTree(path);
+}
+
+Status AttemptRunner::AskForCommit(const AttemptId& attempt) {
+  if (black_box_.forked_came_back.load() != 0)
+    return Fail(ErrorCode::kCancelled, "the attempt has already failed");
+  return link_.WaitForCommit(attempt);
+}
+
+wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size_t scratch,
+                                        RecordGate* gate) {
+  wire::AttemptOutcome outcome;
+  outcome.attempt = assignment.attempt;
+  outcome.times.started_unix_ms = clock_.Read().unix_ms;
+  const int64_t cpu_before_ms = CpuMilliseconds();
+  ResetBlackBox();
+  ReachStores(assignment.config);
+  const auto log = [this](int level, std::string_view message) {
+    WriteLogLine(clock_, level, message);
+  };
+  AttemptContext context{assignment,
+                         *data_env_,
+                         black_box_,
+                         hello_.worker_name,
+                         ScratchFolder(assignment.attempt, scratch),
+                         RunFilePath(hello_.map_output_dirs.at(scratch), assignment.attempt),
+                         {},
+                         [&] {
+                           const StageScope waiting(context.stages, wire::Stage::kWait);
+                           return AskForCommit(assignment.attempt);
+                         },
+                         log,
+                         &kept_memory_,
+                         [&](Duration wait) { return link_.NextSources(assignment.attempt, wait); },
+                         [&] { return link_.SourcesFetched(assignment.attempt); },
+                         gate};
+  context.output_env = output_env_.get();
+  if (!hello_.memory_output_dir.empty())
+    context.memory_output_path = RunFilePath(hello_.memory_output_dir, assignment.attempt);
+  Attempted<wire::AttemptResult> result = PrepareAndWork(context);
+  black_box_.where.phase = MR_PHASE_NONE;
+  if (HasEnded(gate, result)) result = EmptyResult(assignment.work);
+  if (auto misuse = MisuseOf(black_box_, assignment.attempt, result))
+    result = tl::unexpected(std::move(*misuse));
+  if (result) {
+    outcome.result = std::move(*result);
+  } else {
+    wire::Failure& failure = result.error();
+    AddExplanation(*data_env_, context, hello_.memory_limit_bytes, failure);
+    const std::string where =
+        failure.function.empty() ? std::string() : StrCat(" in ", failure.function, "()");
+    log(MR_LOG_ERROR,
+        StrCat(failure.type.empty() ? "failed" : failure.type, where, ": ", failure.message));
+    outcome.failure = std::move(failure);
+  }
+  std::fflush(nullptr);  // stdout of user code belongs to this attempt's log
+  if (const Status removed = EmptyScratch(context.scratch_dir); !removed) {
+    log(MR_LOG_WARNING, removed.error().text);
+  }
+  outcome.counters = std::move(context.counters);
+  CountStoreRequests(outcome.counters);
+  outcome.times.ended_unix_ms = clock_.Read().unix_ms;
+  outcome.times.cpu_ms = CpuMilliseconds() - cpu_before_ms;
+  outcome.times.peak_memory_bytes = PeakMemoryBytes();
+  outcome.times.stages = context.stages.Times();
+  outcome.counters["mr.cpu_ms"] += outcome.times.cpu_ms;
+  return outcome;
+}
+
+}  // namespace mr::worker

@@ -1,0 +1,156 @@
+#include "worker/task/attempt/serve.h"
+
+#include <poll.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "common/base/strings.h"
+#include "common/wire/codec.h"
+#include "worker/process/key_board.h"
+#include "worker/process/limits.h"
+#include "worker/process/log_mark.h"
+#include "worker/task/attempt/attempt_runner.h"
+#include "worker/task/attempt/job_user.h"
+
+namespace mr::worker {
+namespace {
+
+// Returns nothing if the link has closed.
+Result<std::optional<wire::ToTask>> NextMessage(FrameSocket& link) {
+  MR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, link.Receive());
+  if (!bytes) return std::nullopt;
+  MR_ASSIGN_OR_RETURN(wire::ToTaskMessage message, wire::Decode<wire::ToTaskMessage>(*bytes));
+  return std::move(message.body);
+}
+
+// Skips updates about map outputs. They can arrive at any time, but only a fetch uses them.
+Result<std::optional<wire::ToTask>> NextOrder(FrameSocket& link) {
+  for (;;) {
+    MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> message, NextMessage(link));
+    if (!message || !std::holds_alternative<wire::SourceUpdate>(*message)) return message;
+  }
+}
+
+class SocketLink final : public AttemptLink {
+ public:
+  explicit SocketLink(FrameSocket& link) : link_(link) {}
+
+  Status WaitForCommit(const AttemptId& attempt) override {
+    MR_RETURN_IF_ERROR(
+        link_.Send(wire::Encode(wire::FromTaskMessage{wire::ReadyToCommit{attempt}})));
+    MR_ASSIGN_OR_RETURN(const std::optional<wire::ToTask> answer, NextOrder(link_));
+    if (!answer)
+      return Fail(ErrorCode::kCancelled, "the worker disconnected before it granted the commit");
+    const auto* granted = std::get_if<wire::CommitGranted>(&*answer);
+    if (granted == nullptr || granted->attempt != attempt) {
+      return Fail(ErrorCode::kFenced,
+                  StrCat("the worker's answer is not the commit of ", ToString(attempt)));
+    }
+    return {};
+  }
+
+  Result<std::optional<wire::SourceUpdate>> NextSources(const AttemptId& attempt,
+                                                        Duration wait) override {
+    bool waited = wait <= Duration::zero();
+    for (;;) {
+      MR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, link_.Next());
+      if (!bytes && waited) return std::nullopt;
+      if (!bytes) {
+        pollfd link{link_.descriptor(), POLLIN, 0};
+        ::poll(&link, 1,
+               static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(wait).count()));
+        waited = true;
+        continue;
+      }
+      MR_ASSIGN_OR_RETURN(wire::ToTaskMessage message, wire::Decode<wire::ToTaskMessage>(*bytes));
+      auto* update = std::get_if<wire::SourceUpdate>(&message.body);
+      if (update == nullptr)
+        return Fail(ErrorCode::kInvalidArgument,
+                    "the worker's message is not an update on map outputs");
+      if (update->attempt == attempt) return std::move(*update);  // others: of ended attempts
+    }
+  }
+
+  Status SourcesFetched(const AttemptId& attempt) override {
+    return link_.Send(wire::Encode(wire::FromTaskMessage{wire::SourcesFetched{attempt}}));
+  }
+
+ private:
+  FrameSocket& link_;
+};
+
+// The task fails at once: this worker will never run it.
+wire::AttemptOutcome Refuse(const wire::Assignment& assignment, const std::string& worker,
+                            const std::string& why) {
+  wire::AttemptOutcome outcome;
+  outcome.attempt = assignment.attempt;
+  outcome.failure.emplace();
+  outcome.failure->cause = wire::FailureCause::kBadParameter;
+  outcome.failure->message = StrCat("worker ", worker, " does not run this job: ", why);
+  return outcome;
+}
+
+}  // namespace
+
+Result<BlackBox*> MapBlackBox(int descriptor) {
+  void* memory =
+      ::mmap(nullptr, sizeof(BlackBox), PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0);
+  if (memory == MAP_FAILED) return FailErrno(errno, "cannot map the black box");
+  return std::construct_at(static_cast<BlackBox*>(memory));
+}
+
+Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& black_box,
+                     const UserRules& users) {
+  MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> first, NextMessage(link));
+  if (!first) return {};
+  auto* hello = std::get_if<wire::TaskHello>(&*first);
+  if (hello == nullptr)
+    return Fail(ErrorCode::kInvalidArgument, "the worker's first message is not a TaskHello");
+  const size_t scratch_count = hello->scratch_dirs.size();
+  if (scratch_count == 0 || hello->map_output_dirs.size() != scratch_count)
+    return Fail(ErrorCode::kInvalidArgument,
+                "the worker's TaskHello does not say where its scratch directories are");
+  const Status ready = BecomeJobUser(env, *hello, users);
+  const std::string worker = hello->worker_name;
+  // Without a plugin, a descriptor belongs to the next message, which may have come at once.
+  SealedFile plugin(hello->plugin_path.empty() ? -1 : link.TakeDescriptor());
+  if (plugin.empty() && !hello->plugin_path.empty())
+    return Fail(ErrorCode::kInvalidArgument, "the worker's TaskHello came without the plugin");
+  if (hello->sandbox.level != wire::SandboxLevel::kOff) LimitResources();
+  LimitMemory(hello->memory_limit_bytes);
+  SocketLink attempt_link(link);
+  LogMarker log(STDERR_FILENO);
+  KeyBoard keys;
+  wire::JobConfig config;  // of the last attempt
+  bool failed = false;     // user code has: it may have damaged this process
+  AttemptRunner runner(env, clock, black_box, std::move(*hello), attempt_link, std::move(plugin),
+                       [&keys](const std::string& profile) { return keys.Find(profile); });
+  for (;;) {
+    MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> message, NextOrder(link));
+    if (!message || std::holds_alternative<wire::TaskGoodbye>(*message)) return {};
+    auto* run = std::get_if<wire::RunAttempt>(&*message);
+    if (run == nullptr)
+      return Fail(ErrorCode::kInvalidArgument, "the worker's message is not an attempt");
+    if (run->ahead > 0 && (failed || !black_box.Begin(run->ahead))) continue;
+    if (run->scratch >= scratch_count)
+      return Fail(ErrorCode::kInvalidArgument,
+                  StrCat("the worker chose scratch directory ", run->scratch,
+                         " (from 0), but there are only ", scratch_count));
+    keys = KeyBoard(link.TakeDescriptor());
+    if (run->same_config) run->assignment.config = std::move(config);
+    wire::AttemptOutcome outcome = ready ? runner.Run(run->assignment, run->scratch)
+                                         : Refuse(run->assignment, worker, ready.error().text);
+    config = std::move(run->assignment.config);
+    failed = outcome.failure.has_value();
+    log.EndAttempt();
+    MR_RETURN_IF_ERROR(
+        link.Send(wire::Encode(wire::FromTaskMessage{wire::AttemptEnded{std::move(outcome)}})));
+  }
+}
+
+}  // namespace mr::worker

@@ -1,0 +1,150 @@
+#include "worker/task/tools/law_run.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "common/wire/codec.h"
+#include "worker/diagnosis/examine_death.h"
+#include "worker/userjob/attempt_context.h"
+#include "worker/userjob/fork_guard.h"
+#include "worker/userjob/throw_site.h"
+
+namespace mr::worker {
+namespace {
+
+constexpr size_t kLawExcerptBytes = 256;
+
+// Of the last exception of user code: see CurrentThrowSite().
+using ThrownAt = std::vector<const void*>;
+
+test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
+  test::Options options;
+  options.params = job.config.params;
+  options.side_files = job.config.side_files;
+  options.job_dir = job.config.job_dir;
+  options.scratch_dir = job.scratch_dir;
+  options.worker_name = "test";
+  options.observer.where = &box.where;
+  options.observer.on_input = [&box](const test::Input& input) {
+    RefuseForkedOff(box);
+    const size_t size = std::min(input.name.size(), sizeof box.input_path - 1);
+    std::memcpy(box.input_path, input.name.data(), size);
+    box.input_path[size] = '\0';
+    box.Beat();
+  };
+  options.observer.on_group = [&box](std::string_view key) {
+    RefuseForkedOff(box);
+    const size_t size = std::min(key.size(), sizeof box.excerpt);
+    std::memcpy(box.excerpt, key.data(), size);
+    box.excerpt_size = static_cast<uint32_t>(size);
+    box.record_size = key.size();
+    box.Beat();
+  };
+  options.observer.on_failure = [&thrown_at] { thrown_at = CurrentThrowSite(); };
+  return options;
+}
+
+uint64_t LineAt(const std::vector<test::Input>& inputs, const std::string& name, uint64_t offset) {
+  const auto input = std::find_if(inputs.begin(), inputs.end(),
+                                  [&](const test::Input& each) { return each.name == name; });
+  if (input == inputs.end()) return 0;
+  const auto begin = input->text.begin();
+  return 1 +
+         static_cast<uint64_t>(std::count(
+             begin, begin + static_cast<ptrdiff_t>(std::min(offset, input->text.size())), '\n'));
+}
+
+wire::Failure FailureIn(const LawJob& job, const test::Failure& failure,
+                        const std::vector<test::Input>& inputs, const BlackBox& box,
+                        const ThrownAt& thrown_at) {
+  wire::Failure result;
+  result.cause = failure.kind < 0 ? wire::FailureCause::kBadOutput : CauseOfKind(failure.kind);
+  result.type = failure.type;
+  result.message = failure.what;
+  result.function = FunctionName(failure.phase);
+  if (failure.phase == MR_PHASE_MAP) {
+    result.at_record = true;
+    result.input_path = FieldText(box.input_path, sizeof box.input_path);
+    result.record_no = failure.record_no;
+    result.record_offset = failure.record_offset;
+    result.record_bytes = failure.record.size();
+    result.excerpt = failure.record.substr(0, kLawExcerptBytes);
+    if (wire::IsText(job.config.input_format))
+      result.line_no = LineAt(inputs, result.input_path, result.record_offset);
+  } else if (failure.phase == MR_PHASE_REDUCE || failure.phase == MR_PHASE_COMBINE) {
+    result.record_bytes = box.record_size;
+    result.excerpt.assign(box.excerpt, box.excerpt_size);
+  }
+  if (!job.program.empty()) ExplainThrow(thrown_at, job.program, job.config.plugin_name, result);
+  return result;
+}
+
+wire::LawFinding ToWire(const LawJob& job, const test::Finding& found,
+                        const std::vector<test::Input>& inputs, const BlackBox& box,
+                        const ThrownAt& thrown_at) {
+  const test::LawText text = test::TextOf(found.law);
+  wire::LawFinding finding;
+  finding.law = text.name;
+  finding.sentence = text.sentence;
+  finding.seed = found.seed;
+  finding.expected = found.expected;
+  finding.got = found.got;
+  finding.expected_run = found.expected_run;
+  finding.got_run = found.got_run;
+  if (found.failure) finding.failure = FailureIn(job, *found.failure, inputs, box, thrown_at);
+  return finding;
+}
+
+// An error that the host itself has thrown: the job wrote torn frames, or memory is used up.
+wire::LawFinding ToWire(const std::exception& error, uint64_t seed) {
+  wire::Failure failure;
+  const bool memory = dynamic_cast<const std::bad_alloc*>(&error) != nullptr;
+  failure.cause = memory ? wire::FailureCause::kMemory : wire::FailureCause::kBadOutput;
+  failure.message = error.what();
+  return CrashFinding(seed, std::move(failure));
+}
+
+}  // namespace
+
+wire::LawFinding CrashFinding(uint64_t seed, wire::Failure failure) {
+  const test::LawText text = test::TextOf(test::Law::kCrash);
+  wire::LawFinding finding;
+  finding.law = text.name;
+  finding.sentence = text.sentence;
+  finding.seed = seed;
+  finding.failure = std::move(failure);
+  return finding;
+}
+
+std::string CheckLaws(const LawJob& job, const std::vector<test::Input>& inputs,
+                      uint64_t first_seed, uint32_t rounds, BlackBox& box) {
+  wire::LawReport report;
+  ThrownAt thrown_at;
+  try {
+    test::Options options = OptionsOf(job, box, thrown_at);
+    options.observer.on_round = [&](uint64_t seed) { box.records_done = seed - first_seed; };
+    test::Laws laws(job.def, std::move(options));
+    const auto found = laws.Check(inputs, first_seed, static_cast<int>(rounds));
+    if (found) report.finding = ToWire(job, *found, inputs, box, thrown_at);
+  } catch (const std::exception& error) {
+    report.finding = ToWire(error, first_seed);
+  }
+  return wire::Encode(report);
+}
+
+std::string RunOnce(const LawJob& job, const std::vector<test::Input>& inputs, BlackBox& box) {
+  wire::LawReport report;
+  ThrownAt thrown_at;
+  try {
+    const test::Result result =
+        test::Driver(job.def, test::PlainRun(OptionsOf(job, box, thrown_at))).run(inputs);
+    if (!result.failure) return "T" + result.sorted_text();
+    report.finding = ToWire(job, {.failure = result.failure}, inputs, box, thrown_at);
+  } catch (const std::exception& error) {
+    report.finding = ToWire(error, 0);
+  }
+  return "F" + wire::Encode(report);
+}
+
+}  // namespace mr::worker
