@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # work, bin, … come from scripts/bench
-# Rows about control: B3, B4 and B7. scripts/bench sources this file.
+# Rows about control: tiny_job, control_plane and recovery. scripts/bench sources this file.
 
 # spawn NAME COMMAND…: starts a daemon in its own process group, which is stopped at the end; sets
 # $spawned.
@@ -68,54 +68,54 @@ stop_cluster() {
   for pid in "${cluster[@]}"; do stop_group "$pid"; done
 }
 
-# ---- B3: a tiny job ------------------------------------------------------------------------------
+# ---- a tiny job ----------------------------------------------------------------------------------
 
-before_B3_cold() { rm -rf "$work/tiny"; }
-B3_cold() { "$bin/mrsubmit" run --no-config -q --local wordcount "$work/one" -o "$work/tiny" </dev/null; }
-before_B3_warm() { rm -rf "$work/tiny"; }
-B3_warm() { "$bin/mrsubmit" run --no-config -q -c "$endpoint" wordcount "$work/one" -o "$work/tiny" </dev/null; }
-B3_mawk() { mawk '{ c[$1]++ } END { for (w in c) print w "\t" c[w] }' "$work/one" >"$work/tiny.mawk"; }
+before_tiny_job_cold() { rm -rf "$work/tiny"; }
+tiny_job_cold() { "$bin/mrsubmit" run --no-config -q --local wordcount "$work/one" -o "$work/tiny" </dev/null; }
+before_tiny_job_warm() { rm -rf "$work/tiny"; }
+tiny_job_warm() { "$bin/mrsubmit" run --no-config -q -c "$endpoint" wordcount "$work/one" -o "$work/tiny" </dev/null; }
+tiny_job_mawk() { mawk '{ c[$1]++ } END { for (w in c) print w "\t" c[w] }' "$work/one" >"$work/tiny.mawk"; }
 
-row_B3() {
+row_tiny_job() {
   local times=$((runs * 4))
   printf 'a' >"$work/one"
-  alternate B3 "$times" cold mawk
+  alternate tiny_job "$times" cold mawk
   start_coordinator
   start_worker w1 --slots 2
-  before_B3_warm
-  B3_warm >/dev/null 2>&1 || stop "B3: no answer from the cluster; see $work/coordinator.log" 1  # uploads the plugin
-  alternate B3 "$times" warm
+  before_tiny_job_warm
+  tiny_job_warm >/dev/null 2>&1 || stop "tiny_job: no answer from the cluster; see $work/coordinator.log" 1  # uploads the plugin
+  alternate tiny_job "$times" warm
   stop_cluster
-  report_value B3 'tiny job, run --local, cold' s cold '<= 0.035'
-  report_value B3 'tiny job, warm cluster' s warm '<= 0.01'
-  report_value B3 '(mawk on the same byte)' s mawk ''
+  report_value tiny_job 'tiny job, run --local, cold' s cold '<= 0.035'
+  report_value tiny_job 'tiny job, warm cluster' s warm '<= 0.01'
+  report_value tiny_job '(mawk on the same byte)' s mawk ''
 }
 
-# ---- B4: many workers ----------------------------------------------------------------------------
+# ---- many workers --------------------------------------------------------------------------------
 
-row_B4() {
+row_control_plane() {
   local workers=1000 tasks=80000 rounds=$(((runs + 1) / 2)) round rate_target='>= 20000' p99_target='<= 0.003' ms
   [[ $size != quick ]] || tasks=10000 rounds=1
   ulimit -n "$(ulimit -Hn)"
   # Each worker has two connections, and each connection needs a descriptor at both ends.
   local room=$((($(ulimit -n | sed 's/unlimited/1000000/') - 100) / 2))
   if ((room < 1)); then
-    stop "B4: this user may have no more than $(ulimit -n) files open; raise the limit (ulimit -Hn), 2100 are enough"
+    stop "control_plane: this user may have no more than $(ulimit -n) files open; raise the limit (ulimit -Hn), 2100 are enough"
   elif ((room < workers)); then  # the targets do not apply to this load
     workers=$room rate_target='' p99_target=''
-    say "B4: $workers workers only, not judged: this user may have no more than $(ulimit -n) files open (ulimit -Hn)"
+    say "control_plane: $workers workers only, not judged: this user may have no more than $(ulimit -n) files open (ulimit -Hn)"
   fi
   for ((round = 1; round <= rounds; ++round)); do
     # First at full speed, with short tasks in queues and one at a time; then at half of that.
-    load B4 rate "$workers" "$tasks" 0 1 0 64
-    load B4 single "$workers" "$tasks" 0 1 0 0
-    ms=$(awk -v workers="$workers" 'END { printf "%d", 2000 * workers / $1 }' "$work/samples/B4.single.tasks")
-    load B4 paced "$workers" $((tasks / 2)) "$ms" 1 0 0
+    load control_plane rate "$workers" "$tasks" 0 1 0 64
+    load control_plane single "$workers" "$tasks" 0 1 0 0
+    ms=$(awk -v workers="$workers" 'END { printf "%d", 2000 * workers / $1 }' "$work/samples/control_plane.single.tasks")
+    load control_plane paced "$workers" $((tasks / 2)) "$ms" 1 0 0
   done
-  report_value B4 "no-op tasks, $workers workers" tasks/s rate.tasks "$rate_target"
-  report_value B4 '  one at a time' tasks/s single.tasks ''
-  report_value B4 'assignment at half that rate, p99' s paced.p99 "$p99_target"
-  report_value B4 '  and the rate that was reached' tasks/s paced.tasks ''
+  report_value control_plane "no-op tasks, $workers workers" tasks/s rate.tasks "$rate_target"
+  report_value control_plane '  one at a time' tasks/s single.tasks ''
+  report_value control_plane 'assignment at half that rate, p99' s paced.p99 "$p99_target"
+  report_value control_plane '  and the rate that was reached' tasks/s paced.tasks ''
 }
 
 # load ROW CANDIDATE ARGUMENT…: runs the load against a fresh coordinator.
@@ -133,7 +133,7 @@ generate() {
   sample "$1" "$2.p99" "$(awk '{ printf "%.6f", $3 / 1000 }' <<<"$figures")"
 }
 
-# ---- B7: recovery --------------------------------------------------------------------------------
+# ---- recovery ------------------------------------------------------------------------------------
 
 # Finds the task process that has a file open whose path contains $2; sets $task.
 find_task() {
@@ -150,12 +150,12 @@ find_task() {
 wait_task() {
   local deadline=$((${EPOCHREALTIME/./} + 30000000))
   until find_task any "${slow##*/}" && [[ $task != "$1" ]]; do
-    ((${EPOCHREALTIME/./} < deadline)) || { tail -n 20 "$work"/*.log >&2; stop "B7: no task runs again" 1; }
+    ((${EPOCHREALTIME/./} < deadline)) || { tail -n 20 "$work"/*.log >&2; stop "recovery: no task runs again" 1; }
   done
 }
 seconds_since() { awk -v us=$((${EPOCHREALTIME/./} - $1)) 'BEGIN { printf "%.6f", us / 1e6 }'; }
 
-row_B7() {
+row_recovery() {
   local round from process lease=2 rounds=$runs
   [[ $size == full ]] || rounds=1
   need_text
@@ -164,7 +164,7 @@ row_B7() {
   slow=$work/slow-input
   for round in {1..256}; do cat "$text" 2>/dev/null || break; done | head -c $((512 << 20)) >"$slow"
   for ((round = 1; round <= rounds; ++round)); do
-    say "B7: run $round of $rounds"
+    say "recovery: run $round of $rounds"
     start_coordinator --worker-timeout ${lease}s
     start_worker "w1-$round" --slots 1
     start_worker "w2-$round" --slots 1
@@ -174,14 +174,14 @@ row_B7() {
     from=${EPOCHREALTIME/./}
     kill -KILL "$task"
     wait_task "$task"
-    sample B7 task "$(seconds_since "$from")"
+    sample recovery task "$(seconds_since "$from")"
     # A new job after the coordinator's death: the time includes all of its tasks, up to the result.
     from=${EPOCHREALTIME/./}
     restart_coordinator --worker-timeout ${lease}s
     rm -rf "$work/tiny"
     "$bin/mrsubmit" run --no-config -q -c "$endpoint" wordcount "$work/one" -o "$work/tiny" </dev/null >/dev/null ||
-      stop "B7: no result after the coordinator's death; see $work/coordinator.log" 1
-    sample B7 coordinator "$(seconds_since "$from")"
+      stop "recovery: no result after the coordinator's death; see $work/coordinator.log" 1
+    sample recovery coordinator "$(seconds_since "$from")"
     rm -rf "$work/tiny"
     # Kill the worker that runs the task, with all its processes, as if its host had died.
     # The task may have been restarted together with the coordinator, so find its process again.
@@ -193,13 +193,13 @@ row_B7() {
     from=${EPOCHREALTIME/./}
     pkill -KILL -s "$host" || true
     wait_task "$task"
-    sample B7 host "$(seconds_since "$from")"
+    sample recovery host "$(seconds_since "$from")"
     # A graceful stop would wait for the job.
     for process in "${cluster[@]}"; do [[ -z $process ]] || kill -KILL -- "-$process" 2>/dev/null || true; done
     rm -rf "$work/state" "$work/slow"
   done
   rm -f "$slow"
-  report_value B7 'killed mrtask: task runs again' s task '< 0.1'
-  report_value B7 "killed host, lease $lease s: again" s host "< $((lease + 1))"
-  report_value B7 'killed coordinator: a new job done' s coordinator '< 2'
+  report_value recovery 'killed mrtask: task runs again' s task '< 0.1'
+  report_value recovery "killed host, lease $lease s: again" s host "< $((lease + 1))"
+  report_value recovery 'killed coordinator: a new job done' s coordinator '< 2'
 }

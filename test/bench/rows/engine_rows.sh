@@ -148,14 +148,14 @@ compare_with_engines() {
   local engine sorting=()
   for engine in "$@"; do [[ $engine == dask || $engine == ray ]] || sorting+=("$engine"); done
   need_text
-  compare_engines P1 "word count, $(megabytes "$text") MB" count "$text" "$@"
+  compare_engines engines_word_count "word count, $(megabytes "$text") MB" count "$text" "$@"
   ((${#sorting[@]})) || return 0
   need_records
-  compare_engines P2 "sort of 100-byte records, $(megabytes "$records") MB" sort "$records" "${sorting[@]}"
+  compare_engines engines_sort "sort of 100-byte records, $(megabytes "$records") MB" sort "$records" "${sorting[@]}"
 }
 megabytes() { echo $(($(stat -c %s "$1") / 1000000)); }
 
-# Prints the results in Markdown, for docs/benchmarks.md.
+# Prints the results in Markdown, for docs/PERFORMANCE.md.
 print_engine_tables() {
   local i j row what unit engine name ratio previous='' ours theirs ratios
   for ((i = 0; i < ${#results[@]}; i += ${#engine_measures[@]})); do
@@ -167,11 +167,14 @@ print_engine_tables() {
       ratios+=" $ratio |"
     done
     if [[ $row != "$previous" ]]; then
-      printf '\n| %s | wall | processor | memory | wall ratio | processor ratio | memory ratio |\n' "${what%: *}"
-      printf '|---|---|---|---|---|---|---|\n| Millrace |%s | | |\n' "$ours"
+      printf '\n| %s | wall | CPU | memory | wall ratio | CPU ratio | memory ratio | runs | spread of wall |\n' "${what%: *}"
+      cat "$work/samples/$row".ours.*.wall >"$work/samples/$row.all"
+      printf '|---|---|---|---|---|---|---|---|---|\n| Millrace |%s | | | %s | %s |\n' "$ours" \
+        "$(runs_of "$row" all)" "$(spread_of "$row" all s)"
       previous=$row
     fi
-    printf '| %s |%s%s\n' "$name" "$theirs" "$ratios"
+    engine=${engine%.*}.wall
+    printf '| %s |%s%s %s | %s |\n' "$name" "$theirs" "$ratios" "$(runs_of "$row" "$engine")" "$(spread_of "$row" "$engine" s)"
   done
   printf '\n%s\n' "$(date +%F); $(describe_run)"
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # work, bin, … come from scripts/bench
-# The row about a replicated coordinator: B9. scripts/bench sources this file.
+# The row about a replicated coordinator: failover. scripts/bench sources this file.
 
 # start_group: starts three members and two workers; sets $members (pids by number) and $endpoint.
 start_group() {
@@ -30,7 +30,7 @@ start_member() {
     [[ ! -s $file ]] || return 0
     sleep 0.05
   done
-  stop "B9: member $node does not start: $(tail -3 "$work/member-$node.log")" 1
+  stop "failover: member $node does not start: $(tail -3 "$work/member-$node.log")" 1
 }
 # Sets $leader and $term.
 find_leader() {
@@ -41,7 +41,7 @@ find_leader() {
     term=$(sed -nE 's/.*"term": ?([0-9]+).*/\1/p' <<<"$status" | head -1)
     [[ -z $leader ]] || return 0
   done
-  stop "B9: no leader" 1
+  stop "failover: no leader" 1
 }
 # Succeeds if an attempt that was assigned in a later term than $1 writes its output.
 assigned_after() {
@@ -56,7 +56,7 @@ assigned_after() {
 await_assignment_after() {
   local deadline=$((${EPOCHREALTIME/./} + 60000000))
   until assigned_after "$1"; do
-    ((${EPOCHREALTIME/./} < deadline)) || stop "B9: no task was handed out after term $1" 1
+    ((${EPOCHREALTIME/./} < deadline)) || stop "failover: no task was handed out after term $1" 1
     sleep 0.002
   done
 }
@@ -77,20 +77,20 @@ fail_over() {
     for ((page = RANDOM % (large / 4096); page >= 0; --page)); do read -r -u "$pages" _; done # at any point of it
   fi
   killed=$leader
-  ! assigned_after "$term" || stop "B9: the leader has changed by itself" 1
+  ! assigned_after "$term" || stop "failover: the leader has changed by itself" 1
   begun=${EPOCHREALTIME/./}
   kill -KILL -- "-${members[killed]}"
   await_assignment_after "$term"
-  sample B9 "$1" "$(seconds_since "$begun")"
+  sample failover "$1" "$(seconds_since "$begun")"
   if [[ $1 == busy ]]; then
-    wait "$submission" || stop "B9: the submission was lost: $(tail -1 "$work/submission.log")" 1
+    wait "$submission" || stop "failover: the submission was lost: $(tail -1 "$work/submission.log")" 1
     exec {pages}<&-
   fi
   start_member "$killed"
   "$bin/mrsubmit" kill --no-config -q -c "$endpoint" "$job" >/dev/null 2>&1 </dev/null || true
 }
 
-row_B9() {
+row_failover() {
   local count seconds=5 times=$((runs * 4)) rounds=$runs round figures name outputs=0 large=500000
   local -a members
   [[ $size != quick ]] || seconds=2 times=2 rounds=1 large=50000
@@ -98,30 +98,30 @@ row_B9() {
     for ((round = 1; round <= rounds; ++round)); do
       rm -rf "$work/replicas" && mkdir "$work/replicas"
       figures=$("$peers/replica_bench" "$count" "$seconds" "$work/replicas" 2>"$work/replica_bench.log") ||
-        stop "B9: replica_bench failed: $(tail -3 "$work/replica_bench.log")" 1
-      sample B9 "rate$count" "$(awk '{ print $1 }' <<<"$figures")"
-      sample B9 "lone$count" "$(awk '{ printf "%.6f", $3 / 1000 }' <<<"$figures")"
+        stop "failover: replica_bench failed: $(tail -3 "$work/replica_bench.log")" 1
+      sample failover "rate$count" "$(awk '{ print $1 }' <<<"$figures")"
+      sample failover "lone$count" "$(awk '{ printf "%.6f", $3 / 1000 }' <<<"$figures")"
     done
   done
   # Enough work for one round.
   for ((round = 0; round < 40; ++round)); do cat "$root"/data/kjv/*.txt; done >"$work/group-input"
   start_group
   for ((round = 1; round <= times; ++round)); do
-    say "B9: fail-over $round of $times"
+    say "failover: fail-over $round of $times"
     fail_over idle
   done
   stop_cluster
   for ((round = 1; round <= times; ++round)); do
-    say "B9: fail-over during a submission, $round of $times"
+    say "failover: fail-over during a submission, $round of $times"
     rm -rf "$work"/state-* "$work"/cluster-*.json "$work"/group-out-*
     start_group
     fail_over busy
     stop_cluster
   done
   for count in 1 3 5; do
-    report_value B9 "proposals of 200 bytes, members: $count" entries/s "rate$count" ''
-    report_value B9 '  time until a single one is agreed on' s "lone$count" ''
+    report_value failover "proposals of 200 bytes, members: $count" entries/s "rate$count" ''
+    report_value failover '  time until a single one is agreed on' s "lone$count" ''
   done
-  report_value B9 'leader SIGKILL to the next assignment' s idle '<= 0.7'
-  report_value B9 "  while $large inputs are submitted" s busy '<= 0.7'
+  report_value failover 'leader SIGKILL to the next assignment' s idle '<= 0.7'
+  report_value failover "  while $large inputs are submitted" s busy '<= 0.7'
 }

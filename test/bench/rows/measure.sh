@@ -7,6 +7,24 @@
 results=()   # row|what|unit|ours candidate|peer candidate|peer's name|ratio or value|target|met
 pids=()      # process groups started by rows
 
+# Each row's name, and its id: the field "row" of the JSON, which is accepted as an argument too.
+row_names=(word_count sort tiny_job control_plane shuffle spill recovery small_files failover replay web_pages s3 tiny_tasks)
+declare -A row_ids=(
+  [word_count]=B1 [sort]=B2 [tiny_job]=B3 [control_plane]=B4 [shuffle]=B5 [spill]=B6 [recovery]=B7 [small_files]=B8
+  [failover]=B9 [replay]=B10 [web_pages]=B11 [s3]=B12 [tiny_tasks]=B13 [engines_word_count]=P1 [engines_sort]=P2
+)
+
+# Prints the name of the row that has the name or id $1; returns 1 if there is no such row.
+find_row() {
+  local name
+  for name in "${row_names[@]}"; do
+    [[ $1 == "$name" || $1 == "${row_ids[$name]}" ]] || continue
+    echo "$name"
+    return 0
+  done
+  return 1
+}
+
 # Shows the current step: on a terminal, as one line that is overwritten; otherwise, as a new line.
 say() {
   if [[ -t 2 ]]; then printf '\r\033[K%s' "$*" >&2; else printf '%s\n' "$*" >&2; fi
@@ -121,28 +139,43 @@ with_unit() {
     else printf "%.3g %s", value, unit }'
 }
 
+runs_of() { wc -l <"$work/samples/$1.$2"; }
+
+# spread_of ROW CANDIDATE UNIT: prints the smallest and the largest sample.
+spread_of() {
+  local sorted
+  mapfile -t sorted < <(sort -g "$work/samples/$1.$2")
+  echo "$(with_unit "${sorted[0]}" "$3") to $(with_unit "${sorted[-1]}" "$3")"
+}
+
 print_table() {
   local line row what unit ours peer name number target met ours_text peer_text previous=''
+  local count ours_spread peer_spread
+  local format='%-13s %-38s %14s %4s  %-30s  %-28s %14s  %-30s %7s  %-10s %s\n'
   [[ ! -t 2 ]] || printf '\r\033[K' >&2
-  printf '\n%-4s %-34s %10s  %-28s %10s %7s  %-10s %s\n' row work ours peer "peer's" ratio target met
+  # shellcheck disable=SC2059  # one format for the heading and the lines
+  printf "\n$format" row work ours runs spread peer "peer's" spread ratio target met
   for line in "${results[@]}"; do
     IFS='|' read -r row what unit ours peer name number target met <<<"$line"
-    ours_text='' peer_text=''
-    [[ -z $ours ]] || ours_text=$(with_unit "$(median_of "$row" "$ours")" "$unit")
+    peer_text='' peer_spread=''
+    ours_text=$(with_unit "$(median_of "$row" "$ours")" "$unit")
+    count=$(runs_of "$row" "$ours") ours_spread=$(spread_of "$row" "$ours" "$unit")
     if [[ -n $peer ]]; then
       peer_text=$(with_unit "$(median_of "$row" "$peer")" "$unit")
+      peer_spread=$(spread_of "$row" "$peer" "$unit")
     else
       number=''
       [[ $unit != s || -z $target ]] || target="${target% *} $(with_unit "${target#* }" s)"
     fi
     # Another peer for the same work: do not repeat the work and its figure.
-    if [[ $row$what == "$previous" ]]; then what='' ours_text=''; else previous=$row$what; fi
-    printf '%-4s %-34s %10s  %-28s %10s %7s  %-10s %s\n' \
-      "$row" "$what" "$ours_text" "$name" "$peer_text" "$number" "$target" "$met"
+    if [[ $row$what == "$previous" ]]; then what='' ours_text='' count='' ours_spread=''; else previous=$row$what; fi
+    # shellcheck disable=SC2059
+    printf "$format" "$row" "$what" "$ours_text" "$count" "$ours_spread" "$name" "$peer_text" "$peer_spread" \
+      "$number" "$target" "$met"
   done
   printf '\n%s\n' "$(describe_run)"
 }
-describe_run() { echo "${text_origin:-no text was used}; $runs runs; $(uname -srm), $(nproc) processors; medians."; }
+describe_run() { echo "${text_origin:-no text was used}; $runs runs; $(uname -srm), $(nproc) cores; medians."; }
 
 json_samples() { paste -sd, "$work/samples/$1.$2" | sed 's/^/[/; s/$/]/'; }
 
@@ -152,7 +185,7 @@ write_json() {
     "$size" "$runs" "$(uname -srm)" "$(nproc)" "${text_origin:-}" "$(git -C "$root" describe --always --dirty 2>/dev/null || true)"
   for line in "${results[@]}"; do
     IFS='|' read -r row what unit ours peer name number target met <<<"$line"
-    printf '%s\n{"row":"%s","work":"%s","unit":"%s"' "$comma" "$row" "$what" "$unit"
+    printf '%s\n{"row":"%s","name":"%s","work":"%s","unit":"%s"' "$comma" "${row_ids[$row]}" "$row" "$what" "$unit"
     [[ -z $ours ]] || printf ',"ours":%s,"ours_samples":%s' "$(median_of "$row" "$ours")" "$(json_samples "$row" "$ours")"
     [[ -z $peer ]] || printf ',"peer":%s,"peer_samples":%s,"ratio":%s' \
       "$(median_of "$row" "$peer")" "$(json_samples "$row" "$peer")" "$number"

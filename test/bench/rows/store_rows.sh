@@ -1,16 +1,16 @@
 # shellcheck shell=bash disable=SC2154  # text, runs, work, … come from scripts/bench
-# Rows about data in stores: B12. scripts/bench sources this file.
+# Rows about data in stores: s3. scripts/bench sources this file.
 
-# ---- B12: word count from and to an S3 server on this machine, which takes its part of the processors
+# ---- word count from and to an S3 server on this machine, which takes its part of the processors
 
-B12_s3() { mr_local wordcount s3://box/text -o s3://box/words --overwrite; }
-before_B12_files() { rm -rf "$work/words"; }
-B12_files() { mr_local wordcount "$text" -o "$work/words"; }
+s3_s3() { mr_local wordcount s3://box/text -o s3://box/words --overwrite; }
+before_s3_files() { rm -rf "$work/words"; }
+s3_files() { mr_local wordcount "$text" -o "$work/words"; }
 
-row_B12() {
+row_s3() {
   local server port=$((20000 + RANDOM % 10000))
   server=$(PATH=$PATH:$root/build/tools command -v minio) || {
-    say 'B12 skipped: there is no MinIO; scripts/setup --tests gets it'
+    say 's3 skipped: there is no MinIO; scripts/setup --tests gets it'
     return 0
   }
   need_text
@@ -24,6 +24,6 @@ row_B12() {
     sleep 0.1
   done
   "$build/test/s3_tool" put s3://box/text <"$text"
-  alternate B12 "$runs" s3 files
-  report_ratio B12 'word count, S3 to S3' s3 files 'the same on files' '<= 1.43'
+  alternate s3 "$runs" s3 files
+  report_ratio s3 'word count, S3 to S3' s3 files 'the same on files' '<= 1.43'
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # work, runs, bin, … come from scripts/bench
-# B11: what open pages of a job with 100,000 tasks cost the coordinator. scripts/bench sources this
-# file.
+# The row web_pages: what open pages of a job with 100,000 tasks cost the coordinator.
+# scripts/bench sources this file.
 
 # Prints where the coordinator with this rendezvous file has its pages.
 url_in() { sed -n 's/.*"http": *"\([^"]*\)".*/\1/p' "$1" 2>/dev/null || true; }
@@ -18,7 +18,7 @@ start_pages() {
     [[ -z $page ]] || ! curl -sf --max-time 1 -o "$work/answer" "$page/readyz" || return 0
     sleep 0.05
   done
-  stop "B11: the coordinator does not start: $(tail -3 "$work/pages.log")" 1
+  stop "web_pages: the coordinator does not start: $(tail -3 "$work/pages.log")" 1
 }
 
 # Processor time of a process, in seconds.
@@ -30,8 +30,8 @@ processor_time() {
 time_page() {
   local answer
   answer=$(curl -sfg --max-time 20 -o "$work/answer" -w '%{time_total}' "$page/api/v1/jobs/$2") ||
-    stop "B11: no answer to $2" 1
-  sample B11 "$1" "$answer"
+    stop "web_pages: no answer to $2" 1
+  sample web_pages "$1" "$answer"
 }
 
 # assign CANDIDATE: the rate of tasks while 200 pages are open. They belong to the same coordinator
@@ -42,13 +42,13 @@ assign() {
   http=127.0.0.1:0 start_coordinator --auth none --insecure  # the load generator does not encrypt
   [[ $1 == without ]] || url=$(url_in "$work/cluster.json") job=j1
   spawn viewers "$peers/viewers" "$url" "$job" 200 120
-  generate B11 "$1" 500 "$tasks" 0
+  generate web_pages "$1" 500 "$tasks" 0
   kill -KILL -- "-$spawned"
   stop_group "$coordinator"
   rm -rf "$work/state"
 }
 
-row_B11() {
+row_web_pages() {
   local round seconds=10 rounds=$runs pairs=$((runs * 2)) page pages began before
   local opening=6  # seconds until all pages have shown the job once
   [[ $size != quick ]] || seconds=2 opening=1 rounds=1 pairs=1
@@ -56,24 +56,24 @@ row_B11() {
   start_pages
   time_page first j2/tasks
   for ((round = 1; round <= rounds; ++round)); do
-    say "B11: pages, run $round of $rounds"
+    say "web_pages: pages, run $round of $rounds"
     time_page tasks 'j2/tasks?limit=1000'
     spawn viewers "$peers/viewers" "$page" j2 200 $((seconds + opening))
     sleep "$opening"
     before=$(processor_time "$pages") began=${EPOCHREALTIME/./}
     sleep "$seconds"
-    sample B11 share "$(awk -v a="$before" -v b="$(processor_time "$pages")" -v us=$((${EPOCHREALTIME/./} - began)) \
+    sample web_pages share "$(awk -v a="$before" -v b="$(processor_time "$pages")" -v us=$((${EPOCHREALTIME/./} - began)) \
       'BEGIN { printf "%.4f", (b - a) / (us / 1e6) }')"
     stop_group "$spawned"
   done
   for ((round = 1; round <= pairs; ++round)); do
-    say "B11: tasks with viewers, run $round of $pairs"
+    say "web_pages: tasks with viewers, run $round of $pairs"
     assign without
     assign with
   done
   stop_group "$pages"
-  report_value B11 '200 open pages: share of a processor' '' share '<= 0.05'
-  report_value B11 'page of 1,000 tasks of 100,000' s tasks '<= 0.02'
-  report_value B11 '  and the first question about the job' s first ''
-  report_ratio B11 'no-op tasks while 200 pages are open' with.tasks without.tasks 'pages of another coordinator' '>= 0.97' tasks/s
+  report_value web_pages '200 open pages: share of a core' '' share '<= 0.05'
+  report_value web_pages 'page of 1,000 tasks of 100,000' s tasks '<= 0.02'
+  report_value web_pages '  and the first request for the job' s first ''
+  report_ratio web_pages 'no-op tasks while 200 pages are open' with.tasks without.tasks 'pages of another coordinator' '>= 0.97' tasks/s
 }

@@ -1,4 +1,4 @@
-"""Ray as a peer of row B13 of scripts/bench: ray_tasks.py COUNT
+"""Ray as a peer of the row tiny_tasks of scripts/bench: ray_tasks.py COUNT
 
 Runs COUNT tasks that count the words of one line, with two workers, and prints how many end per second.
 """
