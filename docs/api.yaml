@@ -3,7 +3,7 @@ info:
   title: Millrace
   version: '1'
   description: |
-    What `mrcoordinator` answers over HTTP. Everything is read-only. `mrsubmit --json` prints the
+    The HTTP API of `mrcoordinator`. Everything is read-only. `mrsubmit --json` prints the
     same objects for jobs, tasks, attempts, workers and events; `x-mrsubmit` at the end of this file
     lists what each command prints.
 
@@ -14,7 +14,7 @@ info:
     Later versions may add fields, so ignore those that you do not know. `additionalProperties:
     false` only says that this file names all fields of this version.
 
-    A member of a replicated coordinator that does not lead answers with 307 and the leader's
+    A member of a replicated coordinator that is not the leader returns 307 and the leader's
     address. 503 means: try again after `Retry-After` seconds. If the coordinator has a token, send
     it as `Authorization: Bearer TOKEN`.
 servers:
@@ -73,7 +73,7 @@ paths:
       parameters:
         - name: local
           in: query
-          description: with 1, each member answers for itself, even if it does not lead
+          description: with 1, each member responds itself, even if it is not the leader
           schema: {type: integer, enum: [0, 1]}
           example: 1
       responses:
@@ -166,8 +166,8 @@ paths:
     get:
       summary: one job
       description: |
-        The field `ETag` of the answer is the job's version. With `If-None-Match` or `since`, the
-        answer is 304 if the job has not changed.
+        The response's `ETag` header is the job's version. With `If-None-Match` or `since`, the
+        response is 304 if the job has not changed.
       parameters:
         - {$ref: '#/components/parameters/job'}
         - name: since
@@ -177,7 +177,7 @@ paths:
           example: 0
         - name: wait
           in: query
-          description: how long to wait for a change before the answer is 304; at most 5s
+          description: how long to wait for a change before returning 304; at most 5s
           schema: {type: string}
           example: 1s
       responses:
@@ -392,7 +392,7 @@ paths:
         - {$ref: '#/components/parameters/attempt'}
         - name: offset
           in: query
-          description: the first byte; for the next part, `X-MR-Next-Offset` of the answer before
+          description: the first byte; for the next part, `X-MR-Next-Offset` of the previous response
           schema: {type: integer}
           example: 0
         - name: tail
@@ -444,7 +444,7 @@ paths:
 
   /api/v1/jobs/{job}/histogram:
     get:
-      summary: how a number is spread over tasks
+      summary: the distribution of a value over tasks
       parameters:
         - {$ref: '#/components/parameters/job'}
         - name: what
@@ -475,11 +475,11 @@ paths:
         '200': {description: text, content: {text/plain: {schema: {type: string}}}}
   /healthz:
     get:
-      summary: 200 if the process works; if not, restart it
+      summary: 200 if the process is healthy; if not, restart it
       responses: *text
   /readyz:
     get:
-      summary: 200 if requests to this member make sense now
+      summary: 200 if this member is ready for requests
       responses: *text
 
 components:
@@ -513,7 +513,7 @@ components:
     phase:
       name: phase
       in: query
-      description: without it, maps and reduces; the finish task is only in answers for `finish`
+      description: without it, maps and reduces; the finish task is listed only for `finish`
       schema: {$ref: '#/components/schemas/Phase'}
       example: map
     ran-on:
@@ -545,7 +545,7 @@ components:
     cursor:
       name: cursor
       in: query
-      description: '`next_cursor` of the page before, with otherwise equal parameters'
+      description: '`next_cursor` of the previous page; the other parameters must stay the same'
       schema: {type: string}
 
   responses:
@@ -553,7 +553,7 @@ components:
       description: a parameter is unknown or has a wrong value
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     NotFound:
-      description: there is no such thing (any more)
+      description: the object does not exist, or no longer exists
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Gone:
       description: the job is still known, but not its tasks, which ended too long ago
@@ -692,7 +692,7 @@ components:
         left_behind: {type: string, description: 'what was not cleaned up, and why'}
         links:
           type: object
-          description: addresses of the job's other answers and of its page
+          description: URLs of the job's other resources and of its page
           additionalProperties: {type: string}
     Progress:
       type: object
@@ -869,7 +869,7 @@ components:
         labels: {type: object, additionalProperties: {type: string}}
         sandbox:
           type: object
-          description: what keeps its tasks away from the worker itself
+          description: the mechanisms that isolate tasks from the worker
           additionalProperties: false
           required: [level, active, missing]
           properties:
@@ -1210,7 +1210,7 @@ x-mrsubmit:
         summary: {type: string}
         waiting:
           type: array
-          description: tasks that wait for the same thing
+          description: tasks that wait for the same reason
           items:
             type: object
             additionalProperties: false
