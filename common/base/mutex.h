@@ -60,7 +60,6 @@ class CondVar {
     condition_.wait_for(lock, limit);
     lock.release();  // NOLINT(bugprone-unused-return-value): as above
   }
-  void NotifyOne() { condition_.notify_one(); }
   void NotifyAll() { condition_.notify_all(); }
 
  private:

@@ -43,8 +43,6 @@ class CoordinatorCore {
   // actions.replies; several steps may share one sync.
   Actions Step(Now now, const Event& event);
 
-  // The address of the status page, which the shell knows only after it has created the core.
-  void set_http(std::string url) { core_.options.http = std::move(url); }
   // Adopts from `options` how slots are shared, the limits of jobs, and those of the history. They
   // apply from the next Step on.
   void SetLimits(const CoreOptions& options);

@@ -55,12 +55,6 @@ void LimitAutopsy() {
   ::setrlimit(RLIMIT_AS, &memory);
 }
 
-uint64_t MemoryLimit() {
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_DATA, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return 0;
-  return limit.rlim_cur;
-}
-
 uint64_t FileLimit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return 0;

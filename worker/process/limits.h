@@ -21,8 +21,7 @@ void LimitResources();
 // Limits a process that examines a dead task (autopsy.h) to 256 MiB of address space and 2 s of CPU
 // time.
 void LimitAutopsy();
-uint64_t MemoryLimit();  // as set by LimitMemory; 0 = none
-uint64_t FileLimit();    // the largest file that this process may write (task_start.h); 0 = none
+uint64_t FileLimit();  // the largest file that this process may write (task_start.h); 0 = none
 
 // "256.0 MiB (the job's --memory)": a limit and where it comes from. `asked_bytes`:
 // JobConfig::memory_limit_bytes.
