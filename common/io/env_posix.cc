@@ -14,6 +14,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
@@ -69,21 +70,6 @@ std::string_view KindOfFile(mode_t mode) {
   if (S_ISSOCK(mode)) return "a socket";
   return "a device";
 }
-
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int get() const { return fd_; }
-  int Release() { return std::exchange(fd_, -1); }
-
- private:
-  int fd_;
-};
 
 // Opens every existing file. A path may come from a user, an input list or a crashed task, and may
 // name anything: open() would block on a pipe without a writer, and a terminal would be read. So

@@ -15,6 +15,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
 
@@ -82,22 +83,12 @@ int WaitForExitCode(pid_t pid) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-struct Pipe {
-  std::array<int, 2> ends{-1, -1};
-  ~Pipe() {
-    for (int& end : ends) Close(end);
-  }
-  static void Close(int& end) {
-    if (end >= 0) ::close(end);
-    end = -1;
-  }
-};
-
 // Reads both pipes until both are closed. False at the deadline, or if there is too much output.
 bool Collect(Pipe& out, Pipe& err, CapturedRun& run, Time deadline, size_t max_bytes) {
   for (;;) {
-    std::array<pollfd, 2> polls = {pollfd{out.ends[0], POLLIN, 0}, pollfd{err.ends[0], POLLIN, 0}};
-    if (out.ends[0] < 0 && err.ends[0] < 0) return true;
+    std::array<pollfd, 2> polls = {pollfd{out.read.get(), POLLIN, 0},
+                                   pollfd{err.read.get(), POLLIN, 0}};
+    if (out.read.get() < 0 && err.read.get() < 0) return true;
     const int ready = ::poll(polls.data(), polls.size(), TimeoutMs(deadline));
     if (ready == 0) return false;
     for (size_t i = 0; i < polls.size(); ++i) {
@@ -108,7 +99,7 @@ bool Collect(Pipe& out, Pipe& err, CapturedRun& run, Time deadline, size_t max_b
       if (count > 0 && (i == 0 || text.size() < kErrorTextMax))
         text.append(buffer.data(), static_cast<size_t>(count));
       if (run.out.size() > max_bytes) return false;
-      if (count == 0) Pipe::Close(i == 0 ? out.ends[0] : err.ends[0]);
+      if (count == 0) (i == 0 ? out : err).read.Close();
     }
   }
 }
@@ -180,13 +171,13 @@ Result<CapturedRun> RunCaptured(const std::vector<std::string>& command, Duratio
                                 size_t max_bytes) {
   const Time deadline = std::chrono::steady_clock::now() + timeout;
   Pipe out, err;
-  if (::pipe2(out.ends.data(), O_CLOEXEC) != 0 || ::pipe2(err.ends.data(), O_CLOEXEC) != 0) {
+  if (!out.Open() || !err.Open()) {
     return FailErrno(errno, StrCat("cannot start ", command.front()));
   }
   MR_ASSIGN_OR_RETURN(const pid_t pid,
-                      Spawn(command, {-1, out.ends[1], err.ends[1]}, /*inherits=*/false));
-  Pipe::Close(out.ends[1]);
-  Pipe::Close(err.ends[1]);
+                      Spawn(command, {-1, out.write.get(), err.write.get()}, /*inherits=*/false));
+  out.write.Close();
+  err.write.Close();
   CapturedRun run;
   const bool complete = Collect(out, err, run, deadline, max_bytes);
   if (!complete) ::kill(pid, SIGKILL);

@@ -14,6 +14,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/log_text.h"
 #include "common/base/output.h"
 #include "common/base/strings.h"
@@ -35,38 +36,11 @@ constexpr Duration kStackTime = std::chrono::seconds(4);  // the crash handler t
 constexpr size_t kLiveOutputBytes = 128u << 10;
 constexpr size_t kLastOutputBytes = 16u << 20;  // more than a pipe can hold
 
-// One end of a pipe, or another descriptor.
-class Descriptor {
- public:
-  explicit Descriptor(int number = -1) : number_(number) {}
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&&) = delete;
-  ~Descriptor() { Close(); }
-  int number() const { return number_; }
-  void Close() {
-    if (number_ >= 0) ::close(number_);
-    number_ = -1;
-  }
-
- private:
-  int number_;
-};
-
-struct Pipe {
-  Descriptor read, write;
-};
-Result<Pipe> MakePipe() {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return FailErrno(errno, "cannot make a pipe");
-  ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
-  return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
-}
-
 // Passes on what is in the pipe now, about `bytes_max` at most.
 void Drain(const Pipe& pipe, size_t bytes_max, const std::function<void(std::string_view)>& take) {
   char buffer[16 << 10];
   for (size_t bytes = 0; bytes < bytes_max;) {
-    const ssize_t got = ::read(pipe.read.number(), buffer, sizeof buffer);
+    const ssize_t got = ::read(pipe.read.get(), buffer, sizeof buffer);
     if (got > 0) {
       take({buffer, static_cast<size_t>(got)});
       bytes += static_cast<size_t>(got);
@@ -91,14 +65,14 @@ void WriteAll(int descriptor, std::string_view text) {
                        ForkedProcess::Output output, int parent) {
   if (!IsolateProcess(parent)) ::_exit(0);
   WatchForks();
-  if (output == ForkedProcess::Output::kKept) ::dup2(log.write.number(), STDOUT_FILENO);
+  if (output == ForkedProcess::Output::kKept) ::dup2(log.write.get(), STDOUT_FILENO);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);  // lines should survive a crash
-  ::dup2(log.write.number(), STDERR_FILENO);
+  ::dup2(log.write.get(), STDERR_FILENO);
   if (LoadedSanitizers() == 0) InstallCrashHandler(box);  // a sanitizer has its own
   LimitMemory(memory_bytes);
   const std::string text = work(box);
   std::fflush(nullptr);
-  WriteAll(answer.write.number(), text);
+  WriteAll(answer.write.get(), text);
   ::_exit(0);
 }
 
@@ -114,9 +88,9 @@ class Listener {
 
   // Returns when the process has written something or has ended, or after kLookEvery.
   void Wait(const Descriptor& process) const {
-    pollfd events[] = {{process.number(), POLLIN, 0},
-                       {answer_pipe_.read.number(), POLLIN, 0},
-                       {log_pipe_.read.number(), POLLIN, 0}};
+    pollfd events[] = {{process.get(), POLLIN, 0},
+                       {answer_pipe_.read.get(), POLLIN, 0},
+                       {log_pipe_.read.get(), POLLIN, 0}};
     ::poll(events, std::size(events), Milliseconds(kLookEvery));
   }
   void Read(size_t bytes_max) {
@@ -172,7 +146,7 @@ bool IsOver(int pid) {
 // Ends a process that has stalled, after its crash handler has recorded the stack.
 void EndStalled(int pid, const Descriptor& process) {
   ::kill(pid, SIGQUIT);
-  pollfd end{process.number(), POLLIN, 0};
+  pollfd end{process.get(), POLLIN, 0};
   if (::poll(&end, 1, Milliseconds(kStackTime)) == 0) ::kill(pid, SIGKILL);
 }
 
@@ -194,8 +168,9 @@ Result<ForkedProcess::End> ForkedProcess::Run(const std::function<std::string(Bl
                                               Duration patience, uint64_t memory_bytes,
                                               Output output) {
   std::construct_at(black_box_);
-  MR_ASSIGN_OR_RETURN(Pipe answer, MakePipe());
-  MR_ASSIGN_OR_RETURN(Pipe log, MakePipe());
+  Pipe answer, log;
+  if (!answer.Open() || !log.Open()) return FailErrno(errno, "cannot make a pipe");
+  for (const Pipe* pipe : {&answer, &log}) ::fcntl(pipe->read.get(), F_SETFL, O_NONBLOCK);
   std::fflush(nullptr);  // otherwise, the copy would print it again
   const int parent = ::getpid();
   const int pid = ::fork();
