@@ -3,3 +3,5 @@ mr_room(mr_common_codec
     zstd.cc
   DEPS mr_common_io mr_common_wire
   PRIVATE BZip2::BZip2 LibLZMA::LibLZMA PkgConfig::LZ4 ZLIB::ZLIB zstd::libzstd_shared)
+# A separate library, so that the HTTP server does not depend on all decompressors.
+mr_room(mr_common_gzip SOURCES gzip_writer.cc DEPS mr_common_base PRIVATE ZLIB::ZLIB)

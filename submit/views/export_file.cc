@@ -1,48 +1,12 @@
 #include "submit/views/export_file.h"
 
-#include <zlib.h>
-
 #include <utility>
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/codec/gzip_writer.h"
 
 namespace mr::submit {
-
-class GzipStream {
- public:
-  GzipStream() {
-    constexpr int kWindowBits = 15 + 16;  // the largest window, and a gzip header
-    constexpr int kMemoryLevel = 8;       // zlib's default
-    ready_ = deflateInit2(&stream_, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kWindowBits, kMemoryLevel,
-                          Z_DEFAULT_STRATEGY) == Z_OK;
-  }
-  ~GzipStream() {
-    if (ready_) deflateEnd(&stream_);
-  }
-  GzipStream(const GzipStream&) = delete;
-  GzipStream& operator=(const GzipStream&) = delete;
-
-  // Compresses `bytes` into `file`. `last`: also writes the end of the stream.
-  Status Write(std::string_view bytes, bool last, WritableFile& file) {
-    if (!ready_) return Fail(ErrorCode::kNoSpace, "not enough memory to compress the file");
-    stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-    stream_.avail_in = static_cast<uInt>(bytes.size());
-    do {
-      char buffer[1u << 16];
-      stream_.next_out = reinterpret_cast<Bytef*>(buffer);
-      stream_.avail_out = sizeof buffer;
-      deflate(&stream_, last ? Z_FINISH : Z_NO_FLUSH);
-      MR_RETURN_IF_ERROR(file.Append({buffer, sizeof buffer - stream_.avail_out}));
-    } while (stream_.avail_out == 0);
-    return {};
-  }
-
- private:
-  z_stream stream_{};
-  bool ready_ = false;
-};
-
 namespace {
 
 Error Taken(const std::string& path) {
@@ -54,7 +18,7 @@ Error Taken(const std::string& path) {
 ExportFile::ExportFile(Env& env, const std::string& path, std::string temporary,
                        std::unique_ptr<WritableFile> file)
     : env_(env), path_(path), temporary_(std::move(temporary)), file_(std::move(file)) {
-  if (path.ends_with(".gz")) gzip_ = std::make_unique<GzipStream>();
+  if (path.ends_with(".gz")) gzip_ = std::make_unique<GzipWriter>();
 }
 
 ExportFile::~ExportFile() {
@@ -77,12 +41,17 @@ Result<std::unique_ptr<ExportFile>> ExportFile::Create(Env& env, const std::stri
   return std::make_unique<ExportFile>(env, path, std::move(temporary), *std::move(file));
 }
 
+Status ExportFile::Compress(std::string_view bytes, bool last) {
+  return gzip_->Write(bytes, last,
+                      [this](std::string_view packed) { return file_->Append(packed); });
+}
+
 Status ExportFile::Append(std::string_view bytes) {
-  return gzip_ ? gzip_->Write(bytes, false, *file_) : file_->Append(bytes);
+  return gzip_ ? Compress(bytes, false) : file_->Append(bytes);
 }
 
 Status ExportFile::Publish() {
-  if (gzip_) MR_RETURN_IF_ERROR(gzip_->Write({}, true, *file_));
+  if (gzip_) MR_RETURN_IF_ERROR(Compress({}, true));
   MR_RETURN_IF_ERROR(file_->Close());
   const Status renamed = env_.RenameNoReplace(temporary_, path_);
   if (!renamed && renamed.error().code == ErrorCode::kAlreadyExists) return Fail(Taken(path_));

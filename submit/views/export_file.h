@@ -9,9 +9,11 @@
 
 #include "common/io/env.h"
 
-namespace mr::submit {
+namespace mr {
+class GzipWriter;
+}
 
-class GzipStream;
+namespace mr::submit {
 
 // One thread. The destructor removes an unfinished file.
 class ExportFile {
@@ -34,11 +36,13 @@ class ExportFile {
   const std::string& temporary() const { return temporary_; }
 
  private:
+  Status Compress(std::string_view bytes, bool last);
+
   Env& env_;
   const std::string path_;
   const std::string temporary_;
   std::unique_ptr<WritableFile> file_;
-  std::unique_ptr<GzipStream> gzip_;  // null: not compressed
+  std::unique_ptr<GzipWriter> gzip_;  // null: not compressed
   bool published_ = false;
 };
 

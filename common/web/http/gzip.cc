@@ -1,15 +1,12 @@
 #include "common/web/http/gzip.h"
 
-#include <zlib.h>
-
 #include "common/base/strings.h"
+#include "common/codec/gzip_writer.h"
 
 namespace mr::http {
 namespace {
 
 constexpr size_t kMinGzipBytes = 1024;
-constexpr int kGzipFormat = 16;  // added to the window's size, this selects gzip instead of zlib
-constexpr int kMemoryLevel = 8;  // zlib's default
 
 }  // namespace
 
@@ -29,20 +26,13 @@ void Compress(Response& response) {
   for (const Field& field : response.fields) {
     if (field.name == "Content-Encoding") return;
   }
-  z_stream stream{};
+  std::string packed;
+  const auto append = [&packed](std::string_view bytes) {
+    packed += bytes;
+    return Status();
+  };
   // The fastest level: one thread serves all clients.
-  if (::deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + kGzipFormat, kMemoryLevel,
-                     Z_DEFAULT_STRATEGY) != Z_OK)
-    return;
-  std::string packed(::deflateBound(&stream, response.body.size()), '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(response.body.data());
-  stream.avail_in = static_cast<uInt>(response.body.size());
-  stream.next_out = reinterpret_cast<Bytef*>(packed.data());
-  stream.avail_out = static_cast<uInt>(packed.size());
-  const bool done = ::deflate(&stream, Z_FINISH) == Z_STREAM_END;
-  packed.resize(packed.size() - stream.avail_out);
-  ::deflateEnd(&stream);
-  if (!done) return;
+  if (!GzipWriter(GzipWriter::kFastestLevel).Write(response.body, true, append)) return;
   response.body = std::move(packed);
   response.fields.push_back({"Content-Encoding", "gzip"});
   response.fields.push_back({"Vary", "Accept-Encoding"});

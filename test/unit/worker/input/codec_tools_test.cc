@@ -7,6 +7,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
+#include "common/codec/gzip_writer.h"
 #include "test/unit/worker/input/input_test_util.h"
 #include "worker/output/compressor.h"
 
@@ -102,6 +103,21 @@ TEST_F(CodecTools, Read_WhatTheTestsWrite) {
   }
 }
 
+TEST_F(CodecTools, GzipWriter_WritesWhatOneCallOfZlibWrites) {
+  for (const int level : {GzipWriter::kFastestLevel, GzipWriter::kDefaultLevel}) {
+    GzipWriter writer(level);
+    std::string out;
+    const GzipWriter::Put put = [&out](std::string_view bytes) {
+      out += bytes;
+      return Status();
+    };
+    ASSERT_TRUE(writer.Write(text_.substr(0, 10'001), false, put).has_value());
+    ASSERT_TRUE(writer.Write(text_.substr(10'001), true, put).has_value());
+    ASSERT_TRUE(writer.Write("", true, put).has_value());
+    EXPECT_TRUE(out == Gzip(text_, level) + Gzip("", level)) << level;
+  }
+}
+
 TEST_F(CodecTools, CompressBgzf_IsReadByGzipAndBgzip) {
   const auto compressor = MakeCompressor(wire::Compression::kBgzf);
   ASSERT_TRUE(compressor.has_value());
@@ -120,6 +136,7 @@ TEST_F(CodecTools, CompressBgzf_IsReadByGzipAndBgzip) {
   const std::string packed = compress(text_, text_.size());
   EXPECT_TRUE(compress(text_, 10'001) == packed) << "only the bytes count";
   EXPECT_EQ(compress("", 1), Bgzf("", 1));
+  EXPECT_TRUE(packed == Bgzf(text_, 65'280));
   Write("out", packed);
   CheckFile("out", wire::Compression::kBgzf);
   EXPECT_TRUE(Run("gzip -dc <out | cmp - in"));
