@@ -105,7 +105,7 @@ class PartSource final : public ByteSource {
 std::unique_ptr<ByteSource> DecompressPart(wire::Compression compression,
                                            std::unique_ptr<ReadableFile> file, uint64_t size,
                                            uint64_t begin, uint64_t end) {
-  CHECK(wire::IsCuttable(compression, wire::InputFormat::kLines));
+  CHECK(wire::HasBlocks(compression));
   auto blocks = compression == wire::Compression::kBgzf ? codec::MakeBgzfReader(*file, size)
                                                         : codec::MakeBzip2Reader(*file, size);
   return std::make_unique<PartSource>(std::move(file), std::move(blocks), size, begin, end);

@@ -1,6 +1,7 @@
 #include "common/options/input_format.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "common/base/strings.h"
@@ -10,16 +11,38 @@ namespace mr {
 namespace {
 
 using wire::InputFormat;
+using Records = InputFormatRow::Records;
+using End = InputFormatRow::End;
+using Cuts = InputFormatRow::Cuts;
 
-// Indexed by InputFormat. Those that end with ':' have a value.
-constexpr std::string_view kFormats[] = {
-    "lines", "blocks", "whole", "fixed:", "csv", "delimited:", "stanzas", "file"};
+// In the order in which messages list the formats.
+constexpr auto kFormats = [] {
+  using enum InputFormat;
+  return std::to_array<InputFormatRow>({
+      {kLines, "lines", Records::kText, End::kLineEnd, Cuts::kCompressed, kLines},
+      {kBlocks, "blocks", Records::kText, End::kLineEnd, Cuts::kCompressed, kLines},
+      {kCsv, "csv", Records::kText, End::kLineEnd, Cuts::kNever, kCsv},
+      {kStanzas, "stanzas", Records::kText, End::kBlankLine, Cuts::kPlain, kStanzas},
+      {kDelimited, "delimited:SEP", Records::kText, End::kDelimiter, Cuts::kPlain, kDelimited},
+      {kWhole, "whole", Records::kNone, End::kNone, Cuts::kNever, kWhole},
+      {kFixed, "fixed:N", Records::kBinary, End::kFixedSize, Cuts::kPlain, kFixed},
+      {kFile, "file", Records::kNone, End::kNone, Cuts::kByCount, kWhole},
+  });
+}();
+static_assert(kFormats.size() == wire::kInputFormatCount);
+
 constexpr size_t kDelimiterBytesMax = 16;
 constexpr std::string_view kEscapes = "0tnr\\";
 constexpr std::string_view kEscaped("\0\t\n\r\\", 5);
 
 tl::unexpected<Error> WrongFormat(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, StrCat("--input-format: ", text));
+}
+
+// "fixed:" for "fixed:100". Text without a colon is returned unchanged.
+std::string_view WithoutValue(std::string_view text) {
+  const size_t colon = text.find(':');
+  return colon == text.npos ? text : text.substr(0, colon + 1);
 }
 
 Result<std::string> Unescape(std::string_view text) {
@@ -82,48 +105,54 @@ Status CheckDelimiter(std::string_view delimiter) {
 
 }  // namespace
 
+const InputFormatRow& FormatRow(InputFormat format) {
+  static constexpr InputFormatRow kUnknown{};
+  const auto row = std::ranges::find(kFormats, format, &InputFormatRow::format);
+  return row == kFormats.end() ? kUnknown : *row;
+}
+
 Status ParseInputFormat(std::string_view text, wire::JobConfig& config) {
-  const auto format =
-      std::find_if(std::begin(kFormats), std::end(kFormats), [&](std::string_view name) {
-        return name.ends_with(':') ? text.starts_with(name) : text == name;
-      });
-  const std::string_view value = text.substr(std::min(text.find(':') + 1, text.size()));
+  const std::string_view name = WithoutValue(text), value = text.substr(name.size());
+  const auto row = std::ranges::find_if(
+      kFormats, [&](const InputFormatRow& known) { return WithoutValue(known.syntax) == name; });
   const Result<uint64_t> bytes = ParseSize(value);
-  const bool fixed = format == std::begin(kFormats) + static_cast<size_t>(InputFormat::kFixed);
-  if (format == std::end(kFormats) || (fixed && (!bytes || *bytes == 0))) {
-    return WrongFormat(StrCat("'", text,
-                              "' is not one of lines, blocks, csv, stanzas, delimited:SEP, whole, "
-                              "fixed:N, file"));
+  const bool fixed = row != kFormats.end() && row->end == End::kFixedSize;
+  if (row == kFormats.end() || (fixed && (!bytes || *bytes == 0))) {
+    std::string all;
+    for (const InputFormatRow& known : kFormats)
+      all += StrCat(all.empty() ? "" : ", ", known.syntax);
+    return WrongFormat(StrCat("'", text, "' is not one of ", all));
   }
-  config.input_format = static_cast<InputFormat>(format - std::begin(kFormats));
+  config.input_format = row->format;
   config.record_bytes = fixed ? *bytes : 0;
   config.delimiter.clear();
-  if (config.input_format != InputFormat::kDelimited) return {};
+  if (row->end != End::kDelimiter) return {};
   MR_ASSIGN_OR_RETURN(config.delimiter, Unescape(value));
   return CheckDelimiter(config.delimiter);
 }
 
 std::string InputFormatText(const wire::JobConfig& config) {
-  const auto index = static_cast<size_t>(config.input_format);
-  if (index >= std::size(kFormats)) return "";
-  std::string text(kFormats[index]);
-  if (config.input_format == InputFormat::kFixed) text += StrCat(config.record_bytes);
+  const InputFormatRow& row = FormatRow(config.input_format);
+  if (row.syntax.empty()) return "";
+  std::string text(WithoutValue(row.syntax));
+  if (row.end == End::kFixedSize) text += StrCat(config.record_bytes);
   return text + Escape(config.delimiter);
 }
 
 Status CheckInputFormat(const wire::JobConfig& config) {
   const InputFormat format = config.input_format;
-  if (static_cast<size_t>(format) >= std::size(kFormats))
+  const InputFormatRow& row = FormatRow(format);
+  if (row.syntax.empty())
     return WrongFormat(StrCat("this version does not know format ", static_cast<int>(format)));
-  if (format == InputFormat::kFixed && config.record_bytes == 0)
+  if (row.end == End::kFixedSize && config.record_bytes == 0)
     return WrongFormat("the size of fixed-size records must be at least 1 byte");
-  if (format == InputFormat::kDelimited) MR_RETURN_IF_ERROR(CheckDelimiter(config.delimiter));
+  if (row.end == End::kDelimiter) MR_RETURN_IF_ERROR(CheckDelimiter(config.delimiter));
   if (config.skip_header > 0 && !HasRecords(format)) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--skip-header leaves out records, but with --input-format ",
                        InputFormatText(config), ", a file is not read in records"));
   }
-  if (config.growing_inputs && !wire::IsText(format)) {
+  if (config.growing_inputs && !IsText(format)) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--growing-inputs reads a file up to its last complete line, but "
                        "--input-format ",
@@ -132,21 +161,27 @@ Status CheckInputFormat(const wire::JobConfig& config) {
   return {};
 }
 
+std::vector<std::string> RecordEnds(const wire::JobConfig& config) {
+  const End end = FormatRow(config.input_format).end;
+  if (end == End::kLineEnd) return {"\n"};
+  if (end == End::kBlankLine) return {"\n\n", "\n\r\n"};
+  if (end == End::kDelimiter) return {config.delimiter};
+  return {};
+}
+
+bool IsCuttable(wire::Compression compression, InputFormat format) {
+  return compression == wire::Compression::kNone ||
+         (wire::HasBlocks(compression) && FormatRow(format).cuts == Cuts::kCompressed);
+}
+
 bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin) {
-  if (!wire::IsCuttable(compression, config.input_format)) return false;
+  if (!IsCuttable(compression, config.input_format)) return false;
   // Only the task that reads the header would know where the data begins. But the first line of a
   // compressed file belongs to the first split, however small that is.
   const bool is_one_line = config.skip_header == 1 && compression != wire::Compression::kNone;
   if (config.skip_header > 0 && !has_data_begin && !is_one_line) return false;
-  switch (config.input_format) {
-    case InputFormat::kWhole:
-    case InputFormat::kCsv:
-      return false;
-    case InputFormat::kFile:
-      return config.splits_per_file > 1;
-    default:
-      return true;
-  }
+  const Cuts cuts = FormatRow(config.input_format).cuts;
+  return cuts == Cuts::kByCount ? config.splits_per_file > 1 : cuts != Cuts::kNever;
 }
 
 }  // namespace mr

@@ -4,11 +4,41 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/result.h"
 #include "common/wire/job.h"
 
 namespace mr {
+
+// What the engine knows about a format without reading a file. To add a format, add its enumerator
+// in common/wire/job.h, a row in input_format.cc, and a reader to the switch in
+// worker/input/record_reader.cc.
+struct InputFormatRow {
+  enum class Records : uint8_t {
+    kNone,  // one call of map() gets the file
+    kBinary,
+    kText,  // the content is checked before it is read, and messages give line numbers
+  };
+  // How the end of a record is found.
+  enum class End : uint8_t { kNone, kLineEnd, kBlankLine, kDelimiter, kFixedSize };
+  // Which files may be cut into several splits.
+  enum class Cuts : uint8_t {
+    kNever,
+    kPlain,       // uncompressed files
+    kCompressed,  // also bgzf and bzip2 files
+    kByCount,     // uncompressed files, into JobConfig::splits_per_file parts
+  };
+
+  wire::InputFormat format;
+  std::string_view syntax;  // the name, or "name:VALUE"
+  Records records;
+  End end;
+  Cuts cuts;
+  wire::InputFormat sampled_as;  // the format whose reader takes samples for the law checks
+};
+// A format that this version does not know gets a row with an empty syntax.
+const InputFormatRow& FormatRow(wire::InputFormat format);
 
 // Sets input_format, record_bytes and delimiter from "lines", "blocks", "csv", "stanzas",
 // "delimited:SEP", "whole", "fixed:N" or "file". SEP may contain \0 \t \n \r \\ and \xHH. Errors:
@@ -20,13 +50,20 @@ std::string InputFormatText(const wire::JobConfig& config);
 // Checks that the format and the options for it fit together. Errors: kInvalidArgument.
 Status CheckInputFormat(const wire::JobConfig& config);
 
-// Whether the engine cuts the files into records. For the others, one call of map() gets the file.
-constexpr bool HasRecords(wire::InputFormat format) {
-  return format != wire::InputFormat::kWhole && format != wire::InputFormat::kFile;
+inline bool HasRecords(wire::InputFormat format) {
+  return FormatRow(format).records != InputFormatRow::Records::kNone;
 }
+inline bool IsText(wire::InputFormat format) {
+  return FormatRow(format).records == InputFormatRow::Records::kText;
+}
+// The byte sequences that end a record, the usual one first. Empty unless the format is text.
+std::vector<std::string> RecordEnds(const wire::JobConfig& config);
 
 // The largest header that --skip-header leaves out of a file that several tasks read.
 inline constexpr uint64_t kHeaderBytesMax = 1u << 20;
+
+// Whether this compression lets several splits share a file of this format.
+bool IsCuttable(wire::Compression compression, wire::InputFormat format);
 
 // Whether several tasks may each read a part of the file. `has_data_begin`: the end of its header
 // is known.

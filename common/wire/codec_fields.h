@@ -74,7 +74,7 @@ constexpr bool IsEnumerator(E value) {
   const auto number = static_cast<unsigned>(value);
   if constexpr (std::is_same_v<E, FailureCause>)
     return number <= 13 || (number >= 20 && number <= 27);
-  if constexpr (std::is_same_v<E, InputFormat>) return number <= 7;
+  if constexpr (std::is_same_v<E, InputFormat>) return number < kInputFormatCount;
   if constexpr (std::is_same_v<E, OnFailure>) return number <= 1;
   if constexpr (std::is_same_v<E, Audit>) return number <= 2;
   if constexpr (std::is_same_v<E, Compression>) return number <= 7;

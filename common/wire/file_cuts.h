@@ -11,11 +11,8 @@
 
 namespace mr::wire {
 
-// Whether several splits may share a file with this compression.
-constexpr bool IsCuttable(Compression compression, InputFormat format) {
-  const bool has_blocks = compression == Compression::kBgzf || compression == Compression::kBzip2;
-  const bool has_lines = format == InputFormat::kLines || format == InputFormat::kBlocks;
-  return compression == Compression::kNone || (has_blocks && has_lines);
+constexpr bool HasBlocks(Compression compression) {
+  return compression == Compression::kBgzf || compression == Compression::kBzip2;
 }
 
 // A record's offset is the number of (decompressed) bytes before it in its file. In a later split

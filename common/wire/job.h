@@ -35,12 +35,7 @@ enum class InputFormat : uint8_t {
   kStanzas = 6,    // one record per group of lines; blank lines separate the groups
   kFile = 7,       // no records: the plugin reads the file itself, wherever it wants
 };
-// True if the file consists of lines. Its content is then checked before it is read, and messages
-// give a record's line number.
-constexpr bool IsText(InputFormat format) {
-  return format != InputFormat::kWhole && format != InputFormat::kFixed &&
-         format != InputFormat::kFile;
-}
+inline constexpr unsigned kInputFormatCount = 8;
 
 // kAuto is valid only as shuffle codec. It means no compression for scratch runs. For map outputs
 // it means no compression while all workers share a host, and lz4 otherwise.

@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "common/json/views.h"
+#include "common/options/input_format.h"
 #include "common/options/version.h"
 #include "common/wire/codec.h"
 #include "submit/local/new_directory.h"
@@ -32,15 +33,10 @@ struct Range {
 
 // Whether a part of the file is enough. Records end with their line, or have a fixed size.
 bool IsCut(const wire::Split& split, const wire::JobConfig& config) {
-  switch (config.input_format) {
-    case wire::InputFormat::kLines:
-    case wire::InputFormat::kBlocks:
-    case wire::InputFormat::kCsv:
-    case wire::InputFormat::kFixed:
-      return split.file.compression == wire::Compression::kNone;
-    default:
-      return false;
-  }
+  using End = InputFormatRow::End;
+  const End end = FormatRow(config.input_format).end;
+  return (end == End::kLineEnd || end == End::kFixedSize) &&
+         split.file.compression == wire::Compression::kNone;
 }
 
 // The end of the line that contains the byte at `from`.
@@ -71,7 +67,7 @@ Result<Range> NeededBytes(Env& env, const wire::CapsuleOrder& order, const wire:
   const wire::JobConfig& config = order.assignment.config;
   if (!IsCut(split, config)) return Range{0, split.file.size_bytes};
   const uint64_t end = EndOfLastRecord(order, split).value_or(split.end);
-  if (!wire::IsText(config.input_format)) return Range{split.begin, end};
+  if (!IsText(config.input_format)) return Range{split.begin, end};
   // Whether a line begins at the split's first byte depends on the byte before it.
   Range range{split.begin - std::min<uint64_t>(split.begin, 1), end};
   if (end == 0) return range;

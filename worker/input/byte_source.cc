@@ -57,7 +57,7 @@ Result<std::unique_ptr<ByteSource>> OpenByteSource(Env& env, const wire::InputFi
   const bool compressed = compression != wire::Compression::kNone;
   if (compressed) opened->AdviseWillNeed(offset, std::min(end, size) - std::min(offset, size));
   if (compressed && (offset > 0 || end < size)) {
-    if (wire::IsCuttable(compression, wire::InputFormat::kLines))
+    if (wire::HasBlocks(compression))
       return DecompressPart(compression, std::move(opened), size, offset, end);
     if (offset > 0) {
       return Fail(ErrorCode::kInvalidArgument,

@@ -19,7 +19,7 @@ struct RecordRange {
 // For compressed files, which have an unknown length, the end is kToTheEnd (byte_source.h).
 
 // If a record certainly begins at range.begin, the buffer of these readers starts there. Otherwise,
-// it starts earlier, by the bytes that tell whether one does: a delimiter, or kStanzaLookBack.
+// it starts earlier, by the bytes that tell whether one does: the longest of RecordEnds().
 // `header`: how many records to leave out, if the range begins with the file's data. For blocks,
 // these are lines.
 std::unique_ptr<RecordReader> MakeLineReader(std::unique_ptr<InputBuffer> buffer, RecordRange range,
@@ -29,18 +29,12 @@ std::unique_ptr<RecordReader> MakeBlockReader(std::unique_ptr<InputBuffer> buffe
 std::unique_ptr<RecordReader> MakeDelimitedReader(std::unique_ptr<InputBuffer> buffer,
                                                   RecordRange range, uint32_t header,
                                                   std::string delimiter);
-constexpr uint64_t kStanzaLookBack = 3;  // "\n\r\n": a line end and a blank line
 std::unique_ptr<RecordReader> MakeStanzaReader(std::unique_ptr<InputBuffer> buffer,
                                                RecordRange range, uint32_t header);
-// The buffer of these readers starts with the first record. A split of `split_bytes` may be only a
-// part of what they read.
+// The buffer of this reader starts with the first record. A split of `split_bytes` may be only a
+// part of what it reads.
 std::unique_ptr<RecordReader> MakeCsvReader(std::unique_ptr<InputBuffer> buffer, RecordRange range,
                                             uint64_t split_bytes, uint32_t header);
-std::unique_ptr<RecordReader> MakeWholeReader(std::unique_ptr<InputBuffer> buffer,
-                                              uint64_t split_bytes);
-std::unique_ptr<RecordReader> MakeFixedReader(std::unique_ptr<InputBuffer> buffer,
-                                              RecordRange range, uint64_t record_bytes,
-                                              uint32_t header);
 
 // Returns the value for Batch::input_bytes: the bytes consumed of the range, or the compressed
 // bytes read.

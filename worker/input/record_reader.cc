@@ -6,7 +6,6 @@
 
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
-#include "common/wire/file_cuts.h"
 #include "worker/input/readers.h"
 #include "worker/input/same_input.h"
 
@@ -121,25 +120,14 @@ uint64_t RoundUp(uint64_t offset, uint64_t record_bytes) {
 // Where reading must start to find the first record of the split (readers.h).
 uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::JobConfig& config) {
   if (file.compression != wire::Compression::kNone) return begin;
-  const auto before = [&](uint64_t bytes) {
-    return begin == file.data_begin ? begin : begin - std::min(begin, bytes);
-  };
-  switch (config.input_format) {
-    case wire::InputFormat::kLines:
-    case wire::InputFormat::kBlocks:
-      return before(1);
-    case wire::InputFormat::kDelimited:
-      return before(config.delimiter.size());
-    case wire::InputFormat::kStanzas:
-      return before(kStanzaLookBack);
-    case wire::InputFormat::kFixed:
-      return RoundUp(begin, config.record_bytes);
-    case wire::InputFormat::kWhole:
-    case wire::InputFormat::kCsv:
-    case wire::InputFormat::kFile:
-      break;
-  }
-  return file.data_begin;
+  const InputFormatRow& format = FormatRow(config.input_format);
+  if (format.cuts == InputFormatRow::Cuts::kNever) return file.data_begin;
+  if (format.end == InputFormatRow::End::kFixedSize) return RoundUp(begin, config.record_bytes);
+  if (begin == file.data_begin) return begin;
+  uint64_t look_back = 0;
+  for (const std::string& end : RecordEnds(config))
+    look_back = std::max<uint64_t>(look_back, end.size());
+  return begin - std::min(begin, look_back);
 }
 
 // The reader for this format.
@@ -160,9 +148,9 @@ Result<std::unique_ptr<RecordReader>> Make(std::unique_ptr<InputBuffer> buffer, 
     case wire::InputFormat::kStanzas:
       return MakeStanzaReader(std::move(buffer), range, header);
     case wire::InputFormat::kFixed:
-      return MakeFixedReader(std::move(buffer), range, config.record_bytes, header);
+      return std::make_unique<FixedReader>(std::move(buffer), range, config.record_bytes, header);
     case wire::InputFormat::kWhole:
-      return MakeWholeReader(std::move(buffer), split_bytes);
+      return std::make_unique<WholeReader>(std::move(buffer), split_bytes);
     case wire::InputFormat::kCsv:
       return MakeCsvReader(std::move(buffer), range, split_bytes, header);
     case wire::InputFormat::kFile:
@@ -179,17 +167,6 @@ uint64_t ConsumedBytes(InputBuffer& buffer, RecordRange range) {
   return std::clamp(buffer.offset(), range.begin, range.end) - range.begin;
 }
 
-std::unique_ptr<RecordReader> MakeWholeReader(std::unique_ptr<InputBuffer> buffer,
-                                              uint64_t split_bytes) {
-  return std::make_unique<WholeReader>(std::move(buffer), split_bytes);
-}
-
-std::unique_ptr<RecordReader> MakeFixedReader(std::unique_ptr<InputBuffer> buffer,
-                                              RecordRange range, uint64_t record_bytes,
-                                              uint32_t header) {
-  return std::make_unique<FixedReader>(std::move(buffer), range, record_bytes, header);
-}
-
 Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::Split& split,
                                                          const wire::JobConfig& config) {
   const wire::InputFormat format = config.input_format;
@@ -204,8 +181,7 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
   const uint64_t data_begin = split.file.data_begin;
   const uint64_t begin = std::clamp(data_begin, split.begin, split.end);
   const uint64_t start = StartOffset(begin, split.file, config);
-  const uint64_t split_end =
-      wire::IsCuttable(split.file.compression, format) ? split.end : kToTheEnd;
+  const uint64_t split_end = IsCuttable(split.file.compression, format) ? split.end : kToTheEnd;
   const CheckInput check = config.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
   MR_ASSIGN_OR_RETURN(auto source, OpenByteSource(env, split.file, start, check, split_end));
   const bool compressed = source->is_decoder();
@@ -218,7 +194,7 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
                        " bytes, which is not a multiple of the record size ", record_bytes));
   }
   const bool whole = format == wire::InputFormat::kWhole;
-  const bool uncut = whole || format == wire::InputFormat::kCsv;
+  const bool uncut = FormatRow(format).cuts == InputFormatRow::Cuts::kNever;
   const bool empty = begin == split.end && !compressed && !whole;
   if (empty || (uncut && split.begin > data_begin))
     return std::make_unique<EmptyReader>(split.end - split.begin);

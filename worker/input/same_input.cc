@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "common/io/file_sample.h"
+#include "common/options/input_format.h"
 
 namespace mr::worker {
 namespace {
@@ -28,13 +29,6 @@ Status CheckSample(const ReadableFile& opened, const wire::InputFile& file) {
                      "machine has another file under that name. Is the directory shared? See: "
                      "mrsubmit doctor --paths ",
                      ParentPath(file.path)));
-}
-
-// What a record of this format ends with.
-std::vector<std::string> EndsOfRecords(const wire::JobConfig& config) {
-  if (config.input_format == wire::InputFormat::kDelimited) return {config.delimiter};
-  if (config.input_format == wire::InputFormat::kStanzas) return {"\n\n", "\n\r\n"};
-  return {"\n"};
 }
 
 // The position behind the last of `ends` in the first `size` bytes; 0 if there is none.
@@ -92,7 +86,7 @@ Result<GrowingEnd> FindGrowingEnd(Env& env, const wire::Split& split, uint64_t e
   MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(split.file.path));
   MR_ASSIGN_OR_RETURN(const FileStat found, file->Stat());
   MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, found, true));
-  MR_ASSIGN_OR_RETURN(const uint64_t complete, FindLastEnd(*file, size, EndsOfRecords(config)));
+  MR_ASSIGN_OR_RETURN(const uint64_t complete, FindLastEnd(*file, size, RecordEnds(config)));
   const bool has_open_record = complete < size && complete >= split.begin && complete < end;
   if (found.size_bytes == size) return GrowingEnd{end, false, has_open_record};
   return GrowingEnd{std::clamp(complete, split.begin, end), has_open_record, false};

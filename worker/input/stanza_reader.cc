@@ -2,7 +2,7 @@
 //
 // Whether a stanza begins at a line depends on the line before it only. A range that begins in the
 // middle of a file therefore starts a few bytes early: enough to see a blank line before its first
-// byte (kStanzaLookBack).
+// byte.
 #include <algorithm>
 #include <utility>
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/options/input_format.h"
 
 namespace mr::worker {
 namespace {
@@ -67,7 +68,7 @@ class GatedReader final : public RecordReader {
   void Reach(const Batch& batch) {
     std::string place =
         StrCat("record ", FormatCount(number_ + 1), " of ", BaseName(split_.file.path));
-    if (gate_.stops() && wire::IsText(format_)) {
+    if (gate_.stops() && IsText(format_)) {
       const uint64_t line = LineNumberAt(env_, split_.file, batch.first_offset);
       if (line > 0) place += StrCat(" line ", FormatCount(line));
     }

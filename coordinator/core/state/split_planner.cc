@@ -69,10 +69,10 @@ constexpr uint64_t DivideUp(uint64_t a, uint64_t b) { return a / b + (a % b > 0 
 // `cuts` may be null: this only finds out whether the step is large enough.
 std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs, uint64_t step,
                           SplitPlan::Cuts* cuts) {
-  if (config.input_format == wire::InputFormat::kFixed)
+  const InputFormatRow& format = FormatRow(config.input_format);
+  if (format.end == InputFormatRow::End::kFixedSize)
     step = std::max(step / config.record_bytes, uint64_t{1}) * config.record_bytes;
-  const bool by_count =
-      config.input_format == wire::InputFormat::kFile && config.splits_per_file > 1;
+  const bool by_count = format.cuts == InputFormatRow::Cuts::kByCount && config.splits_per_file > 1;
   Packer packer(by_count ? 0 : step, cuts);
   const bool fits = inputs.ForEachShape([&](uint32_t input, const FileShape& file) {
     // An empty compressed file lacks its header: the task that reads it reports that.

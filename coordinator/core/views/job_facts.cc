@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/options/input_format.h"
 #include "common/wire/contract.h"
-#include "common/wire/file_cuts.h"
 #include "coordinator/core/state/describe.h"
 #include "coordinator/core/views/explain.h"
 
@@ -197,13 +197,13 @@ uint64_t CounterOf(const JobRun& run, const std::string& name) {
 
 void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   const wire::InputFormat format = job.spec.config.input_format;
-  const bool csv = format == wire::InputFormat::kCsv;
+  const bool uncut = HasRecords(format) && FormatRow(format).cuts == InputFormatRow::Cuts::kNever;
   const InputList& inputs = job.plan.inputs();
   facts.input_bytes = inputs.total_bytes();
   std::optional<uint32_t> largest;
   uint64_t bytes = 0;
   inputs.ForEachShape([&](uint32_t index, const FileShape& file) {
-    const bool is_whole = csv || !wire::IsCuttable(file.compression, format);
+    const bool is_whole = uncut || !IsCuttable(file.compression, format);
     if (is_whole && (!largest || file.size_bytes > bytes)) {
       largest = index;
       bytes = file.size_bytes;
@@ -211,8 +211,7 @@ void FillWholeFile(const JobEntry& job, JobFacts& facts) {
     return true;
   });
   if (!largest) return;
-  facts.whole_file = {
-      {inputs[*largest].path, bytes, wire::IsCuttable(wire::Compression::kBgzf, format)}};
+  facts.whole_file = {{inputs[*largest].path, bytes, IsCuttable(wire::Compression::kBgzf, format)}};
 }
 
 // ---- trouble ------------------------------------------------------------------------------------

@@ -7,7 +7,7 @@
 #include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
-#include "common/wire/file_cuts.h"
+#include "common/options/input_format.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_files.h"
 
@@ -88,7 +88,7 @@ std::string_view GivenCompression(Env& env, const wire::JobSpec& spec) {
 }
 
 Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::string* looks_like) {
-  const bool text = wire::IsText(spec.config.input_format);
+  const bool text = IsText(spec.config.input_format);
   size_t small_files = 0;
   for (wire::InputFile& file : spec.inputs) {
     const bool small = file.size_bytes <= spec.config.split_bytes;
@@ -121,11 +121,11 @@ std::vector<std::string> TellCompression(const wire::JobSpec& spec) {
                       [&](const wire::InputFile& file) { return file.compression == compression; });
     if (count == 0 || compression == wire::Compression::kNone) continue;
     std::string line = StrCat(name, ": ", FormatCounted(static_cast<uint64_t>(count), "file"));
-    if (wire::IsCuttable(compression, format)) {
+    if (IsCuttable(compression, format)) {
       line += ", split like plain text";
     } else {
       line += "; 1 file = 1 task";
-      if (wire::IsCuttable(wire::Compression::kBgzf, format))
+      if (IsCuttable(wire::Compression::kBgzf, format))
         line += "; bgzip FILE makes it splittable, and every gzip reads it";
     }
     lines.push_back(std::move(line));

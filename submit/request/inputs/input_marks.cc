@@ -18,10 +18,10 @@ constexpr size_t kSampledMax = 300;  // each costs a round trip on a network dis
 // Whether several tasks could read the file if they knew where its data begins. Files of stanzas
 // rarely have a header, so it is not worth a search: one task reads them.
 bool NeedsDataBegin(const wire::JobConfig& config, const wire::InputFile& file) {
-  const wire::InputFormat format = config.input_format;
-  const bool has_cheap_ends =
-      format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks ||
-      format == wire::InputFormat::kFixed || format == wire::InputFormat::kDelimited;
+  const InputFormatRow& format = FormatRow(config.input_format);
+  const bool has_cheap_ends = format.cuts != InputFormatRow::Cuts::kNever &&
+                              format.end != InputFormatRow::End::kNone &&
+                              format.end != InputFormatRow::End::kBlankLine;
   return config.skip_header > 0 && has_cheap_ends && file.size_bytes > config.split_bytes &&
          file.compression == wire::Compression::kNone;
 }
@@ -32,10 +32,9 @@ Result<uint64_t> FindDataBegin(const ReadableFile& file, uint64_t size,
                                const wire::JobConfig& config) {
   const uint64_t count = config.skip_header;
   const auto unless_empty = [size](uint64_t begin) { return begin < size ? begin : 0; };
-  if (config.input_format == wire::InputFormat::kFixed)
+  if (FormatRow(config.input_format).end == InputFormatRow::End::kFixedSize)
     return unless_empty(std::min(size / config.record_bytes, count) * config.record_bytes);
-  const std::string end =
-      config.input_format == wire::InputFormat::kDelimited ? config.delimiter : "\n";
+  const std::string end = RecordEnds(config).front();
   std::string head(std::min(size, kHeaderBytesMax), '\0');
   MR_ASSIGN_OR_RETURN(const size_t got, file.ReadAt(0, head));
   head.resize(got);

@@ -17,6 +17,7 @@
 #include "common/base/strings.h"
 #include "common/io/private_files.h"
 #include "common/io/process_use.h"
+#include "common/options/input_format.h"
 #include "common/output/place_mark.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/input/record_reader.h"
@@ -52,7 +53,7 @@ const wire::InputFile* InputNamed(const wire::Assignment& assignment, const std:
 }
 
 void AddLineNumber(Env& env, const wire::Assignment& assignment, wire::Failure& failure) {
-  const bool text = wire::IsText(assignment.config.input_format);
+  const bool text = IsText(assignment.config.input_format);
   if (!text || failure.input_path.empty() || failure.record_offset > kLineCountBytesMax) return;
   if (const wire::InputFile* file = InputNamed(assignment, failure.input_path)) {
     failure.line_no = LineNumberAt(env, *file, failure.record_offset);

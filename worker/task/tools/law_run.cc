@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/options/input_format.h"
 #include "common/wire/codec.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/userjob/attempt_context.h"
@@ -70,7 +71,7 @@ wire::Failure FailureIn(const LawJob& job, const test::Failure& failure,
     result.record_offset = failure.record_offset;
     result.record_bytes = failure.record.size();
     result.excerpt = failure.record.substr(0, kLawExcerptBytes);
-    if (wire::IsText(job.config.input_format))
+    if (IsText(job.config.input_format))
       result.line_no = LineAt(inputs, result.input_path, result.record_offset);
   } else if (failure.phase == MR_PHASE_REDUCE || failure.phase == MR_PHASE_COMBINE) {
     result.record_bytes = box.record_size;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/options/input_format.h"
 #include "worker/input/record_reader.h"
 
 namespace mr::worker {
@@ -9,9 +10,7 @@ namespace {
 
 // What separates the records of a format.
 std::string EndOfRecord(const wire::JobConfig& config) {
-  if (config.input_format == wire::InputFormat::kDelimited) return config.delimiter;
-  if (config.input_format == wire::InputFormat::kStanzas) return "\n\n";
-  return wire::IsText(config.input_format) ? "\n" : "";
+  return IsText(config.input_format) ? RecordEnds(config).front() : "";
 }
 
 // Collects records with the bytes between them, which the reader leaves out: a byte order mark
@@ -55,10 +54,7 @@ class SampledText {
 Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
                                   const wire::InputFile& file, uint64_t bytes_max) {
   wire::JobConfig reading = config;
-  if (config.input_format == wire::InputFormat::kBlocks)
-    reading.input_format = wire::InputFormat::kLines;
-  if (config.input_format == wire::InputFormat::kFile)
-    reading.input_format = wire::InputFormat::kWhole;
+  reading.input_format = FormatRow(config.input_format).sampled_as;
   MR_ASSIGN_OR_RETURN(const std::unique_ptr<RecordReader> reader,
                       RecordReader::Open(env, wire::Split{file, 0, file.size_bytes}, reading));
   SampledText text(reading);

@@ -19,6 +19,15 @@ TEST(InputFormat, TextAndBack) {
   }
 }
 
+TEST(InputFormat, EveryFormatHasARow) {
+  for (unsigned number = 0; number < wire::kInputFormatCount; ++number)
+    EXPECT_NE(FormatRow(static_cast<wire::InputFormat>(number)).syntax, "") << number;
+  wire::JobConfig config;
+  config.input_format = static_cast<wire::InputFormat>(wire::kInputFormatCount);
+  EXPECT_EQ(InputFormatText(config), "");
+  EXPECT_THAT(CheckInputFormat(config).error().text, HasSubstr("does not know"));
+}
+
 TEST(InputFormat, EscapesAreBytes) {
   wire::JobConfig config;
   ASSERT_TRUE(ParseInputFormat(R"(delimited:\0\t\n\r\\\x41 )", config).has_value());

@@ -230,7 +230,7 @@ TEST(GrowingInputs, FileThatGrew_IsReadUpToItsLastCompleteRecord) {
   MemoryEnv env;
   for (const std::string_view format : kFormats) {
     wire::JobConfig config = Format(format);
-    if (!wire::IsText(config.input_format)) continue;
+    if (!IsText(config.input_format)) continue;
     config.growing_inputs = true;
     const std::string text = "one\r\n\r\ntwo|;\n\nthr";
     const Strings all = Expected(text + "ee\n\n", config);
