@@ -1,6 +1,8 @@
 #include "common/web/http/http_message.h"
 
+#define BOOST_BEAST_USE_STD_STRING_VIEW
 #include <algorithm>
+#include <boost/beast/http/basic_parser.hpp>
 #include <charconv>
 
 #include "common/base/strings.h"
@@ -8,18 +10,9 @@
 namespace mr::http {
 namespace {
 
+namespace beast = boost::beast::http;
+
 bool IsControl(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }
-
-bool IsAlphanumeric(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
-// A method or the name of a field (RFC 9110, section 5.6.2).
-bool IsToken(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-    return IsAlphanumeric(c) || std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string::npos;
-  });
-}
 
 std::string LowerCase(std::string_view text) {
   std::string lower(text);
@@ -63,9 +56,8 @@ size_t FindHeadEnd(std::string_view bytes) {
 // Fills path and query. Returns 200, or the status of the refusal.
 int ParseTarget(std::string_view target, Request& request) {
   if (target.size() > kMaxTargetBytes) return 414;
-  const bool is_plain = std::all_of(target.begin(), target.end(),
-                                    [](char c) { return c > 0x20 && c < 0x7f && c != '#'; });
-  if (!target.starts_with('/') || !is_plain) return 400;
+  const auto is_plain = [](char c) { return c > 0x20 && c < 0x7f && c != '#'; };
+  if (!target.starts_with('/') || !std::ranges::all_of(target, is_plain)) return 400;
   const size_t mark = target.find('?');
   std::optional<std::string> path = Unescape(target.substr(0, mark), false);
   if (!path) return 400;
@@ -75,53 +67,52 @@ int ParseTarget(std::string_view target, Request& request) {
   return 200;
 }
 
-// "GET /path HTTP/1.1"
-int ParseRequestLine(std::string_view line, Request& request) {
-  const std::vector<std::string_view> words = Split(line, ' ');
-  if (words.size() != 3 || !IsToken(words[0])) return 400;
-  if (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0")
-    return words[2].starts_with("HTTP/") ? 505 : 400;
-  if (words[0] != "GET" && words[0] != "HEAD") return 405;
-  request.head = words[0] == "HEAD";
-  request.keep_alive = words[2] == "HTTP/1.1";
-  return ParseTarget(words[1], request);
-}
+// Beast checks the syntax of a head. The callbacks fill the request and apply the server's rules.
+struct HeadParser final : beast::basic_parser<true> {
+  using Text = boost::beast::string_view;
+  using Code = boost::beast::error_code;
 
-int ParseField(std::string_view line, Request& request) {
-  if (request.fields.size() == kMaxFields) return 431;
-  const size_t colon = line.find(':');
-  if (colon == std::string_view::npos || !IsToken(line.substr(0, colon))) return 400;
-  const std::string_view value = Trim(line.substr(colon + 1));
-  if (std::any_of(value.begin(), value.end(), [](char c) { return IsControl(c) && c != '\t'; }))
-    return 400;
-  request.fields.push_back({LowerCase(line.substr(0, colon)), std::string(value)});
-  return 200;
-}
-
-// What the fields mean together.
-int CheckFields(Request& request) {
-  const auto hosts = std::count_if(request.fields.begin(), request.fields.end(),
-                                   [](const Field& field) { return field.name == "host"; });
-  if (hosts > 1 || (hosts == 0 && request.keep_alive)) return 400;  // HTTP/1.0 needs no host
-  for (const Field& field : request.fields) {
-    if (field.name == "transfer-encoding") return 405;
-    if (field.name == "content-length" && field.value != "0") return 405;
-    if (field.name == "connection" && LowerCase(field.value).find("close") != std::string::npos)
-      request.keep_alive = false;
+  explicit HeadParser(Request& filled) : request(filled) { header_limit(kMaxHeadBytes); }
+  void on_request_impl(beast::verb, Text method, Text target, int version, Code&) override {
+    request.head = method == "HEAD";
+    request.keep_alive = version == 11;
+    status = request.head || method == "GET" ? ParseTarget(target, request) : 405;
   }
-  return 200;
-}
+  void on_field_impl(beast::field field, Text name, Text value, Code&) override {
+    if (status == 200 && request.fields.size() == kMaxFields) status = 431;
+    if (status == 200) request.fields.push_back({LowerCase(name), std::string(value)});
+    has_body |= field == beast::field::transfer_encoding;
+    has_body |= field == beast::field::content_length && value != "0";
+  }
+  void on_response_impl(int, Text, int, Code&) override {}
+  void on_header_impl(Code&) override {}
+  void on_body_init_impl(const boost::optional<uint64_t>&, Code&) override {}
+  size_t on_body_impl(Text, Code&) override { return 0; }
+  void on_chunk_header_impl(uint64_t, Text, Code&) override {}
+  size_t on_chunk_body_impl(uint64_t, Text, Code&) override { return 0; }
+  void on_finish_impl(Code&) override {}
+
+  Request& request;
+  int status = 200;
+  bool has_body = false;
+};
 
 int ParseHead(std::string_view head, Request& request) {
-  size_t end = head.find("\r\n");
-  int status = ParseRequestLine(head.substr(0, end), request);
-  while (status == 200) {
-    head.remove_prefix(end + 2);
-    end = head.find("\r\n");
-    if (end == 0) return CheckFields(request);
-    status = ParseField(head.substr(0, end), request);
-  }
-  return status;
+  HeadParser parser(request);
+  HeadParser::Code error;
+  parser.put(boost::asio::const_buffer(head.data(), head.size()), error);
+  if (error == beast::error::bad_version)  // the third word of the request line
+    return head.substr(head.find(' ', head.find(' ') + 1)).starts_with(" HTTP/") ? 505 : 400;
+  if (parser.status != 200) return parser.status;
+  if (parser.has_body || error == beast::error::bad_content_length ||
+      error == beast::error::bad_transfer_encoding)
+    return 405;
+  // Beast would join folded lines, which a proxy in front of the server may read differently.
+  if (error || head.find("\n ") != head.npos || head.find("\n\t") != head.npos) return 400;
+  const auto hosts = std::ranges::count(request.fields, "host", &Field::name);
+  if (hosts > 1 || (hosts == 0 && request.keep_alive)) return 400;  // HTTP/1.0 needs no host
+  request.keep_alive = request.keep_alive && parser.keep_alive();
+  return 200;
 }
 
 // A line break in a value would let its author add fields of his own.

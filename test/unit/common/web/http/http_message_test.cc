@@ -97,6 +97,28 @@ TEST(ParseRequest, Malformed_Is400) {
   }
 }
 
+TEST(ParseRequest, BodyFieldsThatTheParserRejects_Are405) {
+  for (const char* fields :
+       {"Content-Length: x\r\n", "Content-Length: 99999999999999\r\n",
+        "Content-Length: 0\r\nContent-Length: 1\r\n",
+        "Content-Length: 0\r\nTransfer-Encoding: chunked\r\n", "Transfer-Encoding: gzip\r\n"})
+    EXPECT_EQ(ParseRequest(With(fields)).status, 405) << fields;
+}
+
+TEST(ParseRequest, CompleteHead_IsNeverIncomplete) {
+  EXPECT_EQ(ParseRequest("GET / X\r\n\r\n").status, 400);
+  EXPECT_EQ(ParseRequest("GET / x HTTP/1.1\r\n\r\n").status, 400);
+  EXPECT_EQ(ParseRequest("GET / HTTP/2\r\n\r\n").status, 505);
+  EXPECT_EQ(ParseRequest(With("A: b\r\n\tc\r\n")).status, 400);
+}
+
+TEST(ParseRequest, HeadOfTheLargestSize_IsAccepted) {
+  const std::string value(kMaxHeadBytes - With("A: \r\n").size(), 'x');
+  EXPECT_EQ(ParseRequest(With("A: " + value + "\r\n")).request.Header("a"), value);
+  EXPECT_EQ(ParseRequest(With("A: " + value + "\r\n")).status, 200);
+  EXPECT_EQ(ParseRequest(With("A: " + value + "x\r\n")).status, 431);
+}
+
 TEST(ParseRequest, BeyondALimit_IsRefused) {
   std::string fields;
   for (size_t i = 1; i < kMaxFields; ++i) fields += "A: b\r\n";  // and Host
