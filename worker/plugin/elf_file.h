@@ -1,9 +1,6 @@
-// Reads just enough of the ELF format to check a plugin without loading it, and to name the
-// functions of a stack. Checks every offset, size and index, because the file is untrusted.
+// Reads an ELF file with libelf, to check a plugin without loading it, and to name the functions of
+// a stack. The file is untrusted: libelf checks offsets and indexes, and this class limits sizes.
 // Supports only 64-bit little-endian files.
-//
-// Format: System V ABI, generic supplement (gabi 4.1); symbol versions: Linux Standard Base
-// core 5.0, 10.7.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +12,9 @@
 
 #include "common/base/result.h"
 #include "common/io/env.h"
+#include "common/io/sealed_file.h"
+
+struct Elf;
 
 namespace mr::worker {
 
@@ -59,15 +59,16 @@ class ElfFile {
   std::optional<std::string> FunctionAt(uint64_t address) const;
 
  private:
+  struct Table;
+
   ElfFile() = default;
-  const Section* FindType(uint32_t type) const;
-  Status ReadSections();
-  Status NameSections(uint16_t names_index);
-  Result<std::string> ReadRange(uint64_t offset, uint64_t size) const;
+  Status ReadSections(size_t count, size_t names_index);
+  Result<Table> ReadTable(size_t index, size_t strings) const;
+  Result<Table> FindTable(uint32_t type) const;
 
   std::unique_ptr<ReadableFile> file_;
-  uint64_t file_size_ = 0;
-  std::string header_;
+  SealedFile copy_;  // libelf reads this if `file_` has no descriptor
+  std::unique_ptr<Elf, int (*)(Elf*)> elf_{nullptr, nullptr};
   std::vector<Section> sections_;
 };
 
