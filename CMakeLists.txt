@@ -1,3 +1,10 @@
+# Inside another project (add_subdirectory, FetchContent), Millrace is only its plugin SDK. This comes
+# before project(), which would look for a C compiler and give that project our version.
+if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  add_subdirectory(apps/sdk)
+  return()
+endif()
+
 cmake_minimum_required(VERSION 3.25)
 project(millrace VERSION 0.1.0 DESCRIPTION "A distributed MapReduce batch engine" LANGUAGES C CXX)
 

@@ -1,22 +1,7 @@
 # The plugin API and the bundled plugins. Plugins link no Millrace library.
 include(CMakePackageConfigHelpers)
-include(MillracePlugins)
-
-# The same layout as after installation: <mr/mr.hpp>, with the C ABI beside it as <mr/mr_abi.h>.
-configure_file(${CMAKE_SOURCE_DIR}/common/abi/mr_abi.h ${CMAKE_BINARY_DIR}/sdk/mr/mr_abi.h COPYONLY)
-add_library(mr_sdk INTERFACE)
-add_library(mr::sdk ALIAS mr_sdk)
-set_target_properties(mr_sdk PROPERTIES EXPORT_NAME sdk)
-target_compile_features(mr_sdk INTERFACE cxx_std_20)
-target_include_directories(mr_sdk INTERFACE
-  $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/sdk/include> $<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/sdk>
-  $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-
-# Tests of jobs link this. The test driver is header-only, too.
-add_library(mr_test_driver INTERFACE)
-add_library(mr::test ALIAS mr_test_driver)
-set_target_properties(mr_test_driver PROPERTIES EXPORT_NAME test)
-target_link_libraries(mr_test_driver INTERFACE mr_sdk)
+add_subdirectory(sdk ${CMAKE_BINARY_DIR}/sdk)
+target_include_directories(mr_sdk INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
 # A plugin of this tree: target plugin_NAME, file plugins/NAME.so.
 function(mr_tree_plugin NAME SOURCE)
@@ -86,4 +71,3 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/mr.pc DESTINATION ${CMAKE_INSTALL_LIBD
 set(MR_LANGUAGES_DIR ${CMAKE_INSTALL_DATADIR}/millrace)
 install(DIRECTORY sdk/rust sdk/go sdk/c DESTINATION ${MR_LANGUAGES_DIR} COMPONENT dev
   PATTERN tests EXCLUDE PATTERN .cargo EXCLUDE PATTERN *_test.go EXCLUDE)
-install(FILES ${CMAKE_SOURCE_DIR}/common/abi/mr_abi.h DESTINATION ${MR_LANGUAGES_DIR}/go COMPONENT dev)

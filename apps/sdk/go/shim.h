@@ -2,6 +2,7 @@
 #pragma once
 #include <stdlib.h>
 
+/* A copy of common/abi/mr_abi.h: a Go module has no links and no files outside its directory. */
 #include "mr_abi.h"
 
 int mr_go_more(mr_sink* sink, size_t need);

@@ -87,3 +87,14 @@ endforeach()
 add_test(NAME sdk_install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_install_test.sh ${CMAKE_SOURCE_DIR}
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER} ${MR_CLANGXX})
 set_tests_properties(sdk_install PROPERTIES LABELS unit TIMEOUT 300 COST 300)
+
+# Tests the SDK without an installation: as part of a CMake project, as a Go module and as a crate.
+foreach(MODE subdirectory fetch)
+  add_test(NAME sdk_subproject.${MODE} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_subproject_test.sh
+    ${CMAKE_SOURCE_DIR} ${CMAKE_CXX_COMPILER} ${MODE})
+  set_tests_properties(sdk_subproject.${MODE} PROPERTIES LABELS unit TIMEOUT 300 SKIP_RETURN_CODE 77)
+endforeach()
+foreach(CASE go_header go rust)
+  add_test(NAME sdk_package.${CASE} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_package_test.sh ${CMAKE_SOURCE_DIR} ${CASE})
+  set_tests_properties(sdk_package.${CASE} PROPERTIES LABELS unit TIMEOUT 300 SKIP_RETURN_CODE 77)
+endforeach()
