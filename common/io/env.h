@@ -39,6 +39,7 @@ class ReadableFile {
   virtual Result<size_t> ReadAt(uint64_t offset, std::span<char> buffer) const = 0;
   virtual Result<FileStat> Stat() const = 0;
   virtual const std::string& path() const = 0;
+  virtual int descriptor() const { return -1; }  // owned by this object; -1 if it has none
   // Tells the kernel that the file will be read from front to back.
   virtual void AdviseSequential() const {}
   // Tells that these bytes will be read from front to back, beginning soon. The kernel or the store

@@ -100,6 +100,8 @@ class PosixReadableFile final : public ReadableFile {
  public:
   PosixReadableFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
 
+  int descriptor() const override { return fd_.get(); }
+
   Result<size_t> ReadAt(uint64_t offset, std::span<char> buffer) const override {
     size_t done = 0;
     while (done < buffer.size()) {

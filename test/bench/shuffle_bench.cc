@@ -1,6 +1,6 @@
-// The Millrace side of row B5: transfers the segments of 8 map outputs through the real segment
-// server and fetcher, over TCP on loopback, into memory. The server has its own process, as in a
-// worker, so this is the path to a reducer on another host. The peer is peers/socket_copy.cc.
+// The Millrace side of row shuffle: transfers the segments of 8 map outputs through the real
+// segment server and fetcher, over TCP on loopback, into memory. The server has its own process, as
+// in a worker, so this is the path to a reducer on another host. The peer is peers/socket_copy.cc.
 //
 //   usage: shuffle_bench make DIRECTORY BYTES     writes 8 run files with BYTES in total
 //          shuffle_bench fetch DIRECTORY          prints the seconds of the transfer alone

@@ -59,7 +59,7 @@ void OneInput(std::string_view bytes) {
   env.Write(kPath, std::string(bytes.substr(2)));
   const auto open = [&env] { return env.OpenForRead(kPath).value(); };
   const auto whole = ReadAll(Decompress(compression, MakePlainSource(open(), size)));
-  if (!wire::IsCuttable(compression, wire::InputFormat::kLines) || cut == 0) return;
+  if (!wire::HasBlocks(compression) || cut == 0) return;
   const auto first = ReadAll(DecompressPart(compression, open(), size, 0, cut));
   const auto second = ReadAll(DecompressPart(compression, open(), size, cut, size));
   if (!whole || !first || !second || whole->size() >= kTextMax) return;

@@ -8,6 +8,7 @@
 
 #include "common/base/location.h"
 #include "common/base/strings.h"
+#include "common/options/input_format.h"
 #include "worker/diagnosis/autopsy_process.h"
 #include "worker/diagnosis/fold_frames.h"
 #include "worker/userjob/stack_record.h"
@@ -66,7 +67,7 @@ wire::AutopsyRequest RequestFor(const BlackBox& box, const DeathReport& death,
   request.input = InputOf(assignment, death);
   request.record_offset = death.record_offset;
   request.wants_excerpt = death.excerpt.empty();  // after SIGKILL, when no handler could save one
-  request.wants_line = assignment && wire::IsText(assignment->config.input_format);
+  request.wants_line = assignment && IsText(assignment->config.input_format);
   return request;
 }
 

@@ -25,7 +25,7 @@ struct PartitionExtent {
 // A segment's bytes in a buffer that is allocated once and never zeroed or reallocated. Movable.
 // The buffer has ordinary pages. The bytes are written and read once from front to back, where huge
 // pages save little, and if a hypervisor reclaims free memory, huge pages have to be fetched from
-// it again and again (docs/PERFORMANCE.md).
+// it again and again (docs/design/memory.md).
 class SegmentBytes {
  public:
   SegmentBytes() = default;

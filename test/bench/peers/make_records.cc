@@ -1,6 +1,6 @@
-// Writes the records that rows B2, B5 and B6 sort. Each has 100 bytes: a random printable key of 10
-// bytes, two spaces, the record's number in 32 hexadecimal digits, a filler of repeated letters,
-// and a newline (so that `sort` can read them too). The same seed gives the same file.
+// Writes the records for the rows sort, shuffle and spill. Each has 100 bytes: a random printable
+// key of 10 bytes, two spaces, the record's number in 32 hexadecimal digits, a filler of repeated
+// letters, and a newline (so that `sort` can read them too). The same seed gives the same file.
 //
 //   usage: make_records COUNT SEED > FILE
 #include <cstdio>

@@ -1,5 +1,5 @@
-// Peer of row B8: opens, reads and closes every file of a list, with two threads. That is the cost
-// of reading without an engine.
+// Peer of row small_files: opens, reads and closes every file of a list, with two threads. That is
+// the cost of reading without an engine.
 //
 //   usage: peer_read_files < LIST      LIST: one path per line; prints the number of bytes
 #include <fcntl.h>

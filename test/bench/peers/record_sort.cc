@@ -1,5 +1,5 @@
-// Peer of row B2: sorts 100-byte records by their first 10 bytes, as a good engineer would write it
-// by hand for one machine. Two threads sort 16 runs of 16-byte entries in memory (pdqsort on key
+// Peer of row sort: sorts 100-byte records by their first 10 bytes, as a good engineer would write
+// it by hand for one machine. Two threads sort 16 runs of 16-byte entries in memory (pdqsort on key
 // prefixes), then merge them with loser trees into 4 synced files by sampled bounds. The records
 // stay in the mapped input. The program uses nothing of Millrace. It has no checksums and no fault
 // tolerance, and needs memory for all entries.

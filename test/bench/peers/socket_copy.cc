@@ -1,7 +1,7 @@
-// Peer of row B5: copies a file through one raw TCP connection on loopback, from one process to
-// another, in pieces of 1 MiB. That is the most the kernel can do. Nothing is checked. With "keep",
-// all bytes end up in fresh memory, like those of the shuffle. Without it, each piece overwrites
-// the previous one.
+// Peer of row shuffle: copies a file through one raw TCP connection on loopback, from one process
+// to another, in pieces of 1 MiB. That is the most the kernel can do. Nothing is checked. With
+// "keep", all bytes end up in fresh memory, like those of the shuffle. Without it, each piece
+// overwrites the previous one.
 //
 //   usage: peer_socket_copy FILE [keep]      prints the seconds of the transfer alone
 #include <arpa/inet.h>

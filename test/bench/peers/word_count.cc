@@ -1,8 +1,8 @@
-// Peer of row B1: counts the words (runs of ASCII letters) of one file, as one would write it by
-// hand for one machine. Two threads read a mapped file with a scalar tokenizer, each into its own
-// open-addressing hash table. The tables are merged and sorted, and one file is written and synced.
-// There are no checksums, no fault tolerance and no memory limit. word_count_tuned.cc is a faster
-// version.
+// Peer of row word_count: counts the words (runs of ASCII letters) of one file, as one would write
+// it by hand for one machine. Two threads read a mapped file with a scalar tokenizer, each into its
+// own open-addressing hash table. The tables are merged and sorted, and one file is written and
+// synced. There are no checksums, no fault tolerance and no memory limit. word_count_tuned.cc is a
+// faster version.
 //
 //   usage: peer_word_count INPUT OUTPUT      output: word TAB count, sorted by bytes
 #include <fcntl.h>

@@ -1,7 +1,7 @@
-// Second peer of row B1: word_count.cc, optimised as far as possible without an engine. Words of up
-// to 16 letters are their own keys and are loaded 8 bytes at a time. Lookups are batched, so that
-// table slots can be prefetched. Both threads sort the result. There are no checksums, no fault
-// tolerance and no memory limit, and there is one input file.
+// Second peer of row word_count: word_count.cc, optimised as far as possible without an engine.
+// Words of up to 16 letters are their own keys and are loaded 8 bytes at a time. Lookups are
+// batched, so that table slots can be prefetched. Both threads sort the result. There are no
+// checksums, no fault tolerance and no memory limit, and there is one input file.
 //
 //   usage: peer_word_count_tuned INPUT OUTPUT      output: word TAB count, sorted by bytes
 #include <fcntl.h>

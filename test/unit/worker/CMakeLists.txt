@@ -35,6 +35,9 @@ mr_test(unit_worker_map_memory
 mr_test(unit_worker_reduce
   SOURCES reduce/reduce_attempt_test.cc reduce/reduce_memory_test.cc
   DEPS mr_worker_reduce mr_worker_map mr_worker_shuffle mr_test_c_jobs)
+mr_test(unit_worker_elf SOURCES plugin/elf_file_test.cc DEPS mr_worker_plugin)
+target_compile_definitions(unit_worker_elf PRIVATE MR_TEST_PLUGIN="${CMAKE_BINARY_DIR}/test/plugins/test_plugin.so")
+add_dependencies(unit_worker_elf mr_test_plugin)
 add_subdirectory(task)
 mr_test(unit_worker_task
   SOURCES diagnosis/autopsy_process_test.cc diagnosis/autopsy_test.cc diagnosis/compare_maps_test.cc
