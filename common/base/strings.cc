@@ -11,11 +11,30 @@
 
 namespace mr {
 
-void strings_internal::AppendDouble(std::string& out, double value) {
-  char buffer[32];
-  const int length = std::snprintf(buffer, sizeof buffer, "%g", value);
-  out.append(buffer, static_cast<size_t>(length));
+namespace strings_internal {
+
+void Piece::Print(int64_t value) {
+  text_ = {digits_, std::to_chars(digits_, std::end(digits_), value).ptr};
 }
+
+void Piece::Print(uint64_t value) {
+  text_ = {digits_, std::to_chars(digits_, std::end(digits_), value).ptr};
+}
+
+void Piece::Print(double value) {
+  text_ = {digits_, static_cast<size_t>(std::snprintf(digits_, sizeof digits_, "%g", value))};
+}
+
+std::string Concatenate(std::initializer_list<std::string_view> pieces) {
+  size_t size = 0;
+  for (const std::string_view piece : pieces) size += piece.size();
+  std::string out;
+  out.reserve(size);
+  for (const std::string_view piece : pieces) out += piece;
+  return out;
+}
+
+}  // namespace strings_internal
 
 std::vector<std::string_view> Split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;

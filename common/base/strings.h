@@ -4,6 +4,7 @@
 #include <charconv>
 #include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,32 +15,42 @@
 namespace mr {
 
 namespace strings_internal {
-inline void Append(std::string& out, std::string_view text) { out.append(text); }
-// A template, so that a string literal does not convert to bool.
-template <std::same_as<bool> T>
-void Append(std::string& out, T value) {
-  out.append(value ? "true" : "false");
-}
-template <std::integral T>
-  requires(!std::same_as<T, char> && !std::same_as<T, bool>)
-void Append(std::string& out, T value) {
-  char buffer[24];
-  auto [end, error] = std::to_chars(buffer, buffer + sizeof buffer, value);
-  out.append(buffer, end);
-}
-void AppendDouble(std::string& out, double value);
-template <std::same_as<double> T>
-void Append(std::string& out, T value) {
-  AppendDouble(out, value);
-}
+// One argument of StrCat as text. The work is out of line, because StrCat has thousands of callers.
+class Piece {
+ public:
+  explicit Piece(std::string_view text) : text_(text) {}
+  // A template, so that a string literal does not convert to bool.
+  template <std::same_as<bool> T>
+  explicit Piece(T value) : text_(value ? "true" : "false") {}
+  template <std::integral T>
+    requires(!std::same_as<T, char> && !std::same_as<T, bool>)
+  explicit Piece(T value) {
+    Print(std::conditional_t<std::is_signed_v<T>, int64_t, uint64_t>{value});
+  }
+  template <std::same_as<double> T>
+  explicit Piece(T value) {
+    Print(value);
+  }
+  Piece(const Piece&) = delete;  // text_ may point into digits_
+
+  std::string_view text() const { return text_; }
+
+ private:
+  void Print(int64_t value);
+  void Print(uint64_t value);
+  void Print(double value);
+
+  std::string_view text_;
+  char digits_[32];
+};
+
+std::string Concatenate(std::initializer_list<std::string_view> pieces);
 }  // namespace strings_internal
 
 // Concatenates text, integers, doubles (%g) and booleans.
 template <class... Parts>
 std::string StrCat(const Parts&... parts) {
-  std::string out;
-  (strings_internal::Append(out, parts), ...);
-  return out;
+  return strings_internal::Concatenate({strings_internal::Piece(parts).text()...});
 }
 
 std::vector<std::string_view> Split(std::string_view text, char separator);

@@ -1,3 +1,3 @@
-mr_room(mr_common_wire SOURCES bands.cc codec.cc contract.cc map_difference.cc map_outputs.cc output_name.cc own_version.cc principal.cc protocol.cc request_size.cc sizes.cc DEPS mr_common_base PRIVATE msgpackc-cxx)
+mr_room(mr_common_wire SOURCES bands.cc codec.cc contract.cc map_difference.cc map_outputs.cc output_name.cc own_version.cc principal.cc protocol.cc request_size.cc sizes.cc variants.cc DEPS mr_common_base PRIVATE msgpackc-cxx)
 # Tests link another definition of what is in it.
-set_source_files_properties(own_version.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+mr_compile_alone(mr_common_wire own_version.cc)

@@ -24,8 +24,12 @@ uint64_t MemoryFor(size_t message_bytes) {
 
 // ---- describing ---------------------------------------------------------------------------------
 
+[[gnu::noinline]] void SayName(std::string& out, std::string_view names, size_t index) {
+  out += StrCat(index == 0 ? "" : " ", Trim(mr::Split(names, ',')[index]), "=");
+}
+
 template <class T>
-void Say(std::string& out, const T& value) {
+[[gnu::noinline]] void Say(std::string& out, const T& value) {
   if constexpr (std::is_enum_v<T>) {
     out += StrCat(static_cast<uint64_t>(value));
   } else if constexpr (std::is_arithmetic_v<T>) {
@@ -63,12 +67,10 @@ void Say(std::string& out, const T& value) {
   } else if constexpr (IdStruct<T>) {
     out += ToString(value);
   } else {
-    out += StrCat(MrName(value), "{");
-    const std::vector<std::string_view> names = mr::Split(MrFieldNames(value), ',');
-    size_t index = 0;
+    out.append(MrName(value)) += '{';
+    [[maybe_unused]] size_t index = 0;
     MrVisit(value, [&](const auto&... field) {
-      ((out += StrCat(index == 0 ? "" : " ", Trim(names[index]), "="), Say(out, field), ++index),
-       ...);
+      ((SayName(out, MrFieldNames(value), index++), Say(out, field)), ...);
     });
     out += "}";
   }

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
-#include <msgpack.hpp>
+#include <msgpack/pack.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -63,7 +63,7 @@ constexpr bool kIsMap<std::map<K, V>> = true;
 template <class T>
 constexpr bool kIsVariant = false;
 template <class... Ts>
-constexpr bool kIsVariant<std::variant<Ts...>> = true;
+constexpr bool kIsVariant<CompiledVariant<Ts...>> = true;
 // Never sent: the monotonic clocks of two machines have nothing in common.
 template <class T>
 constexpr bool kIsTime = std::is_same_v<T, Time>;
@@ -257,9 +257,9 @@ class Decoder {
       auto parts = Parts(value);
       return GetId(parts);
     } else {
-      auto fields = MrVisit(value, [](auto&... field) { return std::tie(field...); });
-      static_assert(FieldCount<T>() == std::tuple_size_v<decltype(fields)>);
-      return GetStruct(fields) || In(std::string(MrName(value)));
+      static_assert(FieldCount<T>() == CountMembers<T>());
+      return MrVisit(value, [this](auto&... field) { return GetStruct(field...); }) ||
+             In(MrName(value));
     }
   }
 
@@ -280,20 +280,20 @@ class Decoder {
     why_ = std::move(text);
     return false;
   }
-  bool Expected(std::string_view what, const Head& head) {
+  [[gnu::noinline]] bool Expected(std::string_view what, const Head& head) {
     return Refuse(ErrorCode::kInvalidArgument,
                   StrCat("expected ", what, ", got ", KindName(head.kind)));
   }
   bool RefuseLength(std::string_view kind, uint64_t max_bytes) {
-    return Refuse(ErrorCode::kInvalidArgument,
-                  StrCat("a ", kind, " may have ", FormatSize(max_bytes), ", and this one has ",
-                         FormatSize(in_.left())));
+    return Refuse(ErrorCode::kInvalidArgument, StrCat("this ", kind, " is ", FormatSize(in_.left()),
+                                                      "; the limit is ", FormatSize(max_bytes)));
   }
   // The path to an error is collected on the way back, so that valid messages do not pay for it.
-  bool In(std::string place) {
-    where_.push_back(std::move(place));
+  [[gnu::noinline]] bool In(std::string_view place) {
+    where_.emplace_back(place);
     return false;
   }
+  [[gnu::noinline]] bool InField(size_t index) { return In(StrCat("field ", index)); }
 
   template <class T>
   bool GetInteger(T& value) {
@@ -382,7 +382,7 @@ class Decoder {
   }
 
   template <class... Ts>
-  bool GetVariant(std::variant<Ts...>& value) {
+  bool GetVariant(CompiledVariant<Ts...>& value) {
     const Head head = in_.Next();
     if (head.kind != Head::Kind::kArray || head.number != 2) return Expected("[tag, value]", head);
     uint8_t tag = 0;
@@ -413,12 +413,20 @@ class Decoder {
       return Refuse(ErrorCode::kInvalidArgument,
                     StrCat(head.number, " parts instead of ", kCount)) ||
              In("id");
-    return GetElements(parts, kCount, std::make_index_sequence<kCount>{}) || In("id");
+    return std::apply([this](auto&... part) { return GetElements(kCount, part...); }, parts) ||
+           In("id");
   }
 
   // Fields that are missing at the end keep their defaults. Those of a newer program are skipped.
-  template <class Tuple>
-  bool GetStruct(Tuple& fields) {
+  template <class... Fields>
+  bool GetStruct(Fields&... fields) {
+    constexpr size_t kCount = sizeof...(Fields);
+    uint64_t found = 0;
+    return GetStructHead(found) && GetElements(found, fields...) &&
+           (found <= kCount || Skip(found - kCount));
+  }
+
+  [[gnu::noinline]] bool GetStructHead(uint64_t& field_count) {
     const Head head = in_.Next();
     if (head.kind != Head::Kind::kArray) return Expected("an array", head);
     if (head.number == 0) return Refuse(ErrorCode::kInvalidArgument, "empty");
@@ -428,15 +436,14 @@ class Decoder {
       return Refuse(ErrorCode::kUnsupported,
                     StrCat("version ", version, ", this program speaks version ", kStructVersion));
     }
-    constexpr size_t kCount = std::tuple_size_v<Tuple>;
-    const uint64_t found = head.number - 1;
-    return GetElements(fields, found, std::make_index_sequence<kCount>{}) &&
-           (found <= kCount || Skip(found - kCount));
+    field_count = head.number - 1;
+    return true;
   }
 
-  template <class Tuple, size_t... I>
-  bool GetElements(Tuple& out, uint64_t count, std::index_sequence<I...>) {
-    return ((I >= count || Get(std::get<I>(out)) || In(StrCat("field ", I))) && ...);
+  template <class... Elements>
+  bool GetElements([[maybe_unused]] uint64_t count, Elements&... elements) {
+    size_t index = 0;
+    return ((index >= count || (Get(elements) && ++index)) && ...) || InField(index);
   }
 
   // Needs neither memory nor recursion, however the values are nested.

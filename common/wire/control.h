@@ -284,11 +284,11 @@ struct ReportRequest {
 };
 
 using RequestBody =
-    std::variant<GetClusterRequest, PutBlobRequest, GetBlobRequest, SubmitJobRequest,
-                 WatchJobRequest, ListJobsRequest, ListTasksRequest, GetLogRequest, KillRequest,
-                 GetSpecRequest, ExplainRequest, DrainRequest, SetJobRequest, RegisterRequest,
-                 WorkRequest, ReportRequest, GcRequest, GetTaskRequest, ListReplaysRequest,
-                 ProbePathRequest, ListEventsRequest, ListFailuresRequest>;
+    CompiledVariant<GetClusterRequest, PutBlobRequest, GetBlobRequest, SubmitJobRequest,
+                    WatchJobRequest, ListJobsRequest, ListTasksRequest, GetLogRequest, KillRequest,
+                    GetSpecRequest, ExplainRequest, DrainRequest, SetJobRequest, RegisterRequest,
+                    WorkRequest, ReportRequest, GcRequest, GetTaskRequest, ListReplaysRequest,
+                    ProbePathRequest, ListEventsRequest, ListFailuresRequest>;
 
 struct Request {
   uint32_t protocol = kProtocolVersion;
@@ -548,12 +548,12 @@ struct ReportResponse {
 };
 
 using ResponseBody =
-    std::variant<ErrorResponse, ClusterResponse, PutBlobResponse, GetBlobResponse,
-                 SubmitJobResponse, JobResponse, ListJobsResponse, ListTasksResponse,
-                 GetLogResponse, KillResponse, GetSpecResponse, ExplainResponse, DrainResponse,
-                 SetJobResponse, RegisterResponse, WorkResponse, ReportResponse, GcResponse,
-                 NotLeaderResponse, GetTaskResponse, ListReplaysResponse, ProbePathResponse,
-                 ListEventsResponse, ListFailuresResponse>;
+    CompiledVariant<ErrorResponse, ClusterResponse, PutBlobResponse, GetBlobResponse,
+                    SubmitJobResponse, JobResponse, ListJobsResponse, ListTasksResponse,
+                    GetLogResponse, KillResponse, GetSpecResponse, ExplainResponse, DrainResponse,
+                    SetJobResponse, RegisterResponse, WorkResponse, ReportResponse, GcResponse,
+                    NotLeaderResponse, GetTaskResponse, ListReplaysResponse, ProbePathResponse,
+                    ListEventsResponse, ListFailuresResponse>;
 
 struct Response {
   uint32_t protocol = kProtocolVersion;

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/compiled_variant.h"
 #include "common/base/ids.h"
 #include "common/wire/fields.h"
 #include "common/wire/key_pair.h"
@@ -324,7 +325,7 @@ struct FinishPage {
   MR_FIELDS(FinishPage, attempt, checksum, total_bytes, offset, bytes)
 };
 
-using Work = std::variant<MapWork, ReduceWork, FinishWork>;
+using Work = CompiledVariant<MapWork, ReduceWork, FinishWork>;
 
 // Names of the engine's own counters start with "mr." (engine_counters.h); user counters are
 // "group.name" or "name".
@@ -409,7 +410,7 @@ struct FinishResult {
   MR_NO_FIELDS(FinishResult)
 };
 
-using AttemptResult = std::variant<MapResult, ReduceResult, FinishResult>;
+using AttemptResult = CompiledVariant<MapResult, ReduceResult, FinishResult>;
 
 // Why an attempt ended badly. The cause decides whether the failure counts.
 enum class FailureCause : uint8_t {

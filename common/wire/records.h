@@ -293,11 +293,11 @@ struct VersionRaised {
 };
 
 using RecordBody =
-    std::variant<PluginStored, JobSubmitted, MapCompleted, MapOutputLost, CommitGrantedRecord,
-                 CommitRevoked, ReduceCommitted, AttemptFailed, JobFinishing, JobEnded,
-                 HistoryExpired, TaskGivenUp, JobPaused, JobChanged, PluginRemoved, WorkerDied,
-                 WorkerReturned, TasksForgotten, WorkerChanged, VersionRaised, InputsStored,
-                 InputsRemoved, PartitionsSummed, ChangesRemembered>;
+    CompiledVariant<PluginStored, JobSubmitted, MapCompleted, MapOutputLost, CommitGrantedRecord,
+                    CommitRevoked, ReduceCommitted, AttemptFailed, JobFinishing, JobEnded,
+                    HistoryExpired, TaskGivenUp, JobPaused, JobChanged, PluginRemoved, WorkerDied,
+                    WorkerReturned, TasksForgotten, WorkerChanged, VersionRaised, InputsStored,
+                    InputsRemoved, PartitionsSummed, ChangesRemembered>;
 struct Record {
   RecordBody body;
   MR_FIELDS(Record, body)

@@ -81,8 +81,8 @@ struct AutopsyRequest {
 };
 
 // SourceUpdate may arrive at any time, even for an attempt that has ended.
-using ToTask = std::variant<TaskHello, RunAttempt, CommitGranted, TaskGoodbye, SourceUpdate,
-                            AutopsyRequest, MapComparison>;
+using ToTask = CompiledVariant<TaskHello, RunAttempt, CommitGranted, TaskGoodbye, SourceUpdate,
+                               AutopsyRequest, MapComparison>;
 struct ToTaskMessage {
   ToTask body;
   MR_FIELDS(ToTaskMessage, body)
@@ -124,7 +124,7 @@ struct AutopsyFindings {
 };
 
 using FromTask =
-    std::variant<ReadyToCommit, AttemptEnded, SourcesFetched, AutopsyFindings, ComparedMaps>;
+    CompiledVariant<ReadyToCommit, AttemptEnded, SourcesFetched, AutopsyFindings, ComparedMaps>;
 struct FromTaskMessage {
   FromTask body;
   MR_FIELDS(FromTaskMessage, body)

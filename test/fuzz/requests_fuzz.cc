@@ -105,7 +105,7 @@ class Choices {
     Fill(value[key]);
   }
   template <class... Ts>
-  void Fill(std::variant<Ts...>& value) {
+  void Fill(CompiledVariant<Ts...>& value) {
     size_t left = Below(sizeof...(Ts));
     ((left-- == 0 ? Fill(value.template emplace<Ts>()) : void()), ...);
   }

@@ -83,7 +83,7 @@ struct Filler {
     }
   }
   template <class... Ts>
-  void Fill(std::variant<Ts...>& value) {
+  void Fill(CompiledVariant<Ts...>& value) {
     std::visit([&](auto& member) { Fill(member); }, value);
   }
   template <wire::Struct T>

@@ -1,7 +1,11 @@
 #include "worker/agent/core/events.h"
 
+#include "common/base/compiled_variant_members.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
+
+MR_COMPILE_VARIANT(mr::worker::AgentEvent);
+MR_COMPILE_VARIANT(mr::worker::AgentAction);
 
 namespace mr::worker {
 namespace {

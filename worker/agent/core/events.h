@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/clock.h"
+#include "common/base/compiled_variant.h"
 #include "common/base/result.h"
 #include "common/wire/control.h"
 #include "worker/diagnosis/death.h"
@@ -147,11 +148,11 @@ struct TimeoutsChanged {
 };
 
 using AgentEvent =
-    std::variant<Ticked, Replied, SendRefused, CoordinatorChanged, KeysRefused, PluginArrived,
-                 PluginReleased, PluginUnavailable, TaskWantedCommit, TaskFetchedSources, TaskWrote,
-                 TakenBack, TaskReported, TaskDied, SlotsStuck, TaskBrokeLink, TaskObserved,
-                 TaskOutgrewLimit, ScratchObserved, ScratchSilent, ScratchListed, FileSeen,
-                 MapsCompared, StopRequested, TimeoutsChanged>;
+    CompiledVariant<Ticked, Replied, SendRefused, CoordinatorChanged, KeysRefused, PluginArrived,
+                    PluginReleased, PluginUnavailable, TaskWantedCommit, TaskFetchedSources,
+                    TaskWrote, TakenBack, TaskReported, TaskDied, SlotsStuck, TaskBrokeLink,
+                    TaskObserved, TaskOutgrewLimit, ScratchObserved, ScratchSilent, ScratchListed,
+                    FileSeen, MapsCompared, StopRequested, TimeoutsChanged>;
 
 // ---- actions
 // -------------------------------------------------------------------------------------------------
@@ -227,9 +228,9 @@ struct Exit {
 };
 
 using AgentAction =
-    std::variant<SendRequest, FetchPlugin, StartAttempt, TakeBack, GrantCommit, PassSources,
-                 AskForStack, KillTask, StopTask, DropAttempt, DropJob, KeepJob, ListScratch,
-                 RemoveLeftovers, LookAtFile, CompareOutputs, Note, Exit>;
+    CompiledVariant<SendRequest, FetchPlugin, StartAttempt, TakeBack, GrantCommit, PassSources,
+                    AskForStack, KillTask, StopTask, DropAttempt, DropJob, KeepJob, ListScratch,
+                    RemoveLeftovers, LookAtFile, CompareOutputs, Note, Exit>;
 using AgentActions = std::vector<AgentAction>;
 
 // One line per action, for logs and tests.

@@ -174,8 +174,8 @@ TEST(CodecLimits, RequestThatIsLongerThanItsKindCanNeed_IsRefusedUnread) {
   };
   EXPECT_EQ(refusal(KillRequest{{1, 2}, {}, std::string(60'000, 'x')}), "");
   EXPECT_EQ(refusal(KillRequest{{1, 2}, {}, std::string(128u << 10, 'x')}),
-            "malformed message: Request.field 6: a KillRequest may have 64.0 KiB, and this one has "
-            "128.0 KiB");
+            "malformed message: Request.field 6: this KillRequest is 128.0 KiB; the limit is "
+            "64.0 KiB");
   EXPECT_EQ(refusal(PutBlobRequest{"", 0, 0, std::string(kBlobChunkBytes, 'x')}), "");
   EXPECT_NE(refusal(PutBlobRequest{"", 0, 0, std::string(2 * kBlobChunkBytes, 'x')}), "");
 }
