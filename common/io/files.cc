@@ -25,9 +25,8 @@ Result<std::string> ReadWholeFile(Env& env, const std::string& path, uint64_t ma
   MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(path));
   MR_ASSIGN_OR_RETURN(const FileStat stat, file->Stat());
   if (stat.size_bytes > max_bytes) {
-    return Fail(ErrorCode::kInvalidArgument,
-                StrCat(path, " has ", FormatSize(stat.size_bytes), ", above the limit of ",
-                       FormatSize(max_bytes)));
+    return Fail(ErrorCode::kInvalidArgument, StrCat(path, " is ", FormatSize(stat.size_bytes),
+                                                    "; the limit is ", FormatSize(max_bytes)));
   }
   std::string content(stat.size_bytes, '\0');
   MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, content));

@@ -41,8 +41,8 @@ Status CheckLength(const wire::RequestBody& body, size_t bytes) {
       std::visit([]<class Body>(const Body&) { return wire::kMaxBytesOf<Body>; }, body);
   if (bytes <= limit) return {};
   return Fail(ErrorCode::kInvalidArgument,
-              StrCat("the request has ", FormatSize(bytes), ", which is above the limit of ",
-                     FormatSize(limit), ": shorten the longest argument or option"));
+              StrCat("the request is ", FormatSize(bytes), "; the limit is ", FormatSize(limit),
+                     ": shorten the longest argument or option"));
 }
 
 Time SteadyNow() { return SystemClock().Read().mono; }

@@ -95,7 +95,7 @@ std::optional<std::string> RequestServer::AcceptFailure() const {
 Status RequestServer::Reply(const ReplyToken& token, std::string_view bytes) {
   if (bytes.size() > wire::kMaxMessageBytes) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("an answer of ", FormatSize(bytes.size()), " is above the limit of ",
+                StrCat("a reply of ", FormatSize(bytes.size()), " is above the limit of ",
                        FormatSize(wire::kMaxMessageBytes)));
   }
   std::string_view rest = token.envelope;

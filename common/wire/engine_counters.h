@@ -40,7 +40,7 @@ inline constexpr EngineCounter kEngineCounters[] = {
     {"mr.output_replaced_utf8", "Characters replaced by U+FFFD because they were not UTF-8."},
     {"mr.store_requests", "Requests to s3:// and hdfs://."},
     {"mr.store_retries", "Those that were repeated because the store was not available."},
-    {"mr.cpu_ms", "Processor time of the tasks, in milliseconds."},
+    {"mr.cpu_ms", "CPU time of the tasks, in milliseconds."},
 };
 
 // Empty if the engine has no such counter.

@@ -28,13 +28,13 @@ Status CheckPut(const wire::PutBlobRequest& request) {
   }
   if (request.total_bytes == 0 || request.total_bytes > kMaxBlobBytes) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("the plugin has ", FormatSize(request.total_bytes),
-                       "; it must have at least 1 byte and at most ", FormatSize(kMaxBlobBytes)));
+                StrCat("the plugin is ", FormatSize(request.total_bytes),
+                       "; it must be at least 1 byte and at most ", FormatSize(kMaxBlobBytes)));
   }
   if (request.bytes.size() > request.total_bytes ||
       request.offset > request.total_bytes - request.bytes.size()) {
     return Fail(ErrorCode::kInvalidArgument,
-                "a piece of the plugin lies beyond its end; send it again from the start");
+                "a piece of the plugin is beyond its end; send it again from the start");
   }
   return {};
 }
@@ -151,7 +151,7 @@ Result<wire::GetBlobResponse> BlobStore::Get(const wire::GetBlobRequest& request
   if (request.offset > known->second) {
     return Fail(
         ErrorCode::kInvalidArgument,
-        StrCat("offset ", request.offset, " lies beyond the plugin's ", known->second, " bytes"));
+        StrCat("offset ", request.offset, " is beyond the plugin's ", known->second, " bytes"));
   }
   MR_ASSIGN_OR_RETURN(const auto file, env_->OpenForRead(PathOf(request.sha256)));
   wire::GetBlobResponse response;

@@ -232,7 +232,7 @@ void LeadingCore::Send(const std::string& token, wire::Response response) {
     parts_.complete(*cluster);
   std::string bytes = wire::Encode(response);
   if (bytes.size() > wire::kMaxBytes<wire::Response>) {
-    const std::string why = StrCat("the answer has ", FormatSize(bytes.size()), "; at most ",
+    const std::string why = StrCat("the reply is ", FormatSize(bytes.size()), "; at most ",
                                    FormatSize(wire::kMaxBytes<wire::Response>),
                                    " can be sent: the job has too many files or "
                                    "tasks. Split it into several jobs");

@@ -31,7 +31,7 @@ Result<wire::Request> ReadRequest(std::string_view bytes, const wire::Principal&
   if (bytes.size() > wire::kMaxQuestionBytes && !MaySendLong(sender)) {
     return Fail(
         ErrorCode::kPermission,
-        StrCat("the request has ", FormatSize(bytes.size()),
+        StrCat("the request is ", FormatSize(bytes.size()),
                ", and a key that may not submit jobs may send at most ",
                FormatSize(wire::kMaxQuestionBytes), "; ask an operator for the role 'submit'"));
   }

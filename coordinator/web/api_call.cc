@@ -48,8 +48,8 @@ http::Response ResponseOf(const Json& value, std::vector<http::Field> fields) {
   if (body.size() > kMaxBodyBytes) {
     return ErrorResponseOf(
         {ErrorCode::kInvalidArgument,
-         StrCat("the answer has ", FormatSize(body.size()), "; at most ", FormatSize(kMaxBodyBytes),
-                " can be sent. Ask for less with limit=N")});
+         StrCat("the response is ", FormatSize(body.size()), "; at most ",
+                FormatSize(kMaxBodyBytes), " can be sent. Ask for less with limit=N")});
   }
   return {200, kJsonType, std::move(body), std::move(fields)};
 }

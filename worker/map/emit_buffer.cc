@@ -33,7 +33,7 @@ wire::Failure StrayKey(const mr_input_key& key, size_t input_bytes) {
   failure.function = "map";
   failure.message = StrCat("the plugin emitted a key of ", key.size, " bytes at byte ", key.offset,
                            " of its records, which have only ", input_bytes,
-                           " bytes: keys in mr_sink.key_cursor must lie in the records");
+                           " bytes: keys in mr_sink.key_cursor must point into the records");
   return failure;
 }
 

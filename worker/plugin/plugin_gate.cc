@@ -56,7 +56,7 @@ Status CheckFile(Env& env, const std::string& path, const std::string& name) {
   MR_ASSIGN_OR_RETURN(const FileStat stat, env.Stat(path));
   if (!stat.is_regular) return Refuse(name, "is not a regular file: give the plugin's .so file");
   if (stat.size_bytes > kPluginBytesMax) {
-    return Refuse(name, StrCat("has ", FormatSize(stat.size_bytes), ", more than the limit of ",
+    return Refuse(name, StrCat("is ", FormatSize(stat.size_bytes), "; the limit is ",
                                FormatSize(kPluginBytesMax),
                                " for a plugin: strip it, or move data out of it"));
   }

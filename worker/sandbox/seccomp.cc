@@ -234,7 +234,7 @@ std::vector<sock_filter> BuildFilter(const FilterRules& rules) {
 
 Status InstallFilter(const FilterRules& rules) {
   if (kArchitecture == 0)
-    return Fail(ErrorCode::kUnsupported, "there is no filter for this kind of processor");
+    return Fail(ErrorCode::kUnsupported, "there is no filter for this CPU architecture");
   std::vector<sock_filter> text = BuildFilter(rules);
   const sock_fprog program{static_cast<uint16_t>(text.size()), text.data()};
   // Without SPEC_ALLOW, some kernels slow down the whole process.

@@ -51,7 +51,7 @@ void MetricsText::Histogram(std::string_view name, std::string_view labels,
 
 void MetricsText::Process(std::string_view program, int64_t cpu_ms, uint64_t resident_bytes,
                           int64_t started_unix_ms, uint64_t open_files) {
-  Family("process_cpu_seconds_total", "counter", StrCat("Processor time of ", program, " itself."));
+  Family("process_cpu_seconds_total", "counter", StrCat("CPU time of ", program, " itself."));
   Seconds("process_cpu_seconds_total", "", cpu_ms);
   Family("process_resident_memory_bytes", "gauge", StrCat("Memory of ", program, " itself."));
   Sample("process_resident_memory_bytes", "", resident_bytes);

@@ -166,7 +166,7 @@ struct TextBytes {
 Status CheckSize(const wire::JobConfig& config) {
   const uint64_t bytes = ConfigBytes(config);
   if (bytes > kMaxConfigBytes) {
-    return Reject(StrCat("the job's options have ", FormatSize(bytes),
+    return Reject(StrCat("the job's options are ", FormatSize(bytes),
                          ", including parameters and environment; at most ",
                          FormatSize(kMaxConfigBytes),
                          " can be sent to each task. Pass large values in a side file (-f)"));

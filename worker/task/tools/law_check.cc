@@ -222,7 +222,7 @@ Result<InputSample> ReadEverything(Env& env, const wire::LawOrder& order) {
   for (const wire::InputFile& input : order.inputs) bytes += input.size_bytes;
   if (bytes > kWholeBytesMax) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("--expect runs the job on all of the input, which has ", FormatSize(bytes),
+                StrCat("--expect runs the job on all of the input, which is ", FormatSize(bytes),
                        "; the limit is ", FormatSize(kWholeBytesMax),
                        ". Compare the output of 'mrsubmit run --local' instead"));
   }

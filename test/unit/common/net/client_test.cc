@@ -323,7 +323,7 @@ TEST(Client, Call_RequestIsTooLongForItsKind_SaysWhatToDo) {
 
   ASSERT_FALSE(answer.has_value());
   EXPECT_EQ(answer.error().text,
-            "the request has 70.0 KiB, which is above the limit of 64.0 KiB: shorten the longest "
+            "the request is 70.0 KiB; the limit is 64.0 KiB: shorten the longest "
             "argument or option");
 }
 

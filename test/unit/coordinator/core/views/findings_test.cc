@@ -305,7 +305,7 @@ TEST(FindingsOf, UnoptimizedPlugin_CountsFromTenSecondsOfCpu) {
   EXPECT_THAT(CodesOf(facts), IsEmpty());
   facts.cpu_ms = 12'300;
   ExpectOnly(facts, "MR2013",
-             "the tasks have used 12.3 s of processor time, and the plugin was built without "
+             "the tasks have used 12.3 s of CPU time, and the plugin was built without "
              "optimisation",
              "build the plugin with -O2 (CMake: -DCMAKE_BUILD_TYPE=Release)");
 }
