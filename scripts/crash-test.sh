@@ -101,6 +101,22 @@ done
 [[ $coordinators == [13] ]] || { echo "crash-test: --coordinators must be 1 or 3" >&2; exit 2; }
 [[ -z $history || $coordinators == 3 ]] || { echo "crash-test: --history needs --coordinators 3" >&2; exit 2; }
 
+kinds=(crash-plugin kill-in-map kill-in-shuffle kill-in-reduce kill-anytime zombie-in-map zombie-in-reduce kill-task late-workers kill-coordinator kill-everything flip-byte full-scratch cut-network new-life new-port full-stdout foreign-scratch hung-input poison-task kill-in-upload kill-in-complete kill-in-abort)
+((coordinators == 1)) || kinds=(crash-plugin kill-anytime flip-byte kill-leader kill-member stop-leader kill-all-members cut-leader wipe-member hand-over
+  end-all-members upgrade mixed big-submission hung-disk full-disk-at-a-member slow-link one-way-cut junk clock-step)
+if [[ -n $only ]]; then
+  printf '%s\n' "${kinds[@]}" | grep -qxF -- "$only" || { echo "crash-test: no kind of round is called '$only'; see --help" >&2; exit 2; }
+  kinds=("$only")
+fi
+
+if ((soak)); then
+  rounds=100 passes=100
+else
+  rounds=$((passes * ${#kinds[@]}))
+fi
+
+echo "crash-test: injects faults into a real cluster on loopback, and checks the output of each job; rounds: $rounds, seed: $seed"
+
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 if [[ -z $build ]]; then
   build=$root/build/release
@@ -133,6 +149,7 @@ own_plugin() {
   if [[ -e $plugins/$name.so ]]; then
     made=$plugins/$name.so
   elif [[ ! $made -nt $source ]]; then
+    echo "crash-test: compiling the test job $2 (some seconds, once)"
     mkdir -p "$build/crash-test"
     g++ -std=c++20 -O1 -shared -fPIC -I"$root/apps/sdk/include" -I"$build/sdk" "$source" -o "$made.$$"
     mv "$made.$$" "$made"
@@ -165,20 +182,6 @@ source "$root/test/crash/store_rounds.sh"
 
 # ---- running the rounds --------------------------------------------------------------------------
 
-kinds=(crash-plugin kill-in-map kill-in-shuffle kill-in-reduce kill-anytime zombie-in-map zombie-in-reduce kill-task late-workers kill-coordinator kill-everything flip-byte full-scratch cut-network new-life new-port full-stdout foreign-scratch hung-input poison-task kill-in-upload kill-in-complete kill-in-abort)
-((coordinators == 1)) || kinds=(crash-plugin kill-anytime flip-byte kill-leader kill-member stop-leader kill-all-members cut-leader wipe-member hand-over
-  end-all-members upgrade mixed big-submission hung-disk full-disk-at-a-member slow-link one-way-cut junk clock-step)
-if [[ -n $only ]]; then
-  printf '%s\n' "${kinds[@]}" | grep -qxF -- "$only" || { echo "crash-test: no kind of round is called '$only'; see --help" >&2; exit 2; }
-  kinds=("$only")
-fi
-
-if ((soak)); then
-  rounds=100 passes=100
-else
-  rounds=$((passes * ${#kinds[@]}))
-fi
-
 # $shared is for the whole run and is removed at its end; $work is for one round.
 shared=$(mktemp -d "$original_tmpdir/mr-crash.XXXXXX")
 trap 'rm -rf "$shared"' EXIT
@@ -187,7 +190,7 @@ wordcount_oracle "${texts[@]}" >"$oracle"
 
 [[ -z $history ]] || : >"$history"
 
-echo "crash-test: seed $seed, build $build"
+echo "crash-test: build $build"
 echo "Repeat it with: scripts/crash-test.sh $( ((soak)) && echo --soak || echo "--rounds $passes")$( ((coordinators > 1)) && echo " --coordinators $coordinators") --seed $seed${only:+ --only $only}"
 printf '%-5s %-21s %8s  %s\n' ROUND WHAT SECONDS RESULT
 skip=77
