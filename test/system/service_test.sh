@@ -98,7 +98,8 @@ case_daemons_report_to_systemd() {
 tasks_go_first() {
   local pid=
   for pid in $(pgrep -x mrtask -s "$worker"); do
-    [[ $(<"/proc/$pid/oom_score_adj") == 500 ]] || return 1
+    # With $(<FILE), a process that has just ended would end this shell.
+    [[ $(cat "/proc/$pid/oom_score_adj") == 500 ]] || return 1
   done
   [[ -n $pid ]]
 }
@@ -113,7 +114,7 @@ case_tasks_are_ended_first_when_memory_runs_out() {
   if (echo -500 >/proc/self/oom_score_adj) 2>/dev/null; then
     local pid
     for pid in "$coordinator" "$worker"; do
-      [[ $(<"/proc/$pid/oom_score_adj") == -500 ]] || fail "process $pid is not protected"
+      [[ $(cat "/proc/$pid/oom_score_adj") == -500 ]] || fail "process $pid is not protected"
     done
   fi
   touch gates/open-map
