@@ -181,6 +181,7 @@ mr_system_test(plugin_refusal_test.sh 120)
 mr_system_test(privacy_test.sh 120)
 mr_system_test(prometheus_test.sh 120)
 mr_system_test(readme_test.sh 300)
+set_tests_properties(system_readme_commands PROPERTIES TIMEOUT 3600 COST 3600 PROCESSORS 2)  # builds a release
 mr_system_test(replay_test.sh 120)
 mr_system_test(report_test.sh 120)
 mr_system_test(restart_test.sh 180)

@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
-# Executes every ```sh block of README.md, in order and in one shell, in a copy of the tree. There,
-# build/release is the build under test. Stand-ins replace commands that install packages or take
-# minutes: cmake's configure and build (already done), and scripts/test (which runs this test).
+# Executes every ```sh block of README.md, in order and in one shell, in a copy of the tree that has no
+# build. Only scripts/test, which runs this test, has a stand-in.
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 real_cmake=$(command -v cmake)
+# Each case has an empty HOME, but the build should use the developer's cache.
+! command -v ccache >/dev/null || CCACHE_DIR=$(ccache --get-config cache_dir)
+export CCACHE_DIR
 
+# For tests of scripts/quickstart alone: build/release is the build under test, and a stand-in replaces
+# cmake's configure and build.
 scratch_tree() {
   mkdir -p "$work/tree/build" "$work/stand-ins"
   cp -r "$source_dir/scripts" "$source_dir/README.md" "$source_dir/test" "$work/tree/"
@@ -16,8 +20,7 @@ scratch_tree() {
   # shellcheck disable=SC2016
   printf '#!/bin/sh\nfor a; do case $a in --preset|--build) exit 0 ;; esac; done\nexec %s "$@"\n' "$real_cmake" \
     >"$work/stand-ins/cmake"
-  printf '#!/bin/sh\necho "stand-in for scripts/test"\n' >"$work/tree/scripts/test"
-  chmod +x "$work/stand-ins/cmake" "$work/tree/scripts/test"
+  chmod +x "$work/stand-ins/cmake"
   export PATH="$work/stand-ins:$PATH"
 }
 
@@ -25,7 +28,9 @@ blocks() { awk -v kind="$1" '$0 == "```" kind { on = 1; next } /^```/ { on = 0 }
 
 case_commands() {
   local commands
-  scratch_tree
+  mkdir tree
+  tar -C "$source_dir" --exclude=./build --exclude=./.git -cf - . | tar -C tree -xf -
+  printf '#!/bin/sh\necho "stand-in for scripts/test"\n' >tree/scripts/test
   blocks cpp >"$work/tree/wordcount.cpp"
   grep -q 'MR_JOB(WordCount)' "$work/tree/wordcount.cpp"
   commands=$(blocks sh)
@@ -43,6 +48,10 @@ case_commands() {
   same "$work/mine" "$data/expected/wordcount.tsv"
   sorted_parts "$work/tree/out/index" >"$work/index"
   same "$work/index" "$data/expected/index.tsv"
+  # The installation is complete, and the crash test explains itself before it compiles anything.
+  test -s tree/mr/share/bash-completion/completions/mrcoordinator -a -s tree/mr/share/man/man1/mrsubmit.1
+  says '^crash-test: injects faults' <(grep -m1 '^crash-test' "$work/out.txt")
+  says '^1 passed, 0 failed$' "$work/out.txt"
   wait_for 10 "the README's cluster is gone" no_leftovers
 }
 
