@@ -9,12 +9,11 @@ function(mr_tree_plugin NAME SOURCE)
   set_target_properties(plugin_${NAME} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${MR_PLUGIN_DIR})
   target_link_libraries(plugin_${NAME} PRIVATE mr_flags)
   target_compile_options(plugin_${NAME} PRIVATE -Wshadow)
-  # scripts/test lets ccache share object files between clones. Not these: their debug information
-  # must name this directory, where `mrsubmit replay --gdb` looks for the sources.
-  if(CCACHE_PROGRAM)
-    set_target_properties(plugin_${NAME} PROPERTIES CXX_COMPILER_LAUNCHER
-      "${CMAKE_COMMAND};-E;env;--unset=CCACHE_NOHASHDIR;${CCACHE_PROGRAM}")
-  endif()
+  # ccache shares object files between clones. Not these: their debug information must name this
+  # directory, where `mrsubmit replay --gdb` looks for the sources.
+  set(LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
+  list(REMOVE_ITEM LAUNCHER CCACHE_NOHASHDIR=1)
+  set_target_properties(plugin_${NAME} PROPERTIES CXX_COMPILER_LAUNCHER "${LAUNCHER}")
 endfunction()
 
 # Programs look for plugins in lib/millrace beside their bin, also where other libraries are elsewhere.

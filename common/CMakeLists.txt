@@ -1,4 +1,3 @@
-add_subdirectory(linked)
 add_subdirectory(base)
 add_subdirectory(io)
 add_subdirectory(wire)

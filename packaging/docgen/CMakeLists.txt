@@ -6,7 +6,7 @@ if(MR_SANITIZE)  # such builds are for tests, and are not installed
   return()
 endif()
 add_executable(mr-docgen main.cc mdoc.cc command_pages.cc daemon_completions.cc daemon_pages.cc other_pages.cc)
-mr_optimise_whole(mr-docgen)
+mr_optimise(mr-docgen -O1)
 target_link_libraries(mr-docgen PRIVATE mr_flags mr_docgen)
 set_target_properties(mr-docgen PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 

@@ -1,13 +1,6 @@
 # The compiler flags of the whole tree, and one function per kind of target.
 option(MR_WERROR "Treat warnings as errors" OFF)
 option(MR_HARDENED "libstdc++ assertions" OFF)
-# Link-time optimisation of the programs, in Release. Plugins are excluded, because their authors
-# choose the flags.
-include(CheckIPOSupported)
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  check_ipo_supported(RESULT MR_LTO_WORKS LANGUAGES CXX OUTPUT MR_LTO_OUTPUT)
-endif()
-option(MR_LTO "Link-time optimisation of the programs" ${MR_LTO_WORKS})
 set(MR_SANITIZE "" CACHE STRING "Sanitizers for everything, plugins too: address,undefined or thread")
 
 set(CMAKE_CXX_STANDARD 20)
@@ -20,10 +13,13 @@ set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(MR_PLUGIN_DIR ${CMAKE_BINARY_DIR}/plugins)
 
+# With these settings, ccache shares objects between clones and handles precompiled headers. It learns
+# a file's headers from the compiler (DEPEND), so that a miss costs no extra run of the preprocessor.
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
+  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
 endif()
 
 add_library(mr_flags INTERFACE)
@@ -34,7 +30,7 @@ target_compile_options(mr_flags INTERFACE -Wall -Wextra $<$<COMPILE_LANGUAGE:CXX
   $<$<AND:$<CONFIG:Release>,$<COMPILE_LANG_AND_ID:CXX,GNU>>:-Wno-restrict;-Wno-maybe-uninitialized;-Wno-stringop-overflow>)
 target_compile_definitions(mr_flags INTERFACE _FILE_OFFSET_BITS=64
   $<$<BOOL:${MR_HARDENED}>:_GLIBCXX_ASSERTIONS>)
-target_link_options(mr_flags INTERFACE -Wl,-z,now,-z,relro)
+target_link_options(mr_flags INTERFACE -Wl,-z,now,-z,relro,--as-needed)
 if(MR_SANITIZE)
   # vptr is off, because it needs the type information of hidden classes across shared objects.
   add_compile_options(-fsanitize=${MR_SANITIZE} -fno-sanitize=vptr -fno-sanitize-recover=undefined
@@ -56,39 +52,55 @@ endif()
 # The repository's own headers are included from its root: #include "common/base/result.h".
 include_directories(${CMAKE_SOURCE_DIR})
 
-function(mr_optimise_whole NAME)
-  if(MR_LTO)
-    set_target_properties(${NAME} PROPERTIES INTERPROCEDURAL_OPTIMIZATION ON)
-    # The linker compiles again, so it needs the same warnings switched off as the compiler above.
-    target_link_options(${NAME} PRIVATE -Wno-restrict -Wno-maybe-uninitialized -Wno-stringop-overflow)
-  endif()
+# Optimisation above -O1 makes a file about half as slow again to compile. So in a release, only the code
+# that a job spends its time in gets it; MillraceUnity.cmake lists that code. Plugins have CMake's -O3.
+function(mr_optimise TARGET LEVEL)
+  target_compile_options(${TARGET} PRIVATE $<$<CONFIG:Release>:${LEVEL}>)
 endfunction()
 
-# mr_room(NAME SOURCES a.cc b.cc [DEPS x y] [PRIVATE z]): one static library per second-level
-# directory, so that the linker enforces the direction of the dependencies.
+# mr_room(NAME SOURCES a.cc b.cc [DEPS x y] [PRIVATE z]): one static library per folder. If it is part
+# of a unit (MillraceUnity.cmake), NAME is an alias of that. With MR_UNITY=OFF, the linker enforces the
+# direction of the dependencies.
 function(mr_room NAME)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;PRIVATE" ${ARGN})
-  add_library(${NAME} STATIC ${ARG_SOURCES})
-  mr_optimise_whole(${NAME})
-  target_link_libraries(${NAME} PUBLIC ${ARG_DEPS} PRIVATE mr_flags ${ARG_PRIVATE})
+  mr_real_target(${NAME} TARGET)
+  if(NOT TARGET ${TARGET})
+    add_library(${TARGET} STATIC)
+    mr_optimise(${TARGET} $<IF:$<BOOL:${MR_OPTIMISATION_OF_${NAME}}>,${MR_OPTIMISATION_OF_${NAME}},-O1>)
+    target_link_libraries(${TARGET} PRIVATE mr_flags)
+  endif()
+  if(NOT TARGET ${NAME})
+    add_library(${NAME} ALIAS ${TARGET})
+  endif()
+  target_sources(${TARGET} PRIVATE ${ARG_SOURCES})
+  target_link_libraries(${TARGET} PRIVATE ${ARG_PRIVATE})
+  foreach(LIBRARY IN LISTS ARG_DEPS)
+    if(NOT "${TARGET}" STREQUAL "${MR_UNIT_OF_${LIBRARY}}")
+      target_link_libraries(${TARGET} PUBLIC ${LIBRARY})
+    endif()
+  endforeach()
 endfunction()
 
-# All programs and bundled plugins, without the manual: its generator contains half of the engine, and
-# takes as long to link as a program.
+# All programs and bundled plugins, without the manual.
 add_custom_target(programs)
 
-# mr_program(NAME SOURCES main.cc DEPS ... [PLUGINS]): a program in bin/, installed. PLUGINS: it loads
-# plugins, and shares the C++ library with them.
+# mr_program(NAME SOURCES main.cc DEPS ...): a program in bin/, installed.
 function(mr_program NAME)
-  cmake_parse_arguments(ARG "PLUGINS" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${NAME} ${ARG_SOURCES})
-  mr_optimise_whole(${NAME})
+  mr_optimise(${NAME} -O1)
   target_link_libraries(${NAME} PRIVATE mr_flags ${ARG_DEPS})
-  if(MR_ARCHIVES AND NOT ARG_PLUGINS)
-    target_link_options(${NAME} PRIVATE -static-libstdc++ -static-libgcc)
-  endif()
   add_dependencies(programs ${NAME})
   install(TARGETS ${NAME} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
+endfunction()
+
+# Gives TARGET the precompiled headers of test/support/CMakeLists.txt.
+function(mr_use_test_headers TARGET)
+  if(MR_UNITY AND NOT MR_SANITIZE)
+    target_precompile_headers(${TARGET} REUSE_FROM mr_test_headers)
+    target_compile_options(${TARGET} PRIVATE -fPIC)  # as in the headers; programs would have -fPIE
+    set_target_properties(${TARGET} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+  endif()
 endfunction()
 
 # mr_test(NAME SOURCES a_test.cc DEPS ... [LABELS unit] [TIMEOUT 60]): one GoogleTest program; each
@@ -105,6 +117,7 @@ function(mr_test NAME)
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   target_include_directories(${NAME} PRIVATE ${CMAKE_BINARY_DIR}/generated)
   target_link_libraries(${NAME} PRIVATE mr_flags mr_test_own_state ${ARG_DEPS} GTest::gmock GTest::gtest_main)
+  mr_use_test_headers(${NAME})
   # Only one variable, because gtest_discover_tests takes no list here.
   set(ENVIRONMENT "ASAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/test/support/asan.supp")
   if(MR_SANITIZE MATCHES "thread")
@@ -115,6 +128,10 @@ function(mr_test NAME)
 endfunction()
 if(BUILD_TESTING)
   include(GoogleTest)
+  # gold is part of binutils, and links the many test programs in less than half the time.
+  if(NOT MR_FUZZ)
+    target_link_options(mr_flags INTERFACE $<$<CONFIG:Debug>:-fuse-ld=gold>)
+  endif()
   # The paths are in a separate header: as definitions, they would keep ccache from sharing tests
   # between clones.
   configure_file(${CMAKE_SOURCE_DIR}/test/support/paths.h.in

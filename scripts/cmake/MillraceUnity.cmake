@@ -1,10 +1,9 @@
-# Compiles the files of a target together, up to twelve at a time. Headers take most of a small
-# file's compile time, so a full build takes a quarter of the time. The price: names in anonymous
-# namespaces must be unique within a target. CMake's UNITY_BUILD is not used, because it includes
-# files by absolute paths, which keeps ccache from sharing objects between clones. A file with its
-# own flags, or with names that conflict, has SKIP_UNITY_BUILD_INCLUSION.
-option(MR_UNITY "Compile the files of a target together; OFF suits work on a single file" ON)
-set(MR_UNITY_FILES 12)
+# Compiles many files together, as one unit. Most of a small file's compile time goes into headers and
+# into templates that its neighbours instantiate too; a unit does that work once. The price: names in
+# anonymous namespaces must be unique within a unit. CMake's UNITY_BUILD is not used, because it includes
+# files by absolute paths, which keeps ccache from sharing objects between clones. A file with its own
+# flags, or with names that conflict, has SKIP_UNITY_BUILD_INCLUSION.
+option(MR_UNITY "Compile many files together; OFF suits work on a single file" ON)
 
 # clangd looks for the database at the root, and needs an entry for each file.
 option(MR_LINK_DATABASE "Link compile_commands.json at the root of the sources" OFF)
@@ -12,30 +11,66 @@ if(MR_LINK_DATABASE)
   file(CREATE_LINK ${CMAKE_BINARY_DIR}/compile_commands.json ${CMAKE_SOURCE_DIR}/compile_commands.json SYMBOLIC)
 endif()
 
-# Writes files that include the given ones, and sets UNITS to their paths.
-function(mr_write_units NAME UNITS)
-  list(LENGTH ARGN COUNT)
-  # The batches have equal sizes, so that several processors get equal work.
-  math(EXPR BATCHES "(${COUNT} + ${MR_UNITY_FILES} - 1) / ${MR_UNITY_FILES}")
-  math(EXPR SIZE "(${COUNT} + ${BATCHES} - 1) / ${BATCHES}")
-  math(EXPR LAST "${BATCHES} - 1")
-  set(WRITTEN "")
-  foreach(NUMBER RANGE ${LAST})
-    math(EXPR FIRST "${NUMBER} * ${SIZE}")
-    if(FIRST LESS COUNT)
-      list(SUBLIST ARGN ${FIRST} ${SIZE} BATCH)
-      list(TRANSFORM BATCH REPLACE "(.+)" "#include \"\\1\"\n")
-      string(JOIN "" CONTENT ${BATCH})
-      set(UNIT ${CMAKE_BINARY_DIR}/unity/${NAME}_${NUMBER}.cc)
-      file(CONFIGURE OUTPUT ${UNIT} CONTENT "${CONTENT}" @ONLY)
-      list(APPEND WRITTEN ${UNIT})
+# mr_unit(NAME OPTIMISATION LIBRARY…): these libraries are compiled as the one library mr_unit_NAME, in a
+# release with this optimisation. Every other target is a unit by itself, and has -O1.
+function(mr_unit NAME OPTIMISATION)
+  foreach(LIBRARY IN LISTS ARGN)
+    set(MR_OPTIMISATION_OF_${LIBRARY} ${OPTIMISATION} PARENT_SCOPE)
+    if(MR_UNITY)
+      set(MR_UNIT_OF_${LIBRARY} mr_unit_${NAME} PARENT_SCOPE)
     endif()
   endforeach()
-  set(${UNITS} ${WRITTEN} PARENT_SCOPE)
 endfunction()
 
-# Replaces the C++ sources of TARGET by files that include them.
-function(mr_join_sources TARGET)
+# A program links a unit whole, with its shared libraries. So mrtask's units must not contain ZeroMQ.
+mr_unit(base -O2 mr_common_base mr_common_io mr_common_socket)
+mr_unit(wire -O1 mr_common_wire)
+mr_unit(codec -O2 mr_common_codec)
+mr_unit(json -O1 mr_common_json mr_common_options mr_common_charts mr_common_api mr_common_page)
+mr_unit(store -O1 mr_common_store mr_common_output)
+mr_unit(core -O2 mr_coordinator_state mr_coordinator_live mr_coordinator_components mr_coordinator_views
+  mr_coordinator_scheduling mr_coordinator_requests mr_coordinator_core)
+mr_unit(raft -O2 mr_coordinator_raft mr_coordinator_raft_core mr_coordinator_replica)
+mr_unit(server -O1 mr_coordinator_web mr_coordinator_server mr_coordinator_options)
+# Every record crosses these. As one unit they are optimised together, as a linker would do it. Builds
+# with sanitizers need only a part of them.
+if(NOT MR_SANITIZE)
+  mr_unit(data_path -O3 mr_worker_userjob mr_worker_run mr_worker_input mr_worker_output mr_worker_map
+    mr_worker_shuffle mr_worker_reduce)
+endif()
+mr_unit(process -O1 mr_worker_sandbox mr_worker_plugin mr_worker_process mr_worker_diagnosis)
+mr_unit(task -O1 mr_worker_attempt mr_worker_tools)
+mr_unit(agent -O1 mr_worker_agent_spawn mr_worker_agent_shell mr_worker_web mr_worker_options)
+mr_unit(request -O1 mr_submit_errors mr_submit_settings mr_submit_config mr_submit_local mr_submit_history
+  mr_submit_inputs mr_submit_plugin mr_submit_streaming mr_submit_request)
+mr_unit(views -O1 mr_submit_views mr_submit_gen mr_submit_project mr_submit_client mr_submit_watch mr_submit_replay
+  mr_submit_verify mr_submit_doctor)
+
+# Keeps SOURCE out of the unit of LIBRARY. PROPERTY VALUE… are further properties of the source.
+function(mr_compile_alone LIBRARY SOURCE)
+  mr_real_target(${LIBRARY} TARGET)
+  set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE} TARGET_DIRECTORY ${TARGET}
+    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON ${ARGN})
+endfunction()
+
+# Sets TARGET to the target that compiles LIBRARY.
+function(mr_real_target LIBRARY TARGET)
+  set(${TARGET} ${LIBRARY} PARENT_SCOPE)
+  if(MR_UNIT_OF_${LIBRARY})
+    set(${TARGET} ${MR_UNIT_OF_${LIBRARY}} PARENT_SCOPE)
+  endif()
+endfunction()
+
+# Writes a file that includes the given ones, and sets UNIT to its path.
+function(mr_write_unit NAME UNIT)
+  list(TRANSFORM ARGN REPLACE "(.+)" "#include \"\\1\"\n" OUTPUT_VARIABLE LINES)
+  string(JOIN "" CONTENT ${LINES})
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/unity/${NAME}.cc CONTENT "${CONTENT}" @ONLY)
+  set(${UNIT} ${CMAKE_BINARY_DIR}/unity/${NAME}.cc PARENT_SCOPE)
+endfunction()
+
+# Sets JOINED to the sources of TARGET that belong in its unit, relative to the root, and KEPT to the others.
+function(mr_split_sources TARGET)
   get_target_property(SOURCES ${TARGET} SOURCES)
   get_target_property(FOLDER ${TARGET} SOURCE_DIR)
   set(JOINED "")
@@ -56,15 +91,10 @@ function(mr_join_sources TARGET)
       list(APPEND KEPT ${SOURCE})
     endif()
   endforeach()
-  list(LENGTH JOINED COUNT)
-  if(COUNT LESS 2)
-    return()
-  endif()
-  mr_write_units(${TARGET} UNITS ${JOINED})
-  set_property(TARGET ${TARGET} PROPERTY SOURCES ${KEPT} ${UNITS})
+  return(PROPAGATE JOINED KEPT)
 endfunction()
 
-# Calls mr_join_sources for every target below FOLDER. Call it after all of them are defined.
+# Replaces the C++ sources of every target below FOLDER by a unit. Call it after all targets are defined.
 function(mr_join_all_sources FOLDER)
   if(NOT MR_UNITY)
     return()
@@ -73,7 +103,11 @@ function(mr_join_all_sources FOLDER)
   foreach(TARGET IN LISTS TARGETS)
     get_target_property(TYPE ${TARGET} TYPE)
     if(TYPE MATCHES "^(STATIC_LIBRARY|OBJECT_LIBRARY|EXECUTABLE)$")
-      mr_join_sources(${TARGET})
+      mr_split_sources(${TARGET})
+      if(JOINED MATCHES ";")
+        mr_write_unit(${TARGET} UNIT ${JOINED})
+        set_property(TARGET ${TARGET} PROPERTY SOURCES ${KEPT} ${UNIT})
+      endif()
     endif()
   endforeach()
   get_property(FOLDERS DIRECTORY ${FOLDER} PROPERTY SUBDIRECTORIES)

@@ -9,7 +9,7 @@
 namespace mr::submit {
 namespace {
 
-constexpr Duration kFirstFrame = std::chrono::milliseconds(300);
+constexpr Duration kFirstByteFrame = std::chrono::milliseconds(300);
 constexpr Duration kRedraw = std::chrono::milliseconds(100);
 constexpr size_t kBarWidth = 30;
 
@@ -19,7 +19,7 @@ ByteProgress::ByteProgress(const Console& console, std::string what, uint64_t to
     : console_(console),
       what_(std::move(what)),
       total_bytes_(total_bytes),
-      next_(std::chrono::steady_clock::now() + kFirstFrame) {}
+      next_(std::chrono::steady_clock::now() + kFirstByteFrame) {}
 
 ByteProgress::~ByteProgress() {
   const MutexLock lock(mutex_);

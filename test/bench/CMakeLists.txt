@@ -6,7 +6,6 @@
 # path.
 function(mr_bench_program NAME SOURCE)
   add_executable(${NAME} ${SOURCE})
-  mr_optimise_whole(${NAME})
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   target_link_libraries(${NAME} PRIVATE mr_flags Threads::Threads ${ARGN})
   add_dependencies(bench_programs ${NAME})
@@ -27,7 +26,9 @@ mr_bench_program(s3_tool s3_tool.cc mr_common_store)  # for test/system, too
 mr_bench_program(control_plane_bench control_plane_bench.cc mr_common_net mr_common_wire)
 target_sources(control_plane_bench PRIVATE zmtp_client.cc)
 mr_bench_program(big_submission big_submission.cc mr_common_net mr_common_wire)
-mr_bench_program(viewers viewers.cc PkgConfig::HTTPLIB)
+if(HTTPLIB_FOUND)
+  mr_bench_program(viewers viewers.cc PkgConfig::HTTPLIB)
+endif()
 mr_bench_program(big_job big_job.cc mr_coordinator_server)  # writes the state that viewers look at
 mr_bench_program(replica_bench replica_bench.cc mr_coordinator_replica)
 mr_bench_program(shuffle_bench shuffle_bench.cc mr_worker_shuffle mr_worker_run)

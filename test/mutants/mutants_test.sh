@@ -27,10 +27,7 @@ fail() {
 # cases FILTER [SECONDS] and hunt SIMULATION SEEDS succeed if they detect nothing. They print to
 # $scratch/out.
 cases() {
-  local program
-  for program in mutant_cases mutant_server_cases; do
-    timeout "${2:-60}" "$programs/$program" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1 || return
-  done
+  timeout "${2:-60}" "$programs/mutant_cases" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1
 }
 hunt() {
   local -n command=$1

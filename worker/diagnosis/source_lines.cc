@@ -47,7 +47,7 @@ int StartWithPipe(std::vector<std::string> arguments, int* output) {
 }
 
 // Reads to the end. Returns nothing if the output is too long or takes too long.
-std::string ReadToEnd(int descriptor) {
+std::string ReadUntilDeadline(int descriptor) {
   const auto deadline = std::chrono::steady_clock::now() + kProgramTime;
   std::string text;
   for (;;) {
@@ -116,7 +116,7 @@ std::vector<SourceLine> SourceLines(Env& env, const std::string& module,
   int output = -1;
   const int pid = StartWithPipe(std::move(arguments), &output);
   if (pid < 0) return lines;
-  const std::string text = ReadToEnd(output);
+  const std::string text = ReadUntilDeadline(output);
   ::close(output);
   ::kill(pid, SIGKILL);  // it has closed its output, or its time is up
   while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {

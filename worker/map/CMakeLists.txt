@@ -3,4 +3,5 @@ mr_room(mr_worker_map
   DEPS mr_worker_run mr_worker_userjob mr_worker_input mr_worker_output
   PRIVATE Boost::headers)
 # The vectoriser of g++ 12 packs pairs of words in the hot loops, which costs more than it saves.
-target_compile_options(mr_worker_map PRIVATE -fno-tree-slp-vectorize)
+mr_real_target(mr_worker_map MAP)
+target_compile_options(${MAP} PRIVATE -fno-tree-slp-vectorize)

@@ -18,7 +18,7 @@ constexpr size_t kBytesMax = 256u << 10;  // session tokens have up to some KiB
 constexpr int kTriesMax = 1000;           // a write takes microseconds
 
 // Precedes the encoded keys. The hash tells whether the keys have changed during the read.
-struct Header {
+struct BoardHeader {
   uint64_t size = 0;
   uint64_t hash = 0;
 };
@@ -37,7 +37,7 @@ Result<KeyBoard> KeyBoard::Make() {
 
 Status KeyBoard::Write(const wire::S3KeyRing& ring) {
   const std::string keys = wire::Encode(ring);
-  const Header header{keys.size(), Hash64(keys)};
+  const BoardHeader header{keys.size(), Hash64(keys)};
   std::string bytes(sizeof header, '\0');
   std::memcpy(bytes.data(), &header, sizeof header);
   bytes += keys;
@@ -51,7 +51,7 @@ Result<wire::S3KeyRing> KeyBoard::Read() const {
   for (int i = 0; i < kTriesMax; ++i) {
     const ssize_t got = ::pread(descriptor_, bytes.data(), bytes.size(), 0);
     if (got < 0) return FailErrno(errno, "cannot read the worker's credentials");
-    Header header;
+    BoardHeader header;
     if (static_cast<size_t>(got) < sizeof header) break;
     std::memcpy(&header, bytes.data(), sizeof header);
     const std::string_view rest(bytes.data() + sizeof header,

@@ -151,8 +151,8 @@ Attempted<std::vector<wire::BadRecord>> ReduceGroups(AttemptContext& context, Us
   return skipped;
 }
 
-Attempted<std::vector<Segment>> Fetch(AttemptContext& context, const wire::ReduceWork& work,
-                                      const FetchOptions& options) {
+Attempted<std::vector<Segment>> FetchSources(AttemptContext& context, const wire::ReduceWork& work,
+                                             const FetchOptions& options) {
   const StageScope fetching(context.stages, wire::Stage::kFetch);
   return FetchSegments(context, work, options);
 }
@@ -216,7 +216,7 @@ Attempted<wire::ReduceResult> RunReduceAttempt(AttemptContext& context, const mr
   FetchOptions within = options;
   within.memory_bytes = memory.fetch_bytes;
   within.parallel = memory.parallel;
-  auto segments = Fetch(context, work, within);
+  auto segments = FetchSources(context, work, within);
   if (!segments) return tl::unexpected(std::move(segments).error());
   return ReduceSegments(context, job, *segments);
 }

@@ -18,7 +18,7 @@ constexpr uint32_t kBlockMagic = 0x3142524d;  // "MRB1"
 constexpr size_t kChecksumAt = 32;
 constexpr uint8_t kLastFlag = 1;
 constexpr size_t kOversizedBytes = 4 * kBlockTargetBytes;
-constexpr int kZstdLevel = 1;  // shuffled once and thrown away: speed matters more than size
+constexpr int kBlockZstdLevel = 1;  // shuffled once and thrown away: speed matters more than size
 
 // The highest possible compression ratios: lz4 has length bytes of up to 255, and zstd can store a
 // block of 128 KiB in four bytes. With these limits, a few stored bytes cannot make the reader
@@ -106,7 +106,7 @@ size_t BlockEncoder::Compress(std::string_view raw, char* to, size_t room) {
   }
   if (compression_ == wire::Compression::kZstd) {
     size_t size =
-        ZSTD_compressCCtx(zstd_->context.get(), to, room, raw.data(), raw.size(), kZstdLevel);
+        ZSTD_compressCCtx(zstd_->context.get(), to, room, raw.data(), raw.size(), kBlockZstdLevel);
     return ZSTD_isError(size) ? 0 : size;
   }
   return 0;

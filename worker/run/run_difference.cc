@@ -14,10 +14,10 @@
 namespace mr::worker {
 namespace {
 
-constexpr size_t kShownBytes = 200;
+constexpr size_t kShownRecordBytes = 200;
 constexpr size_t kUnmatchedMax = 100'000;  // bounds the memory, at the price of a poorer example
 
-bool IsText(std::string_view bytes) {
+bool IsPrintable(std::string_view bytes) {
   return IsValidUtf8(bytes) && std::none_of(bytes.begin(), bytes.end(), [](char byte) {
            return (static_cast<unsigned char>(byte) < 0x20 && byte != '\t' && byte != '\n') ||
                   byte == 0x7f;
@@ -25,8 +25,8 @@ bool IsText(std::string_view bytes) {
 }
 
 std::string Shown(std::string_view bytes) {
-  if (IsText(bytes)) return StrCat("\"", Printable(bytes, kShownBytes), "\"");
-  const std::string_view begin = bytes.substr(0, kShownBytes / 2);
+  if (IsPrintable(bytes)) return StrCat("\"", Printable(bytes, kShownRecordBytes), "\"");
+  const std::string_view begin = bytes.substr(0, kShownRecordBytes / 2);
   return StrCat("0x", ToHex(begin), begin.size() < bytes.size() ? "…" : "");
 }
 
@@ -71,7 +71,7 @@ struct Run {
   std::vector<PartitionExtent> extents;
 };
 
-Result<Run> OpenRun(Env& env, const std::string& path) {
+Result<Run> OpenRunToCompare(Env& env, const std::string& path) {
   Run run;
   MR_ASSIGN_OR_RETURN(run.file, OpenOwnFile(env, path));
   MR_ASSIGN_OR_RETURN(run.extents, ReadRunIndex(*run.file));
@@ -108,8 +108,8 @@ Result<std::optional<wire::RecordDifference>> FindDifference(SegmentCursor& firs
 
 Result<std::optional<wire::RecordDifference>> FindDifference(Env& env, const std::string& first,
                                                              const std::string& second) {
-  MR_ASSIGN_OR_RETURN(const Run one, OpenRun(env, first));
-  MR_ASSIGN_OR_RETURN(const Run other, OpenRun(env, second));
+  MR_ASSIGN_OR_RETURN(const Run one, OpenRunToCompare(env, first));
+  MR_ASSIGN_OR_RETURN(const Run other, OpenRunToCompare(env, second));
   const size_t partitions = std::min(one.extents.size(), other.extents.size());
   for (size_t i = 0; i < partitions; ++i) {
     const PartitionExtent &left = one.extents[i], &right = other.extents[i];

@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint32_t kFooterMagic = 0x3158524d;   // "MRX1"
 constexpr uint32_t kTrailerMagic = 0x314e524d;  // "MRN1"
-constexpr uint32_t kVersion = 1;
+constexpr uint32_t kIndexVersion = 1;
 constexpr size_t kFooterHeadBytes = 8;
 constexpr size_t kEntryBytes = 32;
 constexpr size_t kTrailerBytes = 32;
@@ -75,7 +75,7 @@ std::string EncodeRunIndex(std::span<const PartitionExtent> extents, uint64_t fo
   }
   StoreLittle<uint64_t>(at, footer_offset);
   StoreLittle<uint64_t>(at + 8, footer_bytes);
-  StoreLittle<uint32_t>(at + 16, kVersion);
+  StoreLittle<uint32_t>(at + 16, kIndexVersion);
   StoreLittle<uint32_t>(at + 20, kTrailerMagic);
   StoreLittle<uint64_t>(at + kTrailerChecksumAt, FooterChecksum({out.data(), footer_bytes}, at));
   return out;
@@ -89,9 +89,9 @@ Result<std::vector<PartitionExtent>> ReadRunIndex(const ReadableFile& file) {
   if (LoadLittle<uint32_t>(trailer.data() + 20) != kTrailerMagic) {
     return Damaged(file, "it has no valid trailer");
   }
-  if (uint32_t version = LoadLittle<uint32_t>(trailer.data() + 16); version != kVersion) {
-    return Damaged(file,
-                   StrCat("it has format version ", version, ", this program reads ", kVersion));
+  if (uint32_t version = LoadLittle<uint32_t>(trailer.data() + 16); version != kIndexVersion) {
+    return Damaged(
+        file, StrCat("it has format version ", version, ", this program reads ", kIndexVersion));
   }
   auto footer_offset = LoadLittle<uint64_t>(trailer.data());
   auto footer_bytes = LoadLittle<uint64_t>(trailer.data() + 8);

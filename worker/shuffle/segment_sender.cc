@@ -14,7 +14,7 @@ namespace {
 constexpr uint64_t kTurnBytes = 4u << 20;  // sent to one peer before others have their turn
 // The beginning of each segment is read before its size is announced. Then a file that cannot be
 // read is an answer, and most small segments need no system calls of their own.
-constexpr uint64_t kReadBytes = 32u << 10;
+constexpr uint64_t kStartBytes = 32u << 10;
 constexpr size_t kReadyBytes = 128u << 10;  // send when so much is ready
 
 AnswerStatus StatusOf(const Error& error) {
@@ -134,7 +134,7 @@ Result<std::string> SegmentSender::OpenSegment(const FetchSource& source, Time n
                                              " bytes in that partition, fewer than before"));
   }
   const uint64_t missing = extent.bytes - source.resume_at;
-  std::string start(std::min(missing, kReadBytes), '\0');
+  std::string start(std::min(missing, kStartBytes), '\0');
   MR_ASSIGN_OR_RETURN(const size_t got, run->file->ReadAt(extent.offset + source.resume_at, start));
   if (got < start.size())
     return Fail(ErrorCode::kDataLoss, StrCat(run->file->path(), " has shrunk"));

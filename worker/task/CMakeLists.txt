@@ -6,8 +6,8 @@ mr_room(mr_worker_tools
     tools/law_sample.cc tools/replay.cc tools/sample.cc
   DEPS mr_worker_attempt
   PRIVATE mr_sdk)
-# The throws of plugins reach cxa_throw.cc only if it is exported; the compiler knows this function, so
-# it must stay out of link-time optimisation. Debuggers look for mr_replay_stop.
-mr_program(mrtask PLUGINS SOURCES main.cc cxa_throw.cc DEPS mr_worker_tools mr_common_daemon)
-set_source_files_properties(cxa_throw.cc PROPERTIES COMPILE_OPTIONS -fno-lto SKIP_UNITY_BUILD_INCLUSION ON)
+# The throws of plugins reach cxa_throw.cc only if it is exported. The compiler knows this function, so
+# it is compiled alone. Debuggers look for mr_replay_stop.
+mr_program(mrtask SOURCES main.cc cxa_throw.cc DEPS mr_worker_tools mr_common_daemon)
+set_source_files_properties(cxa_throw.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_options(mrtask PRIVATE -Wl,--export-dynamic-symbol=mr_replay_stop,--export-dynamic-symbol=__cxa_throw)

@@ -61,8 +61,8 @@ struct Straggler {
 };
 
 // Returns the attempt if it is a straggler: a backup that starts now would probably finish first.
-std::optional<Straggler> Judge(const JobEntry& job, const Norm& norm, const Attempt& attempt,
-                               Time now) {
+std::optional<Straggler> JudgeAttempt(const JobEntry& job, const Norm& norm, const Attempt& attempt,
+                                      Time now) {
   const TaskId& task = attempt.id.task;
   const double age_ms = Milliseconds(now - attempt.able_since);
   if (age_ms < kMinAgeMs || !attempt.begun || !attempt.acknowledged || attempt.cancelling)
@@ -94,7 +94,7 @@ std::vector<Straggler> FindStragglers(const JobEntry& job, const JobRun& run, Ti
     for (const TaskId& task : run.pool.running_tasks()) {
       if (task.phase != phase) continue;
       for (const Attempt* attempt : run.pool.At(task).Running()) {
-        if (const std::optional<Straggler> straggler = Judge(job, *norm, *attempt, now))
+        if (const std::optional<Straggler> straggler = JudgeAttempt(job, *norm, *attempt, now))
           found.push_back(*straggler);
       }
     }

@@ -18,7 +18,7 @@ constexpr Duration kLongestPause = std::chrono::minutes(10);
 constexpr Duration kForgotten = std::chrono::hours(1);
 // A worker is unreachable after this many failed fetches, reported by this many workers.
 constexpr uint32_t kReports = 2;
-constexpr size_t kReaders = 2;
+constexpr size_t kReadersThatAgree = 2;
 
 // Whether the cause says nothing about the worker's health.
 bool SaysNothing(wire::FailureCause cause) {
@@ -182,7 +182,7 @@ bool WorkerHealth::Unreached(WorkerId source, const std::string& reader, size_t 
   ++unreachable.reports;
   DCHECK_LE(unreachable.readers.size(), unreachable.reports) << "each reader has reported once";
   return unreachable.reports >= kReports &&
-         unreachable.readers.size() >= std::min(kReaders, others);
+         unreachable.readers.size() >= std::min(kReadersThatAgree, others);
 }
 
 void WorkerHealth::Reached(WorkerId reader, JobId job, const WorkerTable& workers) {

@@ -124,7 +124,7 @@ Found WholeInput(const JobFacts& facts) {
 
 // ---- machines -----------------------------------------------------------------------------------
 
-Found Straggler(const JobFacts& facts) {
+Found FindStraggler(const JobFacts& facts) {
   const TaskTime* worst = nullptr;
   int64_t median = 0;
   for (const PhaseFacts* phase : {&facts.map, &facts.reduce}) {
@@ -285,14 +285,14 @@ Found Unoptimized(const JobFacts& facts) {
   if (!facts.unoptimized || facts.cpu_ms <= 10'000) return {};
   Finding found;
   found.text = StrCat("the tasks have used ", Seconds(facts.cpu_ms),
-                      " of processor time, and the plugin was built without optimisation");
+                      " of CPU time, and the plugin was built without optimisation");
   found.fix = "build the plugin with -O2 (CMake: -DCMAKE_BUILD_TYPE=Release)";
   return found;
 }
 
 // ---- all rules ----------------------------------------------------------------------------------
 
-struct Rule {
+struct FindingRule {
   std::string_view code;
   Severity severity;
   bool at_any_size;  // also for small jobs
@@ -300,10 +300,10 @@ struct Rule {
   Found (*check)(const JobFacts&);
 };
 
-constexpr Rule kRules[] = {
+constexpr FindingRule kRules[] = {
     {"MR2001", Severity::kWarning, false, "uneven partitions", Skew},
     {"MR2002", Severity::kWarning, true, "hot key", HotKeys},
-    {"MR2003", Severity::kWarning, false, "straggler", Straggler},
+    {"MR2003", Severity::kWarning, false, "straggler", FindStraggler},
     {"MR2004", Severity::kWarning, false, "slow worker", SlowMachine},
     {"MR2005", Severity::kNote, true, "useless combiner", UselessCombiner},
     {"MR2006", Severity::kNote, false, "missing combiner", MissingCombiner},
@@ -317,7 +317,7 @@ constexpr Rule kRules[] = {
 };
 static_assert(std::equal(std::begin(kRules), std::end(kRules), std::begin(wire::kFindingCodes),
                          std::end(wire::kFindingCodes),
-                         [](const Rule& rule, std::string_view code) {
+                         [](const FindingRule& rule, std::string_view code) {
                            return rule.code == code;
                          }));
 
@@ -330,7 +330,7 @@ wire::FoundKey ToFoundKey(const JobFacts& facts, const HotKey& key) {
 std::vector<Finding> FindingsOf(const JobFacts& facts) {
   const bool small = facts.elapsed_ms < kSmallJobMs && facts.input_bytes < kSmallJobBytes;
   std::vector<Finding> all;
-  for (const Rule& rule : kRules) {
+  for (const FindingRule& rule : kRules) {
     if (small && !rule.at_any_size) continue;
     Found found = rule.check(facts);
     if (!found) continue;

@@ -25,7 +25,7 @@ constexpr uint64_t kMoveBytes = 256u << 20;
 constexpr size_t kCopyBytes = 1u << 20;
 constexpr uint64_t kSmallestSize = 4096;  // of a file system in memory
 
-uint64_t KibibytesIn(std::string_view text, std::string_view name) {
+uint64_t KibibytesOrZero(std::string_view text, std::string_view name) {
   const size_t at = text.find(name);
   if (at == std::string_view::npos) return 0;
   return std::strtoull(std::string(text.substr(at + name.size(), 32)).c_str(), nullptr, 10);
@@ -53,7 +53,8 @@ Status Copy(const ReadableFile& from, WritableFile& to) {
 // "some avg10=0.62 avg60=0.22 avg300=0.10 total=1212874"; see Documentation/accounting/psi.rst in
 // the sources of Linux.
 HostMemory ParseMemoryInfo(std::string_view info, std::string_view pressure) {
-  HostMemory host{KibibytesIn(info, "MemTotal:") * 1024, KibibytesIn(info, "MemAvailable:") * 1024};
+  HostMemory host{KibibytesOrZero(info, "MemTotal:") * 1024,
+                  KibibytesOrZero(info, "MemAvailable:") * 1024};
   constexpr std::string_view kStalled = "some avg10=";
   if (pressure.starts_with(kStalled)) {
     std::from_chars(pressure.data() + kStalled.size(), pressure.data() + pressure.size(),

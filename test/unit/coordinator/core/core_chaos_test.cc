@@ -19,8 +19,8 @@ using test::MakeFailure;
 using test::MakeSpec;
 using test::MakeSuccess;
 
-constexpr uint32_t kMaps = 60;
-constexpr uint32_t kReducers = 3;
+constexpr uint32_t kChaosMaps = 60;
+constexpr uint32_t kChaosReducers = 3;
 constexpr int kChaosTurns = 120;
 constexpr int kMaxTurns = 3000;
 
@@ -63,7 +63,7 @@ class ChaosCluster {
       wire::Request request;
       request.client = 1000;
       request.request_id = i + 1;
-      wire::JobSpec spec = MakeSpec(kMaps, kReducers, StrCat("/out", i));
+      wire::JobSpec spec = MakeSpec(kChaosMaps, kChaosReducers, StrCat("/out", i));
       spec.config.max_attempts = 100;
       spec.config.max_worker_deaths = 0;
       request.body = wire::SubmitJobRequest{spec, false, 1};
@@ -137,7 +137,7 @@ class ChaosCluster {
       } else {
         const bool fails = id.task.phase == Phase::kMap && Chaos(0.1);
         worker.owed[id] = fails ? MakeFailure(id, wire::FailureCause::kException, "bad luck")
-                                : MakeSuccess(id, kReducers);
+                                : MakeSuccess(id, kChaosReducers);
         worker.owed[id].times.ended_unix_ms = 1;  // short enough to be queued
         if (id.task.phase == Phase::kMap && !fails) worker.outputs.insert(id);
         done.push_back(id);
@@ -331,7 +331,7 @@ class ChaosCluster {
   void Publish(SimWorker& worker, const AttemptId& id) {
     if (worker.running.erase(id) == 0) return;
     published_.emplace(id.task, id);  // never replaces: a later attempt adopts the existing output
-    worker.owed[id] = MakeSuccess(id, kReducers);
+    worker.owed[id] = MakeSuccess(id, kChaosReducers);
   }
 
   void Advance(Duration step) {
@@ -370,8 +370,8 @@ TEST_P(CoreChaos, EveryJobSucceeds_EveryOutputOnce) {
   EXPECT_TRUE(views.size() == 2 || cluster.queued() > 0) << "no worker had a queue";
   for (const wire::JobView& job : views) {
     EXPECT_EQ(job.state, wire::JobState::kSucceeded) << Brief(job);
-    EXPECT_EQ(job.counters.at("records"), 5 * (kMaps + kReducers));
-    for (uint32_t i = 0; i < kReducers; ++i) {
+    EXPECT_EQ(job.counters.at("records"), 5 * (kChaosMaps + kChaosReducers));
+    for (uint32_t i = 0; i < kChaosReducers; ++i) {
       const TaskId task{job.id, Phase::kReduce, i};
       EXPECT_EQ(cluster.invariants().commits().at(task), 1) << ToString(task);
       EXPECT_TRUE(cluster.published().contains(task)) << ToString(task);

@@ -9,7 +9,7 @@ namespace {
 using testing::IsEmpty;
 using testing::SizeIs;
 
-const JobId kJob{42, 7};
+const JobId kTrailJob{42, 7};
 
 std::vector<TrailLine> TrailOf(wire::RequestBody body, wire::ResponseBody answer,
                                std::vector<wire::Record> records = {}) {
@@ -27,7 +27,7 @@ std::vector<TrailLine> TrailOf(wire::RequestBody body, wire::ResponseBody answer
 }
 
 TEST(AddTrail, ChangeHasOneLine) {
-  const wire::KillRequest kill{kJob, {}, "a reason"};
+  const wire::KillRequest kill{kTrailJob, {}, "a reason"};
   EXPECT_THAT(TrailOf(kill, wire::KillResponse{}), IsEmpty()) << "the job has been killed already";
   const auto trail = TrailOf(kill, wire::KillResponse{}, {wire::Record()});
   ASSERT_THAT(trail, SizeIs(1));
@@ -47,7 +47,7 @@ TEST(AddTrail, ReadingLeavesNone) {
 TEST(AddTrail, RefusalHasALine) {
   const wire::ErrorResponse no{ErrorCode::kPermission, "j42 belongs to bob"};
   wire::GetLogRequest log;
-  log.task.job = kJob;
+  log.task.job = kTrailJob;
   for (const auto& trail :
        {TrailOf(log, no), TrailOf(wire::GcRequest{}, no), TrailOf(wire::WorkRequest{}, no)}) {
     ASSERT_THAT(trail, SizeIs(1));
@@ -60,12 +60,12 @@ TEST(AddTrail, RefusalHasALine) {
 // The client repeats a request if the answer was lost.
 TEST(AddTrail, RepeatedRequestHasNoSecondLine) {
   wire::SubmitJobResponse submitted;
-  submitted.job = kJob;
+  submitted.job = kTrailJob;
   const auto first = TrailOf(wire::SubmitJobRequest{}, submitted, {{wire::JobSubmitted{}}});
   ASSERT_THAT(first, SizeIs(1));
   EXPECT_EQ(first[0].target, "j42");
   EXPECT_THAT(TrailOf(wire::SubmitJobRequest{}, submitted), IsEmpty());
-  EXPECT_THAT(TrailOf(wire::KillRequest{kJob, {}, ""},
+  EXPECT_THAT(TrailOf(wire::KillRequest{kTrailJob, {}, ""},
                       wire::KillResponse{wire::JobState::kKilled, /*already_ended=*/true}),
               IsEmpty());
 }
