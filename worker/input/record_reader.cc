@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "worker/input/readers.h"
@@ -127,7 +128,9 @@ uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::Jo
   uint64_t look_back = 0;
   for (const std::string& end : RecordEnds(config))
     look_back = std::max<uint64_t>(look_back, end.size());
-  return begin - std::min(begin, look_back);
+  const uint64_t start = begin - std::min(begin, look_back);
+  // The rest of a byte order mark would make a blank first line look like part of a stanza.
+  return format.end == InputFormatRow::End::kBlankLine && start < kUtf8Mark.size() ? 0 : start;
 }
 
 // The reader for this format.
