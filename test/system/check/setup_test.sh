@@ -10,7 +10,9 @@ trap 'rm -rf "$fake"' EXIT
 mkdir -p "$fake/tree/scripts"
 cp "$source_dir/scripts/setup" "$source_dir/scripts/packages" "$fake/tree/scripts"
 setup=$fake/tree/scripts/setup
-all=$("$setup" --list | sed '/only for `scripts.test`/d; s/ *|.*//' | tr ' ' '\n')
+names() { sed '/^#/d; s/ *|.*//' | tr ' ' '\n'; }
+for_build=$(sed '/^# --tests:/,$d' "$source_dir/scripts/packages" | names)
+all=$(sed '/^# optional:/,$d' "$source_dir/scripts/packages" | names)
 
 fail() {
   echo "FAILED: $*"
@@ -31,6 +33,9 @@ has() { grep -vxE "$1" <<<"$all" | sed 's/$/ installed/' >"$fake/have" || true; 
 stand_in dpkg-query 'cat "$(dirname "$0")/have"; exit 1'
 stand_in apt-get 'exit 0'
 stand_in sudo 'exec "$@"'
+stand_in npm 'exit 0'
+stand_in cargo 'exit 0'
+stand_in go 'echo go version go1.23.0'
 
 # Everything is installed: neither apt nor sudo is called.
 has 'none'
@@ -39,22 +44,31 @@ run
 ! grep -qE '^(apt-get|sudo)' "$fake/calls" || fail "all there: apt was called"
 
 # Packages are missing: exactly these are installed, after an update.
-has 'cmake|g\+\+|clang-tidy'
+has 'cmake|g\+\+|clang-tidy-16'
 run
 [[ $status == 0 ]] || fail "some missing: exit $status"
 grep -q '^apt-get update' "$fake/calls" || fail "no apt-get update"
-grep -q '^apt-get install -y -q --no-install-recommends g++ cmake clang-tidy$' "$fake/calls" || fail "wrong install line"
+grep -q '^apt-get install -y -q --no-install-recommends g++ cmake$' "$fake/calls" || fail "wrong install line"
 if ((EUID != 0)); then grep -q '^sudo ' "$fake/calls" || fail "no sudo though not root"; fi
 
 has '.*'
 run
-grep -q "^apt-get install .* $(tr '\n' ' ' <<<"$all" | sed 's/ $//; s/[+.]/[&]/g')\$" "$fake/calls" || fail "not all packages asked for"
+grep -q "^apt-get install .* $(tr '\n' ' ' <<<"$for_build" | sed 's/ $//; s/[+.]/[&]/g')\$" "$fake/calls" || fail "not all packages asked for"
+
+# The quick start gets nothing that only tests need.
+! grep '^apt-get install' "$fake/calls" |
+  grep -E 'clang|gdb|valgrind|strace|debootstrap|gtest|gmock|benchmark|yaml-cpp|httplib|shellcheck|mypy|npm|chromium|ccache' ||
+  fail "a package for tests without --tests"
+run --tests --dry-run
+for package in $all; do
+  grep '^would run' "$fake/output" | tr ' ' '\n' | grep -xF -- "$package" >/dev/null || fail "--tests does not install $package"
+done
 
 # A removed package that left its configuration counts as missing.
-has 'zstd'
-echo 'zstd config-files' >>"$fake/have"
+has 'make'
+echo 'make config-files' >>"$fake/have"
 run --dry-run
-[[ $status == 1 ]] && grep -qx 'missing: zstd' "$fake/output" || fail "dry run: $(cat "$fake/output")"
+[[ $status == 1 ]] && grep -qx 'missing: make' "$fake/output" || fail "dry run: $(cat "$fake/output")"
 ! grep -q '^apt-get' "$fake/calls" || fail "a dry run called apt"
 
 # Only --tests gets an S3 server, a browser, and promtool without the package that has it.
@@ -70,11 +84,23 @@ run --tests
 [[ -x $fake/tree/build/tools/kustomize ]] || fail "no kustomize: $(cat "$fake/output")"
 [[ -d $fake/tree/build/tools/python/pyarrow ]] || fail "no Apache Arrow: $(cat "$fake/output")"
 [[ $status == 0 && -x $fake/tree/build/tools/promtool ]] || fail "for tests: exit $status, $(cat "$fake/output")"
-grep -q '^apt-get install .* chromium$' "$fake/calls" || fail "no browser"
+grep -q '^apt-get install .* chromium ' "$fake/calls" || fail "no browser"
+[[ $(grep -c '^apt-get install' "$fake/calls") == 1 ]] || fail "the optional packages took more than one call"
+grep -qE '^python3 -m pip install .* ruff==[0-9.]+$' "$fake/calls" || fail "no ruff"
+grep -qE '^npm install .* eslint@[0-9.]+ ' "$fake/calls" || fail "no eslint"
+! grep -qE '^apt-get install .*(npm|clippy|golang)' "$fake/calls" || fail "a second toolchain was installed"
 ! grep -q '^apt-get install .*prometheus' "$fake/calls" || fail "a server was installed"
 printf '%s installed\n' chromium lintian mandoc systemd openssh-server slurmctld slurmd slurm-client munge >>"$fake/have"
 run --tests
-! grep -qE '^(apt-get|micromamba)' "$fake/calls" || fail "apt or micromamba was called again"
+! grep -qE '^(apt-get|micromamba|npm install)' "$fake/calls" || fail "apt, micromamba or npm was called again"
+
+# A machine without toolchains gets Debian's, and through Debian's Go a newer one.
+stand_in npm 'exit 127'
+stand_in cargo 'exit 127'
+stand_in go '[[ $1 == mod ]] && mkdir -p "$GOMODCACHE/$4"/{bin,pkg/tool} && touch "$GOMODCACHE/$4/bin/go"'
+run --tests
+grep -q '^apt-get install .* npm rust-web-clippy cargo-web golang-1.19-go$' "$fake/calls" || fail "no toolchains"
+[[ -x $fake/tree/build/tools/go/bin/go ]] || fail "no Go: $(cat "$fake/output")"
 
 # Without them, the other tests can still run.
 rm "$fake/tree/build/tools/promtool"
@@ -85,9 +111,12 @@ run --tests
   fail "optional packages: exit $status, $(cat "$fake/output")"
 
 # Failures are explained.
-has 'zstd'
+has 'make'
 stand_in apt-get '[[ $1 == update ]]'
 run
+[[ $status == 6 ]] && grep -q 'could not install: make' "$fake/output" || fail "apt's failure: $(cat "$fake/output")"
+has 'zstd'
+run --tests
 [[ $status == 6 ]] && grep -q 'could not install: zstd' "$fake/output" || fail "apt's failure: $(cat "$fake/output")"
 run --nonsense
 [[ $status == 2 ]] || fail "unknown option: exit $status"
