@@ -4,8 +4,10 @@
 # shellcheck disable=SC2016  # the samples are scripts with their own $0 and $1
 set -euo pipefail
 source_dir=${1:?usage: check_tidy_test.sh SOURCE_DIR}
-tree=$(mktemp -d)
-trap 'rm -rf "$tree"' EXIT
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+tree=$work/tree
+export XDG_CACHE_HOME=$work/cache
 failures=0
 
 # put PATH TEXT: writes a file of the sample tree.
@@ -51,12 +53,17 @@ bad() {
   expect "$1" "$2:${4:-1}"
 }
 
+expect_clean() {
+  local output
+  if ! output=$("$source_dir/scripts/check-tidy" --root "$tree" 2>&1); then
+    echo "FAILED: the clean sample is not clean:"
+    echo "$output"
+    failures=$((failures + 1))
+  fi
+}
+
 fresh
-if ! output=$("$source_dir/scripts/check-tidy" --root "$tree" 2>&1); then
-  echo "FAILED: the clean sample is not clean:"
-  echo "$output"
-  failures=$((failures + 1))
-fi
+expect_clean
 
 bad include worker/run/a.cc '#include "worker/map/b.h"'
 bad include worker/map/a.cc '#include "worker/task/b.h"'
@@ -152,8 +159,8 @@ bad mutants worker/run/a.cc 'void F() { if (Mutated("F01")) return; }'
 bad paths README.md 'look at /work/main/x'
 bad paths scripts/notes.txt 'as issue 12 says'
 
-put coordinator/web/page/bad.js 'cell.innerHTML = job.name;'
-expect page coordinator/web/page/bad.js:1
+put common/web/page/bad.js 'cell.innerHTML = job.name;'
+expect page common/web/page/bad.js:1
 put worker/run/lost.cc 'int a;'
 expect cmake worker/run/lost.cc:1
 put scripts/bad '#!/usr/bin/env bash
@@ -175,14 +182,14 @@ put test/mutants/core.patch '=== F01Lost coordinator/core/core.cc
 +  if (!MUTATED) lines that were changed'
 expect mutants test/mutants/core.patch:2
 put scripts/packages 'libx-dev | why it is there'
-put README.md 'no table'
+put CONTRIBUTING.md 'no table'
 expect packages scripts/packages:1
 put scripts/packages 'libx-dev | why it is there'
-put README.md '| package | why |
+put CONTRIBUTING.md '| package | why |
 |---|---|
 | libx-dev | why it is there |
 | liby-dev | not in the list |'
-expect packages README.md:4
+expect packages CONTRIBUTING.md:4
 put test/golden/wire_v1.txt 'other bytes'
 put test/golden/released.sha256 "$(echo bytes | sha256sum | sed 's/-$/wire_v1.txt/')"
 expect golden test/golden/wire_v1.txt:1
@@ -196,8 +203,50 @@ expect docs README.md:1
 put README.md 'No link.'
 put docs/lost.md '# Lost'
 expect docs docs/lost.md:1
+
+# A file that has passed is checked again when a file that it sources changes, also indirectly.
+put scripts/user '#!/usr/bin/env bash
+set -euo pipefail
+source scripts/outer.sh
+echo "$name"'
+put scripts/outer.sh '. scripts/inner.sh'
+put scripts/inner.sh 'name=x'
+expect_clean
+put scripts/inner.sh 'other=x'
+expect scripts scripts/user:4
+# It is also checked again when the configuration changes.
+put worker/run/a.h 'int  a;'
+expect_clean
 cp "$source_dir/.clang-format" "$tree"
+expect format worker/run/a.h:1
 bad format worker/run/a.cc 'int  a;'
+
+# A path that matches nothing is reported: in each table, and as one alternative among others. The
+# copy of the checker has its own tables, with one good and one stale path of each kind.
+mkdir -p "$work/stale/scripts" "$work/stale/common/base"
+cp -r "$source_dir"/scripts/{check-tidy,check-docs,checks} "$work/stale/scripts"
+touch "$work/stale/common/base/here.h" "$work/stale/common/base/here_too.h"
+cat >>"$work/stale/scripts/checks/tables.sh" <<'TEXT'
+include_directions() { printf '%s\n' 'common/base common/base common/gone1' 'common/gone2 common'; }
+foreign_rooms() { echo '^x\.h$ ^common/(base/(here|gone3)(_too|_gone4)?|gone5/[a-z|(]*)\.h$|^gone6 x'; }
+destroyers() { printf '%s unlink why\n' common/base/here.h common/base/gone7.cc; }
+allowed_phrases() { printf '%s | anew | why\n' common/base/here.h gone8; }
+TEXT
+sed -i 's,^sdk  .*,sdk ^common/base/here(_gone9)?\\.h$,' "$work/stale/scripts/checks/tables.sh"
+# Only the findings about the tables count here, so shellcheck need not read the copy.
+mkdir "$work/quick"
+ln -s /bin/true "$work/quick/shellcheck"
+stale=$(PATH="$work/quick:$PATH" "$work/stale/scripts/check-tidy" 2>&1 | grep -F '[stale]' || true)
+own_rows=$(grep -E '\] (include_directions|foreign_rooms|destroyers|allowed_phrases|sdk):' <<<"$stale" || true)
+if [[ $(sed 's/(_too|_gone4)//; s/.*gone\([0-9]\).*/\1/' <<<"$own_rows" | sort | tr -d '\n') != 123456789 ]]; then
+  echo "FAILED: not exactly the stale paths were reported: $own_rows"
+  failures=$((failures + 1))
+fi
+for row in is_core file_rooms printers option_parsers page_scripts package_table released_sums mutant_patcher; do
+  grep -qF "[stale] $row:" <<<"$stale" && continue
+  echo "FAILED: $row matches nothing, and was not reported"
+  failures=$((failures + 1))
+done
 
 # A broken checker must not report a clean tree.
 broken=$tree/broken
@@ -208,6 +257,16 @@ if PATH="$broken:$PATH" "$source_dir/scripts/check-tidy" --root "$tree" >/dev/nu
   echo "FAILED: the tree is clean without awk"
   failures=$((failures + 1))
 fi
+
+for tool in shellcheck clang-format-16; do
+  rm "$broken"/*
+  printf '#!/bin/sh\n[ "$1" = --version ]\n' >"$broken/$tool"
+  chmod +x "$broken/$tool"
+  output=$(PATH="$broken:$PATH" "$source_dir/scripts/check-tidy" --root "$tree" 2>&1 || true)
+  grep -qF "[tidy] $tool has failed" <<<"$output" && continue
+  echo "FAILED: a failure of $tool was not reported: $output"
+  failures=$((failures + 1))
+done
 
 if ((failures > 0)); then
   echo "$failures failed"

@@ -1,0 +1,233 @@
+# shellcheck shell=bash
+# The tables of scripts/check-tidy. Every path in them must match a file of the tree, and so must
+# every alternative of a regular expression for paths.
+
+# Which files may include which. The longest matching directory on the left applies. Its files may
+# include files of the directories on the right.
+include_directions() {
+  cat <<'TEXT'
+common/abi            common/abi
+common/base           common/abi common/base
+common/io             common/abi common/base common/io
+common/wire           common/abi common/base common/io common/wire
+common/codec          common/base common/io common/wire common/codec
+common/store          common/base common/io common/json common/wire common/store
+common/web/charts         common/base common/json common/wire common/web/charts
+common/web/api            common/base common/web/charts common/json common/options common/wire common/web/api
+common/web/page           common/base common/web/page
+common/json           common/base common/options common/wire common/json
+common/options        common/abi common/base common/options common/wire
+common/daemon         common/base common/web/http common/io common/daemon common/options
+common/output         common/base common/io common/json common/store common/wire common/output
+common/socket         common/base common/socket
+common/net            common/abi common/base common/io common/socket common/wire common/net
+common/web/http           common/base common/web/http common/socket
+apps/sdk              apps/sdk common/abi
+apps                  apps
+coordinator           common coordinator
+coordinator/core      common/base common/json common/options common/wire coordinator/core
+coordinator/core/state  common/base common/json common/options common/wire coordinator/core/state
+coordinator/core/live  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live
+coordinator/core/components  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components
+coordinator/core/views  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components coordinator/core/views
+coordinator/core/scheduling  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components coordinator/core/views coordinator/core/scheduling
+coordinator/core/requests  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components coordinator/core/views coordinator/core/scheduling coordinator/core/requests
+coordinator/raft      common/base common/wire common/io coordinator/raft
+coordinator/replica   common/base common/wire common/io common/net common/socket coordinator/raft coordinator/replica
+worker                common worker
+worker/userjob        common worker/output worker/run worker/userjob
+worker/run            common worker/run
+worker/input          common worker/input worker/userjob
+worker/output         common worker/output
+worker/map            common worker/run worker/input worker/output worker/userjob worker/map
+worker/shuffle        common worker/userjob worker/run worker/shuffle
+worker/reduce         common worker/run worker/shuffle worker/output worker/userjob worker/reduce
+worker/sandbox        common/base common/io common/wire worker/sandbox
+worker/plugin         common worker/userjob worker/plugin
+worker/process        common worker/userjob worker/plugin worker/process
+worker/diagnosis      common worker/sandbox worker/userjob worker/run worker/input worker/shuffle worker/plugin worker/process worker/diagnosis
+worker/task           common worker/sandbox worker/userjob worker/run worker/input worker/output worker/map worker/shuffle worker/reduce worker/plugin worker/process worker/diagnosis worker/task
+worker/task/attempt   common worker/sandbox worker/userjob worker/run worker/input worker/output worker/map worker/shuffle worker/reduce worker/plugin worker/process worker/diagnosis worker/task/attempt
+worker/web            common/base common/web/http common/wire worker/web
+worker/agent          common worker/sandbox worker/plugin worker/shuffle worker/web worker/agent
+worker/agent/spawn    common worker/sandbox worker/userjob worker/agent/spawn
+worker/agent/core     common/abi common/base common/wire worker/shuffle worker/plugin worker/process worker/diagnosis worker/userjob worker/agent/core
+worker/agent/shell    common worker/sandbox worker/plugin worker/process worker/diagnosis worker/shuffle worker/userjob worker/web worker/agent/core worker/agent/spawn worker/agent/shell
+submit                common submit
+submit/errors         common submit/errors
+submit/config         common submit/errors submit/config
+submit/local          common submit/local
+submit/history        common submit/history
+submit/request        common submit/errors submit/config submit/local submit/request
+submit/request/inputs     common submit/errors submit/request/inputs
+submit/request/plugin     common submit/errors submit/config submit/local submit/request/plugin
+submit/request/streaming  common submit/errors submit/config submit/request/plugin submit/request/streaming
+submit/views          common submit/errors submit/config submit/request submit/views
+submit/client         common submit/errors submit/config submit/history submit/request submit/views submit/client
+submit/watch          common submit/errors submit/config submit/history submit/local submit/request submit/views submit/client submit/watch
+submit/gen            common submit/request submit/views submit/gen
+submit/project        common submit/errors submit/config submit/request submit/project
+submit/replay         common submit/errors submit/config submit/history submit/local submit/request submit/views submit/watch submit/client submit/replay
+submit/verify         common submit/replay submit/views submit/verify
+submit/doctor         common submit/errors submit/config submit/local submit/request submit/views submit/watch submit/client submit/doctor
+packaging             common coordinator worker submit packaging
+test                  common coordinator worker submit apps packaging test
+TEXT
+}
+
+# One room per third-party library. The columns: a regular expression for the include, one for the
+# files that may use it, the library.
+foreign_rooms() {
+  cat <<'TEXT'
+^(zmq|zmq_addon)\.h(pp)?$                 ^common/net/(.*\.cc|zmq_[a-z_]*\.h)$                                ZeroMQ
+^msgpack                                  ^common/wire/codec[a-z_]*\.(cc|h)$                                MessagePack
+^httplib\.h$                              ^test/                                                              cpp-httplib
+^boost/sort/                              ^worker/map/branchless_sort\.h$                                   Boost.Sort
+^boost/dll                                ^worker/plugin/app_library\.cc$                                     Boost.DLL
+^CLI/                                     ^(common/daemon/[a-z_]*\.(cc|h)|submit/config/command_line\.cc)$           CLI11
+^toml\+\+                                 ^common/options/toml_reader\.cc$                                  toml++
+^nlohmann/                                ^common/(json/json|net/private_file)\.h$                          nlohmann-json
+^(zlib|zstd|zstd_errors|lz4|lz4frame|lz4hc)\.h$  ^(common/codec/.*\.cc|worker/(output|run)/.*\.cc|common/web/http/gzip\.cc|coordinator/(core/state/packed_list|replica/command_parts)\.cc|submit/(views/export_file|gen/tera)\.cc)$  a compressor
+^(bzlib|lzma)\.h$                         ^common/codec/.*\.cc$                                             a decompressor
+^xxh(ash|3)\.h$                           ^common/base/hash(_avx2)?\.(cc|h)$                                xxHash
+^openssl/                                 ^(common/(base/hash|socket/tls_stream)|test/unit/common/socket/tls_stream_test)\.cc$  OpenSSL
+^sodium\.h$                               ^common/base/hash\.cc$                                            libsodium
+^(lib)?unwind\.h$                         ^worker/(userjob/stack_record|task/cxa_throw)\.cc$                libunwind
+^yaml-cpp/                                ^test/api/                                                         yaml-cpp
+^curl/                                    ^common/store/http_curl\.cc$                                       libcurl
+^expat\.h$                                ^common/store/s3_xml\.cc$                                         expat
+^glog/                                    ^common/base/logging\.(cc|h)$                                     glog
+^(gtest|gmock)/                           ^(test|apps/templates)/                                           GoogleTest
+^benchmark/                               ^test/                                                            Google Benchmark
+TEXT
+}
+
+# The files with calls that can destroy a file by its name, and the proof that these calls affect
+# only files made by Millrace. Any other such call is a finding, and so is a line that is no longer
+# needed. CreateNew needs no proof, because it never replaces a file.
+destroyers() {
+  cat <<'TEXT'
+common/daemon/process.cc               ofstream  a file of /proc
+common/socket/socket.cc                unlink  this user's unix socket of the same name, which refuses connections
+common/io/env_posix.cc                 unlink,unlinkat,rmdir,rename,SYS_renameat2,ftruncate  the calls themselves
+common/io/files.cc                     RemoveFile,Rename  in functions whose callers are below
+common/io/marked_directory.cc          WriteFileAtomically  the mark, in a directory that holds nothing else
+common/io/own_file.cc                  RemoveFile,WriteFileAtomically  looks at the content first
+common/net/credentials.cc              WriteRendezvous  its own names in a directory of this account; reads the old one first
+common/net/key_file.cc                 WritePrivateFile  does not replace, or only a key file that it has read
+common/net/private_file.cc             RemoveFile,Rename,RenameNoReplace  a random name; replaces only for rendezvous.cc and key_file.cc
+common/net/rendezvous.cc               RemoveFile,WritePrivateFile  looks at the address first; written after CheckOwnKind
+common/output/claim.cc                 RemoveTree,RemoveFile,RemoveDirectory,Rename,Lock  names with the job's nonce
+common/output/contents.cc              RemoveTree,RemoveDirectory  files that the receipt lists
+common/output/place_mark.cc            RemoveFile  a name that only marks have
+common/store/store_env.cc              OpenInPlace,RemoveFile,RemoveDirectory,RemoveTree,Rename,RenameNoReplace,Lock  passes on calls that the others below vouch for
+coordinator/raft/log_storage.cc        RemoveFile,Rename,OpenInPlace,Lock,WriteFileAtomically  its own names in a marked directory
+coordinator/replica/disk_book.cc       WriteFileAtomically  its own names in a marked state directory
+coordinator/server/blob_store.cc       RemoveFile,Rename,RenameNoReplace  names with a SHA-256 in a marked state directory
+coordinator/server/keys.cc             RemoveTree,RenameNoReplace  a temporary directory that it has made
+coordinator/server/main.cc             RemoveTree,RemoveFile,Lock,WriteRendezvous  a marked or temporary directory; CheckOwnKind
+coordinator/server/operator.cc         Lock,WriteFileAtomically  a marked state directory; CheckOwnKind
+coordinator/server/state_restore.cc    RemoveTree,Rename  its own names in a marked state directory
+coordinator/server/uploads.cc          RemoveFile  names with a SHA-256 in a marked state directory
+submit/commands/config_set.cc          RewriteGivenFile  the configuration file, with one entry changed
+submit/commands/gen.cc                 ReplaceFile  in a temporary directory
+submit/commands/new.cc                 ReplaceFile  in a temporary directory
+submit/commands/replay.cc              ReplaceFile  in a temporary directory of this process
+submit/commands/report.cc              RewriteGivenFile  the file that the user names with --overwrite
+submit/commands/run_chain.cc           RemoveDirectory  made for this run, and empty
+submit/doctor/path_check.cc            RemoveFile  the file that it has created
+submit/history/kept_run.cc             RemoveTree,ReplaceFile,Rename,Lock  its own names in a marked directory
+submit/history/known_plugins.cc        RemoveFile,ReplaceFile  names with a SHA-256 in a marked directory
+submit/history/local_history.cc        RemoveTree,RemoveFile,Rename,ReplaceFile,Lock  its own names in a marked directory
+submit/commands/test.cc                ReplaceFile  in a temporary directory of this process
+submit/commands/test.cc                RewriteGivenFile  the file that the user names with --expect and --update
+submit/local/janitor.cc                RemoveTree,Rename,Lock  temporary directories of runs, which carry a mark
+submit/local/local_cluster.cc          RemoveTree  the temporary directory of this run
+submit/local/new_directory.cc          RemoveTree,Rename,RenameNoReplace  a temporary directory; Rename moves directories, and replaces only empty ones
+submit/local/run_directory.cc          RemoveTree,RemoveFile  the temporary directory of this run
+submit/replay/capsule.cc               RemoveFile,ReplaceFile  in a temporary directory of this process
+submit/replay/debugger.cc              ReplaceFile  in a temporary directory of this process
+submit/replay/export.cc                ReplaceFile  in a directory that this process has made
+submit/replay/rerun.cc                 RemoveTree  a temporary directory that it has made
+submit/request/failing_input.cc        ReplaceFile  new files, or those whose mark shows that a test wrote them
+submit/request/leftovers.cc            RemoveTree,RemoveFile,RemoveDirectory  what a job that has ended has announced
+submit/request/output_hold.cc          RemoveDirectory  made for this run, and empty
+submit/request/plugin/plugin_copy.cc          RemoveTree  the temporary directory of this run
+submit/request/sampling.cc             WriteFileAtomically  in the temporary directory of this run
+submit/views/export_file.cc            RemoveFile,RenameNoReplace  the temporary file that it has created
+worker/agent/main.cc                   RemoveTree,Lock  names of jobs in a marked scratch directory
+worker/agent/shell/output_memory.cc    RemoveFile,Rename,RenameNoReplace  names of map outputs in a marked scratch directory and in the worker's memory
+worker/agent/shell/plugin_cache.cc     RemoveFile,Rename  names with a SHA-256 in a marked scratch directory
+worker/agent/shell/scratch_files.cc    RemoveTree,RenameNoReplace  names of jobs, attempts and plugins in a marked scratch directory
+worker/agent/shell/shared_file.cc      RemoveFile,RemoveDirectory,RenameNoReplace  a random name, for mrsubmit doctor --paths
+worker/agent/spawn/spawner_process.cc  RemoveTree,ftruncate  the temporary directory of this worker; memory
+worker/map/map_output.cc               Rename  the attempt's own file
+worker/map/map_output.h                RemoveFile  the attempt's own file
+worker/output/finish_job.cc            RemoveTree,WriteFileAtomically  in OUT/.millrace/<job>
+worker/output/finish_job.cc            RemoveFile,RemoveDirectory,Rename,RenameNoReplace  in OUT: what OwnFiles or InspectOutput vouch for
+worker/output/output_layout.cc         RemoveTree,RemoveDirectory  OUT/.millrace/<job> that is empty, or of a job that has ended
+worker/output/output_writer.cc         RemoveTree,RemoveDirectory,RenameNoReplace  the attempt's own directory
+worker/run/memory_file.cc              RemoveFile  the file that it has created
+worker/run/merger.cc                   RemoveFile  the attempt's own files
+worker/sandbox/task_groups.cc          RemoveDirectory  control groups, which hold no files
+worker/task/attempt/attempt_runner.cc          RemoveTree,RemoveDirectory,RenameNoReplace         the attempt's own; a map output that the coordinator gave it
+worker/task/tools/capsule.cc                 ReplaceFile  the outcome in a capsule
+worker/task/tools/collect.cc                 RemoveTree,Rename  scratch files and map outputs in a capsule
+worker/task/attempt/job_files.cc               RemoveTree,Rename  a directory that it has made; Rename replaces only empty ones
+worker/task/tools/law_check.cc               ReplaceFile  in a temporary directory of mrsubmit
+worker/task/attempt/job_files.cc               RemoveTree,Rename  a directory of this process in the worker's scratch directory; does not replace
+worker/process/limits.cc                  ofstream  a file of /proc
+worker/task/main.cc                    RemoveTree  the temporary directory that it has made
+worker/task/main.cc                    ReplaceFile  in a temporary directory of mrsubmit
+worker/task/attempt/side_files.cc               Rename  the copy that it has made
+worker/task/tools/replay.cc                  RemoveTree  out/ and tmp/ of a capsule
+packaging/deb/millrace/postrm          rm,find  the directories of the services, and links to their units
+packaging/docgen/main.cc               ReplaceFile  pages in the directory that the build names
+packaging/slurm/mr-slurm               rm  the directory that it has made for this Slurm job
+scripts/crash-test.sh                  rm  below what mktemp has made
+scripts/setup                          rm  what mktemp has made
+scripts/test-bare                      find  a directory that was new or empty
+TEXT
+}
+
+# Where words that check_voice reports are right: FILE | PHRASE | why.
+allowed_phrases() {
+  cat <<'TEXT'
+LICENSE | whom | the licence's own text
+packaging/deb/copyright | whom | the texts of licences
+test/system/full_sandbox_test.sh | nobody | the account of that name
+TEXT
+}
+
+# The files that the other rules apply to or exempt: a name, and a regular expression. file_rooms
+# own processes, sockets and shared memory, and may open the files that belong to them. any_paths
+# and any_words are exempt from check_paths and check_voice.
+rule_paths() {
+  cat <<'TEXT'
+sources            ^(common|coordinator|worker|submit|apps|packaging|test)/
+engine             ^(common|coordinator|worker|submit)/
+tests              ^test/
+apps               ^apps/
+sdk                ^apps/sdk/
+is_core            ^(coordinator/core/|worker/agent/core/|coordinator/raft/core)
+checked_lookups    ^coordinator/core/
+impure_headers     ^common/(io/env|base/random)\.h$
+law_checks         ^worker/task/tools/law_
+logging_header     ^common/base/logging\.h$
+logging_includers  ^common/base/|_options\.h$
+option_parsers     ^(common/daemon/daemon_options|submit/config/command_line|coordinator/server/operator|worker/task/main)\.cc$
+printers           ^(common/base/output|submit/views/console|submit/watch/(events|full_screen)|worker/task/(attempt/attempt_runner|tools/forked_process))\.(cc|h)$
+stdio_users        ^common/base/(output|logging)\.cc$
+file_rooms         ^common/io/env_posix[a-z_]*\.cc$|^common/(base/(append_file|output)|daemon/process|socket/socket|net/key_file|net/private_file)\.cc$|^submit/local/(child_process|janitor)\.cc$|^worker/sandbox/(hidden_files|kernel_file|landlock|off_limits|writable_files)\.cc$|^worker/(agent/shell|agent/spawn|userjob|process|diagnosis|task/tools)/[a-z_]*(spawn|process|key_board|crash|limits)[a-z_]*\.cc$
+url_parser         ^common/base/location\.cc$
+mutex_header       ^common/base/mutex\.h$
+page_scripts       ^common/web/page/.*\.js$
+no_mutants         ^(common|coordinator|worker|submit|apps)/
+mutant_patcher     ^test/mutants/apply\.pl$
+released_sums      ^test/golden/released\.sha256$
+package_list       ^scripts/packages$
+package_table      ^CONTRIBUTING\.md$
+any_paths          ^data/|^scripts/check-tidy$|/check_tidy_test\.sh$
+any_words          ^data/|/corpus/|^scripts/(check-tidy|checks/tables\.sh)$|/check_tidy_test\.sh$
+TEXT
+}
