@@ -1,0 +1,162 @@
+#!/usr/bin/env bash
+# Plants a mistake for each linter of scripts/lint in a tiny tree. It must fail in a new file, and
+# pass in a file that is old, also after a move.
+# shellcheck source=test/system/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+
+# A case has a home of its own, without the toolchains and their caches.
+export RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup} CARGO_HOME=${CARGO_HOME:-$HOME/.cargo}
+export GOCACHE=${GOCACHE:-$HOME/.cache/go-build} GOTOOLCHAIN=local CARGO_NET_OFFLINE=true
+unset XDG_CACHE_HOME
+
+# put PATH LINE…: writes a file of the tree.
+put() {
+  mkdir -p "tree/$(dirname "$1")"
+  printf '%s\n' "${@:2}" >"tree/$1"
+}
+old() { put scripts/checks/unlinted.txt '# old files' "$@"; }
+lint() { "$source_dir/scripts/lint" --root tree "$@"; }
+passes() { expect 0 lint; }
+# fails PATTERN: the linters must fail, and must not mention a file named old.
+fails() {
+  expect 1 lint
+  says "$1" out.txt
+  ! grep -E 'old\.[a-z]+:[0-9]+.*(warning|error)|^[a-z/]*old\.[a-z]+:' out.txt || fail 'a finding in an old file'
+}
+
+# stand_in NAME BODY: replaces a program for the rest of the case.
+stand_in() {
+  mkdir -p fake
+  printf '#!/bin/sh\n%s\n' "$2" >"fake/$1"
+  chmod +x "fake/$1"
+  PATH=$work/fake:$PATH
+}
+
+# new_fails_old_passes FOLDER SUFFIX PATTERN LINE…: for a linter that needs no project file.
+new_fails_old_passes() {
+  put "$1/old.$2" "${@:4}"
+  put "$1/new.$2" "${@:4}"
+  old "$1/old.$2"
+  fails "$3"
+  truncate -s 0 "tree/$1/new.$2"
+  passes
+}
+
+cpp_project() {
+  put CMakePresets.json '{"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja"}]}'
+  # shellcheck disable=SC2016  # CMake expands
+  put CMakeLists.txt 'cmake_minimum_required(VERSION 3.25)' 'set(CMAKE_CXX_COMPILER_WORKS ON)' 'project(tiny CXX)' \
+    'set(CMAKE_EXPORT_COMPILE_COMMANDS ON)' 'add_library(tiny common/old.cc)' \
+    'target_include_directories(tiny PRIVATE ${CMAKE_SOURCE_DIR})' 'target_compile_options(tiny PRIVATE -std=c++20 -Werror)'
+  put common/old.h 'inline int* OldHeader() { return 0; }'
+  put common/old.cc 'int* Old() { return 0; }'
+  old common/old.cc common/old.h
+}
+
+case_clang_tidy() {
+  cpp_project
+  put common/new.cc '#include "common/old.h"' 'int* New() { return 0; }'
+  put common/new.h 'inline int* NewHeader() { return 0; }'
+  put test/new_test.cc 'int* NewTest() { return 0; }'
+  fails 'common/new.cc:2:.*modernize-use-nullptr'
+  says 'common/new.h:1:.*modernize-use-nullptr' out.txt
+  says 'test/new_test.cc:1:.*modernize-use-nullptr' out.txt
+  sed -i 's/return 0/return nullptr/' tree/*/new*
+  passes
+  put common/new.cc '#include "common/lost.h"'
+  fails 'cannot analyse'
+}
+
+case_clang_tidy_repeats_only_after_a_change() {
+  cpp_project
+  stand_in clang-tidy-16 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-16)' \"\$@\""
+  put common/old.h 'using Result = int;'
+  put common/new.cc '#include "common/old.h"' 'Result New() { return 0; }'
+  passes
+  passes
+  [[ $(grep -c new.cc calls) == 1 ]] || fail "not exactly one run: $(cat calls)"
+  put common/old.h 'using Result = int*;'
+  fails 'new.cc:2:.*modernize-use-nullptr'
+  fails 'new.cc:2:.*modernize-use-nullptr'
+}
+
+case_ruff() {
+  new_fails_old_passes test py 'test/new.py:1:.*F401' 'import os'
+  put test/program '#!/usr/bin/env python3' 'import os'
+  fails 'test/program:2:.*F401'
+}
+
+case_mypy() {
+  local untyped=('def double(number):' '    return 2 * number')
+  put test/untyped.py "${untyped[@]}"
+  new_fails_old_passes apps py 'apps/new.py:1:.*no-untyped-def' "${untyped[@]}"
+  put apps/new.py 'import old' '' 'print(old.__name__)'
+  passes
+}
+
+case_eslint() {
+  new_fails_old_passes common/web/page js 'no-undef' 'function Show() { return misspelt?.name; }'
+  put common/web/page/new.js 'function Title() { document.title = Show(); }'
+  passes
+}
+
+case_clippy() {
+  cargo clippy --version >/dev/null 2>&1 || skip 'there is no clippy; scripts/setup --tests installs it'
+  local mistake='pub fn same(a: u32) -> bool { a == a }'
+  put sdk/Cargo.toml '[package]' 'name = "tiny"' 'version = "0.1.0"' 'edition = "2021"'
+  put sdk/src/lib.rs 'pub mod new;' 'pub mod old;'
+  put sdk/src/old.rs "$mistake"
+  put sdk/src/new.rs "$mistake"
+  old sdk/src/lib.rs sdk/src/old.rs
+  fails 'src/new.rs:1'
+  put sdk/src/new.rs 'pub fn same(a: u32, b: u32) -> bool { a == b }'
+  passes
+  put sdk/src/old.rs 'does not compile'
+  expect 1 lint
+}
+
+case_go_vet() {
+  [[ -x $source_dir/build/tools/go/bin/go ]] || command -v go >/dev/null || skip 'there is no go; scripts/setup --tests gets it'
+  put apps/sdk/go/go.mod 'module mr' 'go 1.23'
+  put apps/sdk/go/old.go 'package mr' 'func Old(a int) { a = a }'
+  put apps/sdk/go/new.go 'package mr' 'func New(a int) { a = a }'
+  put test/plugin/new.go 'package plugin' 'import "mr"' 'func New(a int) { a = a; mr.Old(a) }'
+  old apps/sdk/go/old.go
+  fails 'apps/sdk/go/new.go:2:.*self-assignment'
+  says 'test/plugin/new.go:3:.*self-assignment' out.txt
+  sed -i 's/a = a/a++/' tree/apps/sdk/go/new.go tree/test/plugin/new.go
+  passes
+  put apps/sdk/go/new.go 'does not compile'
+  expect 1 lint
+}
+
+case_moved_files_stay_exempt() {
+  put test/a/old.py 'import os'
+  put test/a/deleted.py 'import os'
+  old test/a/deleted.py test/a/old.py
+  rm -r tree/test/a
+  put test/b/old.py 'import sys  # Nothing of the old text is left.'
+  fails 'there is no test/a/old.py'
+  expect 0 lint --update
+  passes
+  put test/a/deleted.py 'import os'
+  fails 'test/a/deleted.py:1:.*F401'
+}
+
+case_missing_linters_fail() {
+  local python name
+  python=$(python3 -c 'import sys; print(sys.executable)')
+  # This copy has no build/tools, and its PATH has no programs.
+  mkdir -p tree/scripts
+  cp "$source_dir/scripts/lint" tree/scripts
+  put sdk/Cargo.toml ''
+  put sdk/go.mod ''
+  for name in cc py js rs go; do put "sdk/a.$name" ''; done
+  old scripts/lint sdk/a.{cc,py,js,rs,go}
+  expect 0 env PATH=/nonexistent "$python" tree/scripts/lint
+  old scripts/lint
+  expect 1 env PATH=/nonexistent "$python" tree/scripts/lint
+  for name in clang-tidy-16 ruff mypy eslint cargo go; do says "$name is missing" out.txt; done
+}
+
+run_cases
