@@ -2,7 +2,7 @@
 //
 // With std::variant, each source file that copies, moves or destroys a message compiles that code
 // for every alternative. Here these operations are only declared. One source file compiles them,
-// with MR_COMPILE_VARIANT of compiled_variant_members.h. std::get, std::get_if and std::visit work as usual.
+// with MR_COMPILE_VARIANT of compiled_variant_members.h. Comparisons, std::get and std::visit work as usual.
 #pragma once
 
 #include <concepts>
@@ -24,8 +24,6 @@ class CompiledVariant : public std::variant<Ts...> {
   CompiledVariant& operator=(const CompiledVariant& other);
   CompiledVariant& operator=(CompiledVariant&& other) noexcept;
   ~CompiledVariant();
-
-  bool operator==(const CompiledVariant& other) const;
 
  private:
   // Moves from `value`, which points to an object of the alternative `index`.

@@ -51,12 +51,6 @@ CompiledVariant<Ts...>& CompiledVariant<Ts...>::operator=(CompiledVariant&& othe
   return *this;
 }
 
-template <class... Ts>
-bool CompiledVariant<Ts...>::operator==(const CompiledVariant& other) const {
-  using Variant = std::variant<Ts...>;
-  return static_cast<const Variant&>(*this) == static_cast<const Variant&>(other);
-}
-
 }  // namespace mr
 
 // Compiles the members of `Type`, an alias of a CompiledVariant. Use it in the global namespace.
@@ -69,8 +63,4 @@ bool CompiledVariant<Ts...>::operator==(const CompiledVariant& other) const {
   template Type& Type::operator=(const Type&);     \
   template Type& Type::operator=(Type&&) noexcept; \
   template Type::~CompiledVariant()
-// The same, if the alternatives can be compared.
-#define MR_COMPILE_COMPARABLE_VARIANT(Type) \
-  MR_COMPILE_VARIANT(Type);                 \
-  template bool Type::operator==(const Type&) const
 // NOLINTEND(bugprone-macro-parentheses)

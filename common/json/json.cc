@@ -12,6 +12,12 @@ std::string DumpJson(const Json& value, int indent) {
   return WithSafeStrings(value.dump(indent, ' ', false, Json::error_handler_t::replace));
 }
 
+Json ParseJsonOrThrow(std::string_view text) { return Json::parse(text); }
+
+Json ParseJson(std::string_view text) {
+  return Json::parse(text, nullptr, /*allow_exceptions=*/false);
+}
+
 Json JsonLine(std::string_view type) { return {{"v", kJsonVersion}, {"type", type}}; }
 
 Json JsonTime(int64_t unix_ms) { return unix_ms == 0 ? Json() : Json(FormatUtc(unix_ms)); }

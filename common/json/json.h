@@ -21,6 +21,11 @@ inline constexpr int kJsonVersion = 2;
 // not UTF-8.
 std::string DumpJson(const Json& value, int indent = -1);
 
+// Throws Json::parse_error if `text` is not JSON. Unlike Json::parse, it is compiled only once.
+Json ParseJsonOrThrow(std::string_view text);
+// The same, but returns a value for which is_discarded() is true.
+Json ParseJson(std::string_view text);
+
 // {"v":2,"type":TYPE}: the start of every object that mrsubmit prints as a line of its own.
 Json JsonLine(std::string_view type);
 

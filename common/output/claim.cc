@@ -63,7 +63,7 @@ std::string Format(const Claimant& claimant) {
 Claimant Parse(uint64_t nonce, const std::string& text) {
   Claimant claimant;
   claimant.nonce = nonce;
-  const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const Json json = ParseJson(text);
   if (!json.is_object()) return claimant;
   try {
     claimant.job = json.value("job", "");

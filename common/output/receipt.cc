@@ -78,7 +78,7 @@ std::optional<Receipt> ReceiptOf(const Json& json) {
 }  // namespace
 
 std::optional<Receipt> ParseReceipt(std::string_view text) {
-  const Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const Json json = ParseJson(text);
   if (!json.is_object() || !json.contains("millrace")) return std::nullopt;
   try {
     std::optional<Receipt> receipt = ReceiptOf(json);

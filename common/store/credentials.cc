@@ -196,7 +196,7 @@ class KeySearch {
   }
 
   static MaybeKeys FromJson(const std::string& text, const std::string& source) {
-    const Json json = Json::parse(text, nullptr, false);
+    const Json json = ParseJson(text);
     const auto field = [&json](const char* name) {
       const auto found = json.is_object() ? json.find(name) : json.end();
       return found != json.end() && found->is_string() ? found->get<std::string>() : "";

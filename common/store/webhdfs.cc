@@ -17,7 +17,7 @@ constexpr std::string_view kPrefix = "/webhdfs/v1";
 template <class Read>
 auto ReadAnswer(std::string_view body, Read read) -> Result<decltype(read(Json()))> {
   try {
-    return read(Json::parse(body));
+    return read(ParseJsonOrThrow(body));
   } catch (const Json::exception&) {
     return Fail(ErrorCode::kIo,
                 StrCat("the answer is not one of WebHDFS: ", Printable(body.substr(0, 100))));

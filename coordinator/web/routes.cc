@@ -32,7 +32,7 @@ void SendRoutes(const Call& call) {
 }
 
 void SendVersion(const Call& call) {
-  const Json built = Json::parse(VersionText("mrcoordinator", true));
+  const Json built = ParseJsonOrThrow(VersionText("mrcoordinator", true));
   call->Send(Json{{"version", built.at("version")},
                   {"revision", built.at("revision")},
                   {"api", 1},

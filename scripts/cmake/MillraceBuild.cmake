@@ -23,11 +23,11 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
 endif()
 
 add_library(mr_flags INTERFACE)
-# g++ 12 gives false warnings about overlaps and uninitialised optionals in optimised std::string
-# code (GCC bugs 105329 and 105593). The other presets keep these warnings.
-target_compile_options(mr_flags INTERFACE -Wall -Wextra $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor>
-  $<$<BOOL:${MR_WERROR}>:-Werror>
-  $<$<AND:$<CONFIG:Release>,$<COMPILE_LANG_AND_ID:CXX,GNU>>:-Wno-restrict;-Wno-maybe-uninitialized;-Wno-stringop-overflow>)
+# A release is compiled without warnings: they cost time, and g++ 12 gives false ones about optimised
+# std::string code (GCC bugs 105329 and 105593).
+target_compile_options(mr_flags INTERFACE $<$<BOOL:${MR_WERROR}>:-Werror>
+  "$<$<NOT:$<CONFIG:Release>>:-Wall;-Wextra;$<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor>>"
+  $<$<CONFIG:Release>:-Wno-stringop-overflow>)
 target_compile_definitions(mr_flags INTERFACE _FILE_OFFSET_BITS=64
   $<$<BOOL:${MR_HARDENED}>:_GLIBCXX_ASSERTIONS>)
 target_link_options(mr_flags INTERFACE -Wl,-z,now,-z,relro,--as-needed)
@@ -42,7 +42,7 @@ endif()
 # this machine gets into either, so that all machines build the same bytes.
 option(MR_PACKAGED "Compile for packages: hardened, and with debug information that is the same everywhere" OFF)
 if(MR_PACKAGED)
-  set(MR_PACKAGED_FLAGS -g1 -fstack-protector-strong -Werror=format-security
+  set(MR_PACKAGED_FLAGS -g1 -fstack-protector-strong -Wformat -Werror=format-security
     "-ffile-prefix-map=${CMAKE_SOURCE_DIR}=/usr/src/millrace" "-ffile-prefix-map=${CMAKE_BINARY_DIR}=/usr/src/millrace/build")
   add_compile_options(${MR_PACKAGED_FLAGS})
   add_link_options(${MR_PACKAGED_FLAGS})
@@ -94,15 +94,6 @@ function(mr_program NAME)
   install(TARGETS ${NAME} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
 endfunction()
 
-# Gives TARGET the precompiled headers of test/support/CMakeLists.txt.
-function(mr_use_test_headers TARGET)
-  if(MR_UNITY AND NOT MR_SANITIZE)
-    target_precompile_headers(${TARGET} REUSE_FROM mr_test_headers)
-    target_compile_options(${TARGET} PRIVATE -fPIC)  # as in the headers; programs would have -fPIE
-    set_target_properties(${TARGET} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
-  endif()
-endfunction()
-
 # mr_test(NAME SOURCES a_test.cc DEPS ... [LABELS unit] [TIMEOUT 60]): one GoogleTest program; each
 # TEST becomes a ctest entry.
 function(mr_test NAME)
@@ -117,7 +108,6 @@ function(mr_test NAME)
   set_target_properties(${NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
   target_include_directories(${NAME} PRIVATE ${CMAKE_BINARY_DIR}/generated)
   target_link_libraries(${NAME} PRIVATE mr_flags mr_test_own_state ${ARG_DEPS} GTest::gmock GTest::gtest_main)
-  mr_use_test_headers(${NAME})
   # Only one variable, because gtest_discover_tests takes no list here.
   set(ENVIRONMENT "ASAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/test/support/asan.supp")
   if(MR_SANITIZE MATCHES "thread")

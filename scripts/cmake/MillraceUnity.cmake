@@ -2,7 +2,7 @@
 # into templates that its neighbours instantiate too; a unit does that work once. The price: names in
 # anonymous namespaces must be unique within a unit. CMake's UNITY_BUILD is not used, because it includes
 # files by absolute paths, which keeps ccache from sharing objects between clones. A file with its own
-# flags, or with names that conflict, has SKIP_UNITY_BUILD_INCLUSION.
+# flags, or with names that conflict, is taken out with mr_compile_alone.
 option(MR_UNITY "Compile many files together; OFF suits work on a single file" ON)
 
 # clangd looks for the database at the root, and needs an entry for each file.
@@ -50,7 +50,7 @@ mr_unit(views -O1 mr_submit_views mr_submit_gen mr_submit_project mr_submit_clie
 function(mr_compile_alone LIBRARY SOURCE)
   mr_real_target(${LIBRARY} TARGET)
   set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE} TARGET_DIRECTORY ${TARGET}
-    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON ${ARGN})
+    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON ${ARGN})
 endfunction()
 
 # Sets TARGET to the target that compiles LIBRARY.
@@ -94,6 +94,36 @@ function(mr_split_sources TARGET)
   return(PROPAGATE JOINED KEPT)
 endfunction()
 
+# mr_precompile(NAME HEADER…): a target that only precompiles these headers, and those that most of the
+# engine includes. They are named in angle brackets, so that no absolute path reaches the compiler.
+function(mr_precompile NAME)
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/unity/empty.cc CONTENT "")
+  add_library(${NAME} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/unity/empty.cc)
+  target_link_libraries(${NAME} PRIVATE mr_flags)
+  target_precompile_headers(${NAME} PRIVATE <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque>
+    <functional> <future> <mutex> <set> <span> <thread> <nlohmann/json.hpp> <common/wire/codec.h> ${ARGN})
+endfunction()
+mr_precompile(mr_engine_headers)
+mr_precompile(mr_test_headers <fstream> <gmock/gmock.h>)
+
+# Gives precompiled headers to a target that uses the engine. The SDK has some of the engine's names, and
+# mutants are compiled with other definitions, so neither gets them. Nor does a file that is compiled alone.
+function(mr_use_precompiled_headers TARGET)
+  get_target_property(LIBRARIES ${TARGET} LINK_LIBRARIES)
+  if(NOT LIBRARIES MATCHES "mr_(common|coordinator|worker|submit|test|docgen)" OR LIBRARIES MATCHES "mr(::|_)sdk"
+      OR "${TARGET}" MATCHES "_mutants$")
+    return()
+  endif()
+  set(HEADERS mr_engine_headers)
+  if(LIBRARIES MATCHES "GTest::")
+    set(HEADERS mr_test_headers)
+  endif()
+  target_precompile_headers(${TARGET} REUSE_FROM ${HEADERS})
+  # The headers were compiled with -fPIC, and a program would have -fPIE.
+  set_target_properties(${TARGET} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+  target_compile_options(${TARGET} PRIVATE -fPIC)
+endfunction()
+
 # Replaces the C++ sources of every target below FOLDER by a unit. Call it after all targets are defined.
 function(mr_join_all_sources FOLDER)
   if(NOT MR_UNITY)
@@ -103,6 +133,7 @@ function(mr_join_all_sources FOLDER)
   foreach(TARGET IN LISTS TARGETS)
     get_target_property(TYPE ${TARGET} TYPE)
     if(TYPE MATCHES "^(STATIC_LIBRARY|OBJECT_LIBRARY|EXECUTABLE)$")
+      mr_use_precompiled_headers(${TARGET})
       mr_split_sources(${TARGET})
       if(JOINED MATCHES ";")
         mr_write_unit(${TARGET} UNIT ${JOINED})

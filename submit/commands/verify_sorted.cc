@@ -28,7 +28,7 @@ std::vector<std::string> FindProblems(const SortedOutput& output, const Json& ex
   if (expected.is_null()) return problems;
   if (expected["records"] != order.records) {
     problems.push_back(StrCat(FormatCounted(order.records, "record"), ", but the input has ",
-                              expected["records"].dump()));
+                              DumpJson(expected["records"])));
   } else if (expected["checksum"] != JsonBits(order.checksum)) {
     problems.push_back("the records differ from those of the input (by their checksum)");
   }

@@ -71,8 +71,7 @@ Json MakeManifest(std::string_view kind, uint64_t seed, const Json& content) {
 Result<Json> ReadManifest(Env& env, const std::string& directory) {
   const std::string path = JoinPath(directory, kManifestFile);
   MR_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(env, path, kManifestBytesMax));
-  Json manifest =
-      IsManifest(text.substr(0, kManifestHeadBytes)) ? Json::parse(text, nullptr, false) : Json();
+  Json manifest = IsManifest(text.substr(0, kManifestHeadBytes)) ? ParseJson(text) : Json();
   if (manifest.is_object()) return manifest;
   return Fail(ErrorCode::kInvalidArgument, StrCat(path, " was not written by mrsubmit gen"));
 }

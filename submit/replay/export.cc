@@ -217,7 +217,7 @@ struct Maker {
 Maker MakerOf(Env& env, const std::string& directory) {
   const Result<std::string> text =
       ReadWholeFile(env, JoinPath(directory, kDescriptionFile), 16u << 20);
-  const Json json = Json::parse(text.value_or("{}"), nullptr, /*allow_exceptions=*/false);
+  const Json json = ParseJson(text.value_or("{}"));
   Maker maker;
   if (!json.is_object()) return maker;
   if (const auto found = json.find("format"); found != json.end() && found->is_number_integer())

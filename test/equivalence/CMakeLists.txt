@@ -3,7 +3,7 @@
 add_executable(random_jobs job_runner.cc random_job.cc random_job_plugin.cc random_jobs.cc)
 set_target_properties(random_jobs PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 # The SDK and the engine use some of the same names.
-set_source_files_properties(random_job_plugin.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+mr_compile_alone(random_jobs random_job_plugin.cc)
 target_link_libraries(random_jobs PRIVATE mr_flags mr_test_c_jobs mr_worker_map mr_worker_reduce mr_worker_input
   mr_worker_sandbox)
 add_test(NAME equivalence.random_jobs COMMAND random_jobs --seconds 5)

@@ -1,11 +1,3 @@
-# The headers of other projects that most tests include, compiled once.
-file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/empty.cc CONTENT "")
-add_library(mr_test_headers OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/empty.cc)
-target_link_libraries(mr_test_headers PRIVATE mr_flags GTest::gmock)
-target_precompile_headers(mr_test_headers PRIVATE <algorithm> <array> <atomic> <charconv> <chrono> <deque> <filesystem>
-  <fstream> <functional> <future> <map> <optional> <set> <span> <thread> <variant> <gmock/gmock.h> <nlohmann/json.hpp>
-  <tl/expected.hpp>)
-
 # An object library, because nothing calls it.
 add_library(mr_test_own_state OBJECT own_state.cc)
 target_link_libraries(mr_test_own_state PRIVATE mr_flags GTest::gtest)

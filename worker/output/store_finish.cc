@@ -180,7 +180,7 @@ Status StoreFinisher::PublishText(const std::string& name, const std::string& te
 }
 
 std::string StoreFinisher::Receipt() {
-  Json receipt = Json::parse(work_.manifest_json, nullptr, /*allow_exceptions=*/false);
+  Json receipt = ParseJson(work_.manifest_json);
   if (!receipt.is_object()) return work_.manifest_json;
   receipt.erase("text_checksum");
   receipt["store"] = {{"no_replace", output_.RefusesToReplace()}};

@@ -9,5 +9,5 @@ mr_room(mr_worker_tools
 # The throws of plugins reach cxa_throw.cc only if it is exported. The compiler knows this function, so
 # it is compiled alone. Debuggers look for mr_replay_stop.
 mr_program(mrtask SOURCES main.cc cxa_throw.cc DEPS mr_worker_tools mr_common_daemon)
-set_source_files_properties(cxa_throw.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+mr_compile_alone(mrtask cxa_throw.cc)
 target_link_options(mrtask PRIVATE -Wl,--export-dynamic-symbol=mr_replay_stop,--export-dynamic-symbol=__cxa_throw)

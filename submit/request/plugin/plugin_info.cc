@@ -119,7 +119,7 @@ Result<PluginInfo> ParsePluginInfo(std::string_view text, int64_t file_unix_ms) 
     PluginInfo info;
     info.json = text;
     info.build.file_unix_ms = file_unix_ms;
-    const Json document = Json::parse(text);
+    const Json document = ParseJsonOrThrow(text);
     const Json abi = document.value("abi", Json::object());
     info.build.abi_major = abi.value("major", 0u);
     info.build.abi_minor = abi.value("minor", 0u);

@@ -21,7 +21,7 @@ mr_test(unit_apps SOURCES
   second_unit.cc
   DEPS mr::sdk nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 target_compile_definitions(unit_apps PRIVATE MR_PROJECT_VERSION="${PROJECT_VERSION}")
-set_source_files_properties(laws_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+mr_compile_alone(unit_apps laws_test.cc)
 add_dependencies(unit_apps plugin_wordcount plugin_indexer plugin_grep plugin_terasort plugin_topk plugin_crash
   plugin_segv plugin_deep plugin_throw plugin_hang plugin_oom plugin_exit plugin_mtiming plugin_rtiming plugin_jobcount
   plugin_early_exit plugin_slow plugin_identity_worker plugin_bad-output)

@@ -3,7 +3,7 @@ mr_test(unit_worker_input
     input/formats_test.cc input/input_test_util.cc input/record_reader_test.cc input/sdk_records_test.cc
   DEPS mr_common_gzip mr_worker_input mr_worker_output mr_coordinator_core mr_submit_inputs mr_test_support BZip2::BZip2 LibLZMA::LibLZMA PkgConfig::LZ4 ZLIB::ZLIB
     zstd::libzstd_shared mr::sdk)
-set_source_files_properties(input/sdk_records_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+mr_compile_alone(unit_worker_input input/sdk_records_test.cc)
 add_subdirectory(testutil)
 mr_test(unit_worker_run
   SOURCES run/group_sampler_test.cc run/memory_file_test.cc run/merger_test.cc run/run_difference_test.cc run/run_file_test.cc
@@ -28,7 +28,7 @@ mr_test(unit_worker_map
     map/map_attempt_input_test.cc map/map_attempt_test.cc map/map_groups_test.cc map/partitioner_test.cc map/skip_records_test.cc
     map/csv_job.cc
   DEPS mr_worker_map mr_test_c_jobs mr_test_support mr::sdk)
-set_source_files_properties(map/csv_job.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+mr_compile_alone(unit_worker_map map/csv_job.cc)
 # This is a separate program, because it counts allocations and measures its resident size.
 mr_test(unit_worker_map_memory
   SOURCES map/map_memory_test.cc

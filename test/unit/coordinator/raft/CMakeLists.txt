@@ -3,7 +3,6 @@ add_library(mr_test_raft_cases OBJECT entry_log_test.cc field_test.cc lab3.cc la
   lessons_election_test.cc lessons_log_test.cc pending_reads_test.cc quorum_test.cc rules_test.cc snapshot_test.cc
   snapshot_transfer_test.cc)
 target_link_libraries(mr_test_raft_cases PRIVATE mr_flags mr_test_raft GTest::gmock)
-mr_use_test_headers(mr_test_raft_cases)
 mr_test(unit_coordinator_raft
   SOURCES $<TARGET_OBJECTS:mr_test_raft_cases> $<TARGET_OBJECTS:mr_test_raft_lab>
   DEPS mr_test_raft mr_coordinator_raft_core)
