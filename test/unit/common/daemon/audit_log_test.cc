@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <csignal>
+
 #include "common/base/strings.h"
 #include "common/io/env.h"
 
@@ -54,6 +56,8 @@ TEST_F(AuditLogTest, RefusesALink) {
 
 // A pipe that no one reads stands for a disk that does not answer.
 TEST_F(AuditLogTest, CountsWhatItLoses) {
+  // The log may still be writing when the reader closes the pipe. Daemons ignore SIGPIPE, too.
+  std::signal(SIGPIPE, SIG_IGN);
   ASSERT_EQ(::mkfifo(InHere("audit").c_str(), 0600), 0);
   const int reader = ::open(InHere("audit").c_str(), O_RDONLY | O_NONBLOCK);
   const auto log = *AuditLog::Open({InHere("audit"), false});
