@@ -7,9 +7,9 @@ mr_room(mr_submit_errors
 # The merging of option layers is a separate library, so that tests can link it without the rest.
 mr_room(mr_submit_settings SOURCES config/settings.cc DEPS mr_submit_errors)
 mr_room(mr_submit_config
-  SOURCES config/command_line.cc config/config_files.cc config/config_keys.cc config/store_settings.cc
+  SOURCES config/command_line.cc config/config_files.cc config/config_keys.cc config/help_groups.cc config/store_settings.cc
   DEPS mr_submit_settings mr_common_base mr_common_io
-  PRIVATE CLI11::CLI11)
+  PRIVATE mr_common_arguments)
 
 mr_room(mr_submit_local
   SOURCES local/child_process.cc local/janitor.cc local/local_cluster.cc local/new_directory.cc

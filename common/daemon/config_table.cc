@@ -46,17 +46,12 @@ Status CheckTables(const TomlTable& root) {
 }
 
 Result<ConfigTable> ReadTable(const TomlTable& root, const std::string& path,
-                              const std::string& table) {
-  ConfigTable out;
+                              const std::string& table, const std::vector<std::string>& known) {
   const auto found = root.find(table);
-  if (found == root.end() || IsForClients(table, found->second)) return out;
+  if (found == root.end() || IsForClients(table, found->second)) return ConfigTable();
   if (found->second.kind != TomlNode::Kind::kTable)
     return Fail(ErrorCode::kInvalidArgument, StrCat(path, ": '", table, "' must be a table"));
-  for (const auto& [key, node] : found->second.table) {
-    MR_ASSIGN_OR_RETURN(std::vector<std::string> values, ValuesOf(node, key, table));
-    out.emplace(key, ConfigValue{std::move(values), node.origin});
-  }
-  return out;
+  return ReadLayer(found->second.table, table, known);
 }
 
 // In [scheduling.users], alice = 3 means --user-weights alice=3.
@@ -72,7 +67,7 @@ Status ReadUserWeights(const TomlTable& root, ConfigTable& config) {
   for (const auto& [key, node] : scheduling->second.table) {
     if (key != "users") return UnknownKey(node.origin, key, "scheduling", {"users"});
     MR_RETURN_IF_ERROR(require_table(node));
-    ConfigValue weights{{}, node.origin};
+    Setting weights{{}, node.origin};
     for (const auto& [user, weight] : node.table) {
       MR_ASSIGN_OR_RETURN(const std::vector<std::string> values,
                           ValuesOf(weight, user, "scheduling.users"));
@@ -94,18 +89,13 @@ const std::vector<SharedTable>& SharedTables() {
 Result<ConfigTable> ReadConfigTable(const std::string& path, const std::string& table) {
   MR_ASSIGN_OR_RETURN(const TomlTable root, ReadToml(path));
   MR_RETURN_IF_ERROR(CheckTables(root));
-  MR_ASSIGN_OR_RETURN(ConfigTable config, ReadTable(root, path, table));
+  MR_ASSIGN_OR_RETURN(ConfigTable config, ReadTable(root, path, table, {}));
   if (table == "coordinator") {
     MR_RETURN_IF_ERROR(ReadUserWeights(root, config));
   }
   for (const SharedTable& shared : SharedTables()) {
-    MR_ASSIGN_OR_RETURN(ConfigTable values, ReadTable(root, path, shared.name));
-    for (auto& [key, value] : values) {
-      if (std::find(shared.keys.begin(), shared.keys.end(), key) == shared.keys.end()) {
-        return UnknownKey(value.origin, key, shared.name, shared.keys);
-      }
-      config.emplace(StrCat(shared.prefix, key), std::move(value));
-    }
+    MR_ASSIGN_OR_RETURN(ConfigTable values, ReadTable(root, path, shared.name, shared.keys));
+    for (auto& [key, value] : values) config.emplace(StrCat(shared.prefix, key), std::move(value));
   }
   return config;
 }

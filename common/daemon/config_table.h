@@ -2,19 +2,15 @@
 // programs share, and [scheduling.users] for the coordinator.
 #pragma once
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/options/layers.h"
 
 namespace mr {
 
-struct ConfigValue {
-  std::vector<std::string> values;
-  std::string origin;  // "/etc/mr/mr.toml:12"
-};
-using ConfigTable = std::map<std::string, ConfigValue>;  // by option name, without dashes
+using ConfigTable = Layer;
 
 // A table with options that all daemons have.
 struct SharedTable {

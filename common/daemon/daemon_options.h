@@ -22,7 +22,7 @@ namespace mr {
 // A row of a daemon's option table, and the variable that receives its value.
 struct DaemonOption {
   Option option;
-  std::variant<bool*, uint32_t*, uint64_t*, int64_t*, std::string*, std::vector<std::string>*,
+  std::variant<bool*, int*, uint32_t*, uint64_t*, int64_t*, std::string*, std::vector<std::string>*,
                std::map<std::string, std::string>*>
       target;
   std::string_view variable = {};  // environment variable that sets the option if there is no flag
@@ -81,5 +81,26 @@ class DaemonCommandLine {
   std::set<std::string, std::less<>> given_;
   std::map<std::string, std::string> in_force_;  // values by option
 };
+
+// A program with options but no configuration file (mrtask), or a command of such a program
+// (mrcoordinator export).
+struct Tool {
+  std::string_view name;
+  std::string_view summary;
+  std::vector<DaemonOption> options;
+  std::vector<std::string_view> required = {};  // names of options
+  // The first option is refused without the second.
+  std::pair<std::string_view, std::string_view> needs = {};
+  // If set, receives the one positional argument, which is then required.
+  std::string* argument = nullptr;
+  std::string_view argument_name = {};
+  bool hidden = false;  // not listed in the help
+};
+
+// Parses `PROGRAM [options] [COMMAND [options]]`, and sets the targets and `command` (empty if none
+// was given). Returns an exit code if the program should end now: 0 after --help, 2 after a usage
+// error.
+std::optional<int> ParseTool(const Tool& program, const std::vector<Tool>& commands, int argc,
+                             const char* const* argv, std::string& command);
 
 }  // namespace mr

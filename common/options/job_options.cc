@@ -38,93 +38,109 @@ constexpr std::string_view kSwitch[] = {"off", "auto", "on"};
 
 constexpr JobOption kJobOptions[] = {
     // ---- input, code and output of the job
-    {{"input", 'I', kList, "[TAG=]PATH", "another input; the plugin sees its TAG"},
-     {.stages = false}},
-    {{"input-list", 0, kList, "FILE", "file with one input per line: PATH, or TAG, a tab and PATH"},
-     {.stages = false}},
-    {{"input-list0", 0, kList, "FILE", "the same with NUL-terminated inputs, as from find -print0"},
-     {.stages = false}},
-    {{"output", 'o', kValue, "DIR", "output directory, or - for stdout (with --local)"},
+    {{"input", 'I', kList, "[TAG=]PATH", "add an input; the plugin sees its TAG"},
+     {.first_stage_only = true}},
+    {{"input-list", 0, kList, "FILE",
+      "read inputs from a file, one per line: PATH, or TAG, a tab and PATH"},
+     {.first_stage_only = true}},
+    {{"input-list0", 0, kList, "FILE",
+      "like --input-list, with NUL-terminated entries, as from find -print0"},
+     {.first_stage_only = true}},
+    {{"output", 'o', kValue, "DIR",
+      "write the result to this directory, or with - to stdout (needs --local)"},
      {.field = &JobConfig::output_dir,
       .json = "output",
       .maps = false,
       .like = false,
       .stages = false}},
-    {{"reducers", 'r', kValue, "N", "reduce tasks; auto, or 0 for a map-only job", "auto", "auto",
-      Count(0, kMaxReducers)},
-     {.field = &JobConfig::reducers, .json = "reducers", .stages = false}},
-    {{"param", 'P', kPairs, "NAME=VALUE", "plugin parameter"},
-     {.field = &JobConfig::params, .json = "params", .stages = false}},
-    {{"param-file", 0, kList, "FILE", "parameters from a TOML file"}, {.stages = false}},
-    {{"file", 'f', kPairs, "NAME=PATH", "side file that tasks can read"},
+    {{"reducers", 'r', kValue, "N",
+      "number of reduce tasks, and so of output files; auto, or 0 for a map-only job", "auto",
+      "auto", Count(0, kMaxReducers)},
+     {.field = &JobConfig::reducers, .json = "reducers", .first_stage_only = true}},
+    {{"param", 'P', kPairs, "NAME=VALUE",
+      "set a parameter of the plugin; 'mrsubmit describe PLUGIN' lists them"},
+     {.field = &JobConfig::params, .json = "params", .first_stage_only = true}},
+    {{"param-file", 0, kList, "FILE", "read parameters of the plugin from a TOML file"},
+     {.first_stage_only = true}},
+    {{"file", 'f', kPairs, "NAME=PATH", "let tasks read this side file by its NAME"},
      {.field = &JobConfig::side_files, .json = "side_files"}},
     {{"ship", 0, kList, "PATH[#NAME]",
-      "send this file or directory along: tasks find it as $MR_FILES/NAME, and in a private or "
-      "shared working directory"}},
+      "send this file or directory with the job: tasks find it as $MR_FILES/NAME, and in a private "
+      "or shared working directory"}},
     {{"ship-archive", 0, kList, "PATH[#NAME]",
-      "the same for a tar or zip archive, unpacked as a directory NAME"}},
-    {{"name", 'n', kValue, "NAME", "name of the job (default: the plugin's job)"},
+      "like --ship, for a tar or zip archive that is unpacked as a directory NAME"}},
+    {{"name", 'n', kValue, "NAME",
+      "name under which the job is listed (default: the plugin's job)"},
      {.field = &JobConfig::name, .json = "name", .maps = false}},
     // Sets several fields: see ParseInputFormat().
     {{"input-format", 0, kValue, "FORMAT",
-      "lines, blocks, csv, stanzas, delimited:SEP, whole, fixed:N or file (default: the plugin's)",
+      "how to divide input files into records: lines, blocks, csv, stanzas, delimited:SEP, whole, "
+      "fixed:N or file (default: the plugin's)",
       "", "lines|blocks|csv|stanzas|whole|file"},
-     {.json = "input_format", .stages = false}},
-    {{"skip-header", 0, kValue, "N", "records to leave out at the beginning of each file", "0", "",
-      Count(0, kMaxHeaderRecords)},
-     {.field = &JobConfig::skip_header, .json = "skip_header", .stages = false}},
+     {.json = "input_format", .first_stage_only = true}},
+    {{"skip-header", 0, kValue, "N", "skip this many records at the beginning of each file", "0",
+      "", Count(0, kMaxHeaderRecords)},
+     {.field = &JobConfig::skip_header, .json = "skip_header", .first_stage_only = true}},
     {{"growing-inputs", 0, kFlag, "",
-      "accept files to which data is appended, and read what they had at submission"},
-     {.field = &JobConfig::growing_inputs, .json = "growing_inputs", .stages = false}},
+      "accept files that are still being appended to, and read them up to their size at "
+      "submission"},
+     {.field = &JobConfig::growing_inputs, .json = "growing_inputs", .first_stage_only = true}},
     {{"splits-per-file", 0, kValue, "N",
       "with --input-format file: map tasks per file, if the plugin can read parts", "1", "",
       Count(1, kMaxMapTasks)},
      {.field = &JobConfig::splits_per_file,
       .json = "splits_per_file",
       .maps = false,
-      .stages = false}},
+      .first_stage_only = true}},
     // Applies to each input.
     {{"input-compression", 0, kValue, "CODEC",
-      "auto (by content), none, gzip, zstd, bzip2, xz, lz4 or bgzf", "auto",
-      "auto|none|gzip|zstd|bzip2|xz|lz4|bgzf"},
-     {.stages = false}},
+      "how to decompress the input: auto (detect by content), none, gzip, zstd, bzip2, xz, lz4 or "
+      "bgzf",
+      "auto", "auto|none|gzip|zstd|bzip2|xz|lz4|bgzf"},
+     {.first_stage_only = true}},
     // Does not change what maps write for reduces.
     {{"output-format", 0, kValue, "FORMAT",
-      "tsv or jsonl (default: tsv, or raw if the plugin writes bytes)", "", "tsv|jsonl|raw"},
+      "how to write output records: tsv or jsonl (default: tsv, or raw if the plugin writes bytes)",
+      "", "tsv|jsonl|raw"},
      {.field = &JobConfig::output_format,
       .json = "output_format",
       .words = kOutputFormats,
       .maps = false}},
     // --resume compares the splits themselves, not the options that shaped them.
-    {{"split-size", 0, kValue, "SIZE", "input per map task", "64Mi", "", Bytes(1)},
+    {{"split-size", 0, kValue, "SIZE", "how much input each map task reads", "64Mi", "", Bytes(1)},
      {.field = &JobConfig::split_bytes, .json = "split_bytes", .maps = false}},
     {{"max-splits", 0, kValue, "N", "maximum number of map tasks; splits grow to fit", "100000", "",
       Count(1, kMaxMapTasks)},
      {.field = &JobConfig::max_splits, .json = "max_splits", .maps = false}},
-    {{"combiner", 0, kValue, "WHEN", "auto, on or off", "auto", "auto|on|off"},
+    {{"combiner", 0, kValue, "WHEN",
+      "whether to combine map output before the shuffle: auto, on or off", "auto", "auto|on|off"},
      {.field = &JobConfig::combine, .json = "combine", .words = kSwitch, .stages = false}},
-    {{"task-memory", 0, kValue, "SIZE", "engine memory per task", "512Mi", "", Bytes(kMinMemory),
-      "sort-memory"},
+    {{"task-memory", 0, kValue, "SIZE",
+      "memory that the engine may use in each task, for sorting and buffers", "512Mi", "",
+      Bytes(kMinMemory), "sort-memory"},
      {.field = &JobConfig::task_memory_bytes, .json = "task_memory_bytes", .maps = false}},
     {{"memory", 0, kValue, "SIZE", "memory limit per task process (default: the worker's)", "", "",
       Bytes(kMinMemory)},
      {.field = &JobConfig::memory_limit_bytes, .json = "memory_limit_bytes", .maps = false}},
-    {{"shuffle-codec", 0, kValue, "CODEC", "lz4, zstd, none, or auto: none on one host, else lz4",
+    {{"shuffle-codec", 0, kValue, "CODEC",
+      "how to compress map output for the shuffle: lz4, zstd, none, or auto (none on one host, "
+      "else lz4)",
       "auto", "auto|lz4|zstd|none"},
      {.field = &JobConfig::shuffle_codec, .json = "shuffle_codec", .words = kCompressions}},
-    {{"compress-output", 0, kValue, "CODEC", "none, gzip, bgzf (gzip that can be split) or zstd",
-      "none", "none|gzip|bgzf|zstd"},
+    {{"compress-output", 0, kValue, "CODEC",
+      "how to compress the output files: none, gzip, bgzf (gzip that can be split) or zstd", "none",
+      "none|gzip|bgzf|zstd"},
      {.field = &JobConfig::output_compression,
       .json = "output_compression",
       .words = kCompressions,
       .maps = false}},
 
     // ---- failures
-    {{"max-attempts", 0, kValue, "N", "failures of a task before the job fails", "4", "",
-      Count(1, kMaxAttempts)},
+    {{"max-attempts", 0, kValue, "N", "fail the job when one task has failed this many times", "4",
+      "", Count(1, kMaxAttempts)},
      {.field = &JobConfig::max_attempts, .json = "max_attempts", .maps = false}},
     {{"max-worker-deaths", 0, kValue, "N",
-      "worker deaths during a task before it fails; 0 = no limit", "3", "",
+      "fail a task when this many workers have died while running it; 0 = no limit", "3", "",
       Count(0, kMaxWorkerDeaths)},
      {.field = &JobConfig::max_worker_deaths, .json = "max_worker_deaths", .maps = false}},
     {{"max-failed-tasks", 0, kValue, "P%",
@@ -133,18 +149,19 @@ constexpr JobOption kJobOptions[] = {
      {.field = &JobConfig::max_failed_permille, .json = "max_failed_tasks", .maps = false}},
     // --resume never reuses a map that left out a record.
     {{"skip-bad-records", 0, kValue, "N",
-      "bad records (map) or groups (reduce) that a task may skip", "0", "",
+      "let each task skip up to this many bad records (map) or groups (reduce)", "0", "",
       Count(0, kMaxSkipBadRecords)},
      {.field = &JobConfig::skip_bad_records, .json = "skip_bad_records", .maps = false}},
     // Only tasks that run twice anyway are compared.
     {{"audit", 0, kValue, "WHAT",
-      "if a map task runs twice and writes different records: warn, or fail the job", "warn",
-      "warn|fail|off"},
+      "what to do if a map task runs twice and writes different records: warn, fail (the job), or "
+      "off",
+      "warn", "warn|fail|off"},
      {.field = &JobConfig::audit, .json = "audit", .words = kAudit, .maps = false}},
 
     // ---- how tasks run
-    {{"backup", 0, kValue, "WHEN", "backup attempts for stragglers: auto or off", "auto",
-      "auto|off"},
+    {{"backup", 0, kValue, "WHEN", "whether to start backup attempts for stragglers: auto or off",
+      "auto", "auto|off"},
      {.field = &JobConfig::backup, .json = "backup", .words = kSwitch, .maps = false}},
     {{"backup-factor", 0, kValue, "X",
       "start a backup when a task is projected to take X times the phase median", "1.5", "",
@@ -153,12 +170,13 @@ constexpr JobOption kJobOptions[] = {
     {{"task-timeout", 0, kValue, "D", "kill a task after this long without progress", "10m", "",
       Milliseconds(1)},
      {.field = &JobConfig::task_timeout_ms, .json = "task_timeout_s", .maps = false}},
-    {{"max-running", 0, kValue, "N", "concurrent tasks; 0 = no limit", "0", "",
+    {{"max-running", 0, kValue, "N",
+      "run at most this many of the job's tasks at once; 0 = no limit", "0", "",
       Count(0, kAnyCount)},
      {.field = &JobConfig::max_running, .json = "max_running", .maps = false}},
     {{"priority", 0, kValue, "WHICH",
-      "among your own jobs: low, normal or high; high gets free slots first. Operators: urgent, "
-      "before the jobs of all users",
+      "which of your jobs gets free slots first: low, normal or high. Operators can use urgent, "
+      "which precedes the jobs of all users",
       "normal", "low|normal|high|urgent"},
      {.field = &JobConfig::priority,
       .json = "priority",
@@ -172,16 +190,16 @@ constexpr JobOption kJobOptions[] = {
       "private|shared"},
      {.field = &JobConfig::workdir, .json = "workdir", .words = kWorkdirs}},
     {{"sandbox", 0, kValue, "LEVEL",
-      "at least this sandbox for the tasks, even if a worker has a weaker one: basic, or full "
-      "(they can change no files but the job's)",
+      "minimum sandbox for the tasks, whatever the worker's setting: basic, or full (they can "
+      "change no files but the job's)",
       "", "basic|full"},
      {.field = &JobConfig::sandbox, .json = "sandbox", .words = kSandboxes, .maps = false}},
-    {{"labels", 0, kPairs, "NAME=VALUE", "labels for people and scripts"},
+    {{"labels", 0, kPairs, "NAME=VALUE", "attach a label to the job, for people and scripts"},
      {.field = &JobConfig::labels, .json = "labels", .maps = false}},
     {{"env", 0, kPairs, "NAME[=VALUE]",
-      "environment variable for the tasks; without VALUE, its current value"},
+      "set an environment variable for the tasks; without VALUE, pass on its current value"},
      {.field = &JobConfig::environment, .json = "environment"}},
-    {{"job-dir", 0, kValue, "DIR", "a directory shared by all tasks of the job"},
+    {{"job-dir", 0, kValue, "DIR", "give all tasks of the job this shared directory"},
      {.field = &JobConfig::job_dir, .json = "job_dir"}},
     {{"seed", 0, kValue, "N", "seed for the plugin's random choices", "1", "",
       Count(0, Range().max)},
@@ -189,12 +207,13 @@ constexpr JobOption kJobOptions[] = {
 
     // ---- chains, and the end of the job
     {{"then", 0, kList, "PLUGIN[:JOB]",
-      "chain: run this on the result; later -P and -r apply to it"},
+      "run this job on the result, as the next stage; later -P and -r apply to it"},
      {.stages = false}},
     {{"then-param", 0, kList, "N:NAME=VALUE",
-      "in files: a parameter of stage N (2 = the first --then)"},
+      "set a parameter of stage N (2 = the first --then); meant for job files"},
      {.stages = false}},
-    {{"then-reducers", 0, kList, "N:COUNT", "in files: the reduce tasks of stage N"},
+    {{"then-reducers", 0, kList, "N:COUNT",
+      "set the number of reduce tasks of stage N; meant for job files"},
      {.stages = false}},
     {{"keep-stages", 0, kFlag, "", "keep the output of earlier stages in OUTPUT/_stage1, …"}},
     {{"on-failure", 0, kValue, "WHAT", "when a task runs out of attempts: fail or pause the job",
@@ -220,16 +239,16 @@ constexpr JobOption kJobOptions[] = {
      {.field = &JobConfig::tie_ms, .json = "tie_s", .maps = false, .like = false}},
     {{"open", 0, kFlag, "", "open the job's page in $BROWSER"}},
     {{"local", 0, kOptionalValue, "N",
-      "run here without a cluster, on N slots (without N: one per CPU)", "", "",
+      "run on this machine without a cluster, on N slots (without N: one per CPU)", "", "",
       Count(1, kMaxSlots)}},
     {{"echo", 0, kOptionalValue, "WHAT",
       "with --local: show what tasks print while they run: all, failed or none", "all",
       "all|failed|none"}},
-    {{"dry-run", 0, kFlag, "", "show the plan; create nothing"}},
-    {{"spec", 0, kValue, "FILE", "options from a TOML file"}, {.stages = false}},
-    {{"like", 0, kValue, "JOB", "options of an earlier job"}, {.stages = false}},
+    {{"dry-run", 0, kFlag, "", "show the plan without running the job"}},
+    {{"spec", 0, kValue, "FILE", "read the job's options from a TOML file"}, {.stages = false}},
+    {{"like", 0, kValue, "JOB", "copy the options of an earlier job"}, {.stages = false}},
     {{"resume", 0, kFlag, "", "with --like: reuse that job's finished map tasks"},
-     {.stages = false}},
+     {.first_stage_only = true}},
 };
 
 template <class T>
@@ -238,6 +257,15 @@ constexpr bool kIsNumber = std::is_arithmetic_v<T> || std::is_enum_v<T>;
 const JobConfig& Defaults() {
   static const JobConfig defaults;
   return defaults;
+}
+
+void ResetField(const JobOption& row, JobConfig& config) {
+  std::visit(
+      [&](auto field) {
+        if constexpr (!std::is_same_v<decltype(field), std::monostate>)
+          config.*field = Defaults().*field;
+      },
+      row.job.field);
 }
 
 }  // namespace
@@ -328,14 +356,20 @@ Status CheckJobOptions(const JobConfig& config) {
 
 JobConfig OnlyWhatMapsSee(JobConfig config) {
   for (const JobOption& row : kJobOptions) {
-    if (row.job.maps) continue;
-    std::visit(
-        [&](auto field) {
-          if constexpr (!std::is_same_v<decltype(field), std::monostate>)
-            config.*field = Defaults().*field;
-        },
-        row.job.field);
+    if (!row.job.maps) ResetField(row, config);
   }
+  return config;
+}
+
+JobConfig WithoutFirstStageOptions(JobConfig config) {
+  for (const JobOption& row : kJobOptions) {
+    if (row.job.first_stage_only) ResetField(row, config);
+  }
+  // --input-format and --resume set these fields by rules of their own.
+  config.input_format = Defaults().input_format;
+  config.record_bytes = Defaults().record_bytes;
+  config.delimiter = Defaults().delimiter;
+  config.resume_from = {};
   return config;
 }
 

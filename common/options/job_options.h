@@ -37,8 +37,11 @@ struct JobColumns {
   // Whether a different value may change the output of a map task. If so, `run --resume` reuses no
   // maps of a job that had a different value.
   bool maps = true;
-  bool like = true;    // `run --like JOB` copies it
-  bool stages = true;  // applies to every stage of a chain, not only to the first
+  bool like = true;  // `run --like JOB` copies it
+  // In a chain, it describes the first stage's input or code. Later stages get the default.
+  bool first_stage_only = false;
+  // The command that runs the rest of a stopped chain repeats it unchanged.
+  bool stages = !first_stage_only;
 };
 
 struct JobOption {
@@ -46,7 +49,7 @@ struct JobOption {
   JobColumns job = {};
 };
 
-std::span<const JobOption> JobOptions();  // in the order of the help
+std::span<const JobOption> JobOptions();  // in the order of a job's JSON
 // CHECKs that the option exists.
 const JobOption& JobOptionNamed(std::string_view name);
 
@@ -63,5 +66,7 @@ std::vector<std::string> TextsOf(const JobOption& row, const wire::JobConfig& co
 Status CheckJobOptions(const wire::JobConfig& config);
 // `config` with defaults for all options that cannot change the output of a map task.
 wire::JobConfig OnlyWhatMapsSee(wire::JobConfig config);
+// `config` with defaults for all options that apply only to the first stage of a chain.
+wire::JobConfig WithoutFirstStageOptions(wire::JobConfig config);
 
 }  // namespace mr

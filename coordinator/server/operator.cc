@@ -7,7 +7,6 @@
 #include "common/base/exit_codes.h"
 #include "common/base/output.h"
 #include "common/base/strings.h"
-#include "common/daemon/command_line.h"
 #include "common/daemon/daemon_options.h"
 #include "common/io/env.h"
 #include "common/io/marked_directory.h"
@@ -246,17 +245,32 @@ Status Restore(Env& env, const OperatorOptions& options) {
 
 // ---- the command line ---------------------------------------------------------------------------
 
-void AddGroupOptions(CLI::App& command, OperatorOptions& options, bool required) {
-  auto* peers =
-      command.add_option("--peers", options.peers, "all members: 1=tcp://HOST:PORT,2=…,3=…");
-  auto* node = command.add_option("--node", options.node, "this member's number");
-  command.add_option("--cluster", options.cluster, "the cluster's name, the same on every member");
-  if (required) {
-    peers->required();
-    node->required();
-  } else {
-    peers->needs(node);
-  }
+std::vector<Tool> OperatorTools(OperatorOptions& o) {
+  using enum OptionKind;
+  const DaemonOption state_dir{{"state-dir", 0, kValue, "DIR", "the coordinator's state directory"},
+                               &o.state_dir},
+      peers{{"peers", 0, kValue, "MEMBERS", "all members: 1=tcp://HOST:PORT,2=…,3=…"}, &o.peers},
+      node{{"node", 0, kValue, "N", "this member's number", "", "", {Unit::kCount}}, &o.node},
+      cluster{{"cluster", 0, kValue, "NAME", "the cluster's name, the same on every member"},
+              &o.cluster},
+      output{{"output", 'o', kValue, "FILE", "the file to write"}, &o.file},
+      from{{"from", 0, kValue, "FILE", "the exported file to read"}, &o.file},
+      replace{{"replace", 0, kFlag, "", "move the old state aside"}, &o.replace};
+  return {{"bootstrap",
+           "create a member of a new group; run once on each member, with the same --peers",
+           {state_dir, peers, node, cluster},
+           {"state-dir", "peers", "node"}},
+          {"inspect",
+           "show the directory's group, members, term, last entry and jobs",
+           {state_dir},
+           {"state-dir"}},
+          {"export", "write the state to a file", {state_dir, output}, {"state-dir", "output"}},
+          {"restore",
+           "create a group from an export; run on each member, with the same file and --peers. "
+           "Without --peers: a standalone coordinator",
+           {state_dir, from, replace, peers, node, cluster},
+           {"state-dir", "from"},
+           /*needs=*/{"peers", "node"}}};
 }
 
 }  // namespace
@@ -267,37 +281,15 @@ bool IsOperatorCommand(std::string_view word) {
 
 int RunOperatorCommand(int argc, const char* const* argv) {
   OperatorOptions options;
-  CLI::App app(
-      "Creates, inspects, exports and restores the state directory of a stopped coordinator.",
-      "mrcoordinator");
-  app.require_subcommand(1);
-  const auto add = [&](const char* name, const char* help) {
-    CLI::App* command = app.add_subcommand(name, help);
-    command->add_option("--state-dir", options.state_dir, "state directory")
-        ->required()
-        ->type_name("DIR");
-    return command;
-  };
-  CLI::App* bootstrap =
-      add("bootstrap",
-          "create a member of a new group; run once on each member, with the same --peers");
-  AddGroupOptions(*bootstrap, options, true);
-  CLI::App* inspect =
-      add("inspect", "show the directory's group, members, term, last entry and jobs");
-  CLI::App* save = add("export", "write the state to a file");
-  save->add_option("-o,--output", options.file, "the file to write")->required()->type_name("FILE");
-  CLI::App* restore = add("restore",
-                          "create a group from an export; run on each member, with the same file "
-                          "and --peers. Without --peers: a standalone coordinator");
-  restore->add_option("--from", options.file, "an exported file")->required()->type_name("FILE");
-  restore->add_flag("--replace", options.replace, "move the old state aside");
-  AddGroupOptions(*restore, options, false);
-  if (const auto code = ParseCommandLine(app, argc, argv)) return *code;
+  const Tool program{"mrcoordinator", "manages the state directory of a stopped coordinator", {}};
+  std::string command;
+  if (const auto code = ParseTool(program, OperatorTools(options), argc, argv, command))
+    return *code;
   Env& env = PrivateEnv();
-  const Status done = bootstrap->parsed() ? Bootstrap(env, options)
-                      : inspect->parsed() ? Inspect(env, options)
-                      : save->parsed()    ? Export(env, options)
-                                          : Restore(env, options);
+  const Status done = command == "bootstrap" ? Bootstrap(env, options)
+                      : command == "inspect" ? Inspect(env, options)
+                      : command == "export"  ? Export(env, options)
+                                             : Restore(env, options);
   if (done) return 0;
   PrintError(StrCat("mrcoordinator: ", done.error().text, "\n"));
   return done.error().code == ErrorCode::kInvalidArgument ? kExitUsage : kExitCannotStart;

@@ -25,13 +25,15 @@ std::vector<DaemonOption> NetworkRows(ServerOptions& o) {
        &o.advertise},
       {{"rendezvous", 0, kValue, "FILE", "write the address to this file, for -c file:PATH"},
        &o.rendezvous},
-      {{"cluster", 0, kValue, "NAME", "name that clients can check"}, &o.cluster},
+      {{"cluster", 0, kValue, "NAME", "name of this cluster, which clients and workers can check"},
+       &o.cluster},
       {{"auth", 0, kValue, "HOW",
         "who may connect: curve (the keys in --key-file), auto (the same, or without a file the "
         "programs of this account), or none (everybody who can reach the address)",
         "auto", "auto|curve|none"},
        &o.auth},
-      {{"key-file", 0, kValue, "FILE", "keys made by 'mrsubmit config keygen'"},
+      {{"key-file", 0, kValue, "FILE",
+        "authenticate and encrypt with the keys in this file, made by 'mrsubmit config keygen'"},
        &o.key_file,
        "MR_KEY_FILE"},
       {{"insecure", 0, kFlag, "",
@@ -47,7 +49,8 @@ std::vector<DaemonOption> NetworkRows(ServerOptions& o) {
         "all 3 or 5 members of a replicated coordinator: 1=tcp://HOST:PORT,2=tcp://HOST:PORT,…; "
         "run 'mrcoordinator bootstrap' first"},
        &o.peers},
-      {{"node", 0, kValue, "N", "this member's number", "", "", {Unit::kCount}}, &o.node},
+      {{"node", 0, kValue, "N", "this member's number in --peers", "", "", {Unit::kCount}},
+       &o.node},
   };
 }
 
@@ -55,7 +58,7 @@ std::vector<DaemonOption> JobRows(ServerOptions& o) {
   using enum OptionKind;
   const Range duration{Unit::kMilliseconds};
   return {
-      {{"heartbeat", 0, kValue, "D", "how often workers report", "500ms", "", duration},
+      {{"heartbeat", 0, kValue, "D", "how often workers send a heartbeat", "500ms", "", duration},
        &o.heartbeat_ms},
       {{"worker-timeout", 0, kValue, "D", "declare a worker dead after this much silence", "10s",
         "", duration},
@@ -66,7 +69,14 @@ std::vector<DaemonOption> JobRows(ServerOptions& o) {
        &o.forget_workers_ms,
        {},
        /*live=*/true},
-      {{"max-jobs", 0, kValue, "N", "maximum active jobs", "50", "", {Unit::kCount, 1, 10'000}},
+      {{"max-jobs",
+        0,
+        kValue,
+        "N",
+        "maximum number of active jobs",
+        "50",
+        "",
+        {Unit::kCount, 1, 10'000}},
        &o.max_jobs,
        {},
        /*live=*/true},
@@ -118,8 +128,8 @@ std::vector<DaemonOption> ShareRows(ServerOptions& o) {
        {},
        /*live=*/true},
       {{"user-weights", 0, kPairs, "NAME=N,…",
-        "larger shares for some users; others have 1. In the configuration file: "
-        "[scheduling.users]"},
+        "give some users a larger share of the slots; others have weight 1. In the configuration "
+        "file: [scheduling.users]"},
        &o.user_weights,
        {},
        /*live=*/true},
@@ -164,7 +174,7 @@ std::vector<DaemonOption> ProcessRows(ServerOptions& o) {
       {{"dev-workers", 0, kValue, "N", "number of --dev workers", "1", "", {Unit::kCount, 1, 64}},
        &o.dev_workers},
       {{"allow-core", 0, kFlag, "",
-        "let debuggers of the same account look into this program, and allow core files of it"},
+        "allow core files of this program, and let debuggers of the same account attach to it"},
        &o.allow_core,
        "MR_ALLOW_CORE"},
       {{"pid-file", 0, kValue, "FILE", "write the process id here"}, &o.pid_file},
@@ -222,7 +232,7 @@ DaemonInfo AboutServer() {
 std::vector<DaemonOption> OptionsOf(ServerOptions& options) {
   std::vector<DaemonOption> all = NetworkRows(options);
   constexpr std::string_view kHttpHelp =
-      "status page, JSON and metrics: HOST:PORT, unix:/PATH, or off";
+      "where to serve the status page, JSON and metrics: HOST:PORT, unix:/PATH, or off";
   for (const auto& rows : {HttpOptionRows(options.http, kHttpHelp, "127.0.0.1:4611"),
                            JobRows(options), ShareRows(options), ProcessRows(options),
                            LogOptionRows(options.log), AuditOptionRows(options.audit)})

@@ -187,12 +187,12 @@ Counters of a job, also those of your code: mrsubmit counters JOB
 constexpr const char* kLocalText =
     R"(run --local: without a cluster
 
-  mrsubmit run --local wordcount books -o out       one slot per processor
+  mrsubmit run --local wordcount books -o out       one slot per CPU
   mrsubmit run --local=2 …                          two slots
   mrsubmit run --local --echo …                     shows what the tasks write
 
 It starts a private coordinator and worker, which end with it. The result is the same as on a
-cluster, byte by byte. The last 20 runs are kept, with ids that begin with L:
+cluster, byte for byte. The last 20 runs are kept, with ids that begin with L:
 
   mrsubmit ls --local
   mrsubmit logs L7                    also status, tasks, events, counters, describe, cat

@@ -1,5 +1,4 @@
-// The command line: a table of commands and their options. CLI11 parses it; the help and error
-// texts are written here.
+// The command line: a table of commands and their options, and the help texts.
 #pragma once
 
 #include <string>

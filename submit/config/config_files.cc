@@ -20,24 +20,6 @@ Result<Setting> ToSetting(const TomlNode& node, std::string_view key) {
   return Setting{std::move(values), node.origin};
 }
 
-Result<std::map<std::string, Setting>> ReadTable(const TomlTable& table, std::string_view name,
-                                                 const std::vector<std::string>& known) {
-  std::map<std::string, Setting> settings;
-  for (const auto& [key, node] : table) {
-    if (std::find(known.begin(), known.end(), key) == known.end())
-      return UnknownKey(node.origin, key, name, known);
-    MR_ASSIGN_OR_RETURN(Setting setting, ToSetting(node, key));
-    settings.emplace(key, std::move(setting));
-  }
-  return settings;
-}
-
-std::vector<std::string> GlobalNames() {
-  std::vector<std::string> names;
-  for (const Option& option : GlobalOptions()) names.emplace_back(option.name);
-  return names;
-}
-
 std::vector<std::string> JobNames() {
   std::vector<std::string> names;
   for (const JobOption& row : JobOptions()) names.emplace_back(row.option.name);
@@ -69,9 +51,7 @@ Status ReadKeyTable(const KeyTable& own, const std::string& name, TomlTable tabl
     }
     entry = next;
   }
-  std::vector<std::string> known;
-  for (const Option& key : own.keys) known.emplace_back(key.name);
-  MR_ASSIGN_OR_RETURN(auto read, ReadTable(table, name, known));
+  MR_ASSIGN_OR_RETURN(auto read, ReadLayer(table, name, OptionNames(own.keys)));
   for (auto& [key, setting] : read) settings.emplace(StrCat(name, ".", key), std::move(setting));
   return {};
 }
@@ -83,7 +63,7 @@ Status ReadClusters(const TomlTable& clusters, ConfigLayer& layer) {
                   StrCat(node.origin, ": write [cluster.NAME] with coordinator = \"…\" in it"));
     }
     MR_ASSIGN_OR_RETURN(auto settings,
-                        ReadTable(node.table, StrCat("cluster.", name), ClusterKeys()));
+                        ReadLayer(node.table, StrCat("cluster.", name), ClusterKeys()));
     layer.clusters.emplace(name, std::move(settings));
   }
   return {};
@@ -127,8 +107,8 @@ const std::vector<Option>& LocalKeys() {
   static const std::vector<Option> keys = {
       {"history", 0, OptionKind::kValue, "N", "how many local runs to keep", "20", "",
        Range{Unit::kCount, 0, 10'000}},
-      {"history-bytes", 0, OptionKind::kValue, "SIZE", "how much disk space they may take", "2Gi",
-       "", Range{Unit::kBytes}}};
+      {"history-bytes", 0, OptionKind::kValue, "SIZE",
+       "how much disk space the kept local runs may use", "2Gi", "", Range{Unit::kBytes}}};
   return keys;
 }
 
@@ -197,7 +177,7 @@ Result<std::vector<std::string>> ConfigFiles(Env& env, const ConfigPlaces& place
 
 Result<ConfigLayer> ParseConfig(std::string_view text, const std::string& path) {
   MR_ASSIGN_OR_RETURN(TomlTable document, ParseToml(text, path));
-  const std::vector<std::string> top_names = GlobalNames();
+  const std::vector<std::string> top_names = OptionNames(GlobalOptions());
   std::vector<std::string> default_names = JobNames();
   default_names.insert(default_names.end(), top_names.begin(), top_names.end());
   ConfigLayer layer;
@@ -211,7 +191,7 @@ Result<ConfigLayer> ParseConfig(std::string_view text, const std::string& path) 
       continue;
     }
     if (is_table && name == "defaults") {
-      MR_ASSIGN_OR_RETURN(layer.defaults, ReadTable(node.table, name, default_names));
+      MR_ASSIGN_OR_RETURN(layer.defaults, ReadLayer(node.table, name, default_names));
     } else if (is_table && name == "cluster") {
       MR_RETURN_IF_ERROR(ReadClusters(node.table, layer));
     } else if (is_table && own_table != own.end()) {
@@ -261,7 +241,7 @@ Result<std::map<std::string, Setting>> ParseJobFile(std::string_view text,
   std::vector<std::string> known = JobNames();
   known.push_back("plugin");
   known.push_back("inputs");
-  MR_ASSIGN_OR_RETURN(auto settings, ReadTable(document, "", known));
+  MR_ASSIGN_OR_RETURN(auto settings, ReadLayer(document, "", known));
   if (!params.values.empty()) settings.emplace("param", std::move(params));
   return settings;
 }
@@ -305,7 +285,7 @@ Status AddWeakerLayers(Env& env, const ConfigPlaces& places, const Variables& va
                        bool for_run, Settings& settings) {
   MR_ASSIGN_OR_RETURN(std::vector<ConfigLayer> layers,
                       ReadConfigFiles(env, places, settings, variables));
-  // A cluster on the command line is stronger than the coordinator of a variable.
+  // --cluster overrides MR_COORDINATOR.
   const bool names_cluster = settings.Has("cluster");
   if (names_cluster) MR_RETURN_IF_ERROR(AddCluster(layers, settings));
   for (const Option& option : GlobalOptions()) {

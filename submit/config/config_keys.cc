@@ -71,8 +71,7 @@ Result<ConfigKey> FindConfigKey(const std::string& name) {
 }
 
 std::vector<std::string> ConfigKeyNames() {
-  std::vector<std::string> names;
-  for (const Option& option : GlobalOptions()) names.emplace_back(option.name);
+  std::vector<std::string> names = OptionNames(GlobalOptions());
   for (const JobOption& row : JobOptions()) names.emplace_back(row.option.name);
   for (const KeyTable& own : KeyTables()) {
     for (const Option& key : own.keys) names.push_back(StrCat(own.name, ".", key.name));

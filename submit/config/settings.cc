@@ -1,7 +1,6 @@
 #include "submit/config/settings.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "common/base/strings.h"
 #include "common/options/job_options.h"
@@ -19,26 +18,10 @@ bool IsMergedByName(std::string_view name) {
   });
 }
 
-std::string_view NameOf(std::string_view text) { return text.substr(0, text.find('=')); }
-
-// Puts weaker values first: if a name occurs twice, its last value counts.
-Setting Merge(Setting strong, Setting weak) {
-  const auto hidden = [&](const std::string& text) {
-    return std::any_of(strong.values.begin(), strong.values.end(),
-                       [&](const std::string& other) { return NameOf(other) == NameOf(text); });
-  };
-  std::erase_if(weak.values, hidden);
-  if (weak.values.empty()) return strong;
-  std::move(strong.values.begin(), strong.values.end(), std::back_inserter(weak.values));
-  return {std::move(weak.values), StrCat(strong.origin, ", ", weak.origin)};
-}
-
 }  // namespace
 
 void Settings::AddWeaker(std::string_view name, Setting setting) {
-  const auto [known, added] = values_.try_emplace(std::string(name), setting);
-  if (added) return;
-  if (IsMergedByName(name)) known->second = Merge(std::move(known->second), std::move(setting));
+  AddBelow(name, std::move(setting), IsMergedByName(name));
 }
 
 void Settings::AddLayer(std::map<std::string, Setting> layer) {
@@ -50,24 +33,13 @@ void Settings::AddLayer(std::map<std::string, Setting> layer) {
   for (auto& [name, setting] : layer) AddWeaker(name, std::move(setting));
 }
 
-std::string Settings::Get(std::string_view name, std::string_view fallback) const {
-  const auto it = values_.find(std::string(name));
-  if (it == values_.end() || it->second.values.empty()) return std::string(fallback);
-  return it->second.values.back();
-}
-
-std::vector<std::string> Settings::All(std::string_view name) const {
-  const auto it = values_.find(std::string(name));
-  return it == values_.end() ? std::vector<std::string>() : it->second.values;
-}
-
 bool Settings::Flag(std::string_view name) const { return MeansYes(Get(name, "false")); }
 
 tl::unexpected<Error> Settings::Wrong(std::string_view name, std::string_view why) const {
-  const auto it = values_.find(std::string(name));
+  const auto it = values().find(std::string(name));
   const std::string option = StrCat("--", name);
   std::string origin;
-  if (it != values_.end() && it->second.origin != option && !it->second.origin.empty()) {
+  if (it != values().end() && it->second.origin != option && !it->second.origin.empty()) {
     origin = StrCat(" (from ", it->second.origin, ")");
   }
   return Fail(kUsage, StrCat(option, origin, ": ", why));

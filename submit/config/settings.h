@@ -10,29 +10,19 @@
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/options/layers.h"
 #include "common/options/option.h"
 
 namespace mr::submit {
 
-struct Setting {
-  std::vector<std::string> values;
-  std::string origin;  // "--reducers", "MR_COORDINATOR", "/etc/mr/mr.toml:12"
-};
+using mr::Setting;
 
-class Settings {
+class Settings : public OptionLayers {
  public:
   void AddWeaker(std::string_view name, Setting setting);
   // Adds all options of a file or of an earlier job.
   void AddLayer(std::map<std::string, Setting> layer);
-  void Replace(std::string_view name, Setting setting) {
-    values_[std::string(name)] = std::move(setting);
-  }
-  void Remove(std::string_view name) { values_.erase(std::string(name)); }
 
-  bool Has(std::string_view name) const { return values_.contains(std::string(name)); }
-  // The last value, or `fallback` if there is none.
-  std::string Get(std::string_view name, std::string_view fallback = "") const;
-  std::vector<std::string> All(std::string_view name) const;
   bool Flag(std::string_view name) const;
 
   // The converted value, or `fallback` if the option is not set. Errors (kUsage) name the option,
@@ -49,12 +39,6 @@ class Settings {
   Result<uint64_t> Number(const Option& option) const;
   // The error for an invalid value: kUsage, naming the option and its origin.
   tl::unexpected<Error> Wrong(std::string_view name, std::string_view why) const;
-
-  const std::map<std::string, Setting>& values() const { return values_; }
-  std::map<std::string, Setting>& layer() { return values_; }  // only while there is a single layer
-
- private:
-  std::map<std::string, Setting> values_;
 };
 
 }  // namespace mr::submit

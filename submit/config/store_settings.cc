@@ -27,7 +27,8 @@ struct S3Row {
       field;
 };
 constexpr S3Row kS3Rows[] = {
-    {{"endpoint", 0, kValue, "URL", "http://HOST:PORT or https://HOST (default: Amazon's)"},
+    {{"endpoint", 0, kValue, "URL",
+      "address of the S3 service: http://HOST:PORT or https://HOST (default: Amazon's)"},
      &S3Settings::endpoint},
     {{"region", 0, kValue, "NAME", "region of the buckets", "us-east-1"}, &S3Settings::region},
     {{"addressing", 0, kValue, "HOW",
@@ -37,7 +38,7 @@ constexpr S3Row kS3Rows[] = {
      &S3Settings::addressing},
     {{"part-size", 0, kValue, "SIZE", "size of the parts of an upload", "16Mi", "", kPartBytes},
      &S3Settings::part_bytes},
-    {{"connections", 0, kValue, "N", "connections of one task", "8", "",
+    {{"connections", 0, kValue, "N", "how many connections each task may open", "8", "",
       Range{Unit::kCount, 1, 64}},
      &S3Settings::connections},
     {{"profile", 0, kValue, "NAME", "profile in ~/.aws/credentials of each worker"},

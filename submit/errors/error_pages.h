@@ -102,14 +102,14 @@ inline constexpr ErrorCodeRow kErrorCodeRows[] = {
 
     // ---- MR04xx: the cluster
     {"MR0401", "The coordinator does not answer.",
-     R"(mrsubmit got no answer within --connect-timeout. Jobs that are already running continue.
+     R"(mrsubmit got no reply within --connect-timeout. Jobs that are already running continue.
 
   coordinator tcp://127.0.0.1:4610 did not answer within 10 s. Is mrcoordinator running there?
 
 - Without a cluster, add --local to run.
 - Check the address: -c, MR_COORDINATOR, or the configuration. mrsubmit config show
   --origin shows where it comes from.
-- A cluster with --auth curve answers only to allowed keys: --key-file FILE
+- A cluster with --auth curve replies only to allowed keys: --key-file FILE
 - mrsubmit doctor checks the connection, the clocks and the keys.
 )"},
 
@@ -286,8 +286,8 @@ its map runs again. It does not count against --max-attempts.
 - If it is always the same file, copy it, and check the copy.
 )"},
     {"MR1104", "The worker did not report in time.",
-     R"(The coordinator has heard nothing from the worker for --worker-timeout, so its tasks run
-elsewhere. If it comes back, it continues with new tasks.
+     R"(The coordinator has had no heartbeat from the worker for --worker-timeout, so its tasks
+run elsewhere. If it comes back, it continues with new tasks.
 
   worker node03 was lost (silent for 10 s); redoing 2 attempts, 31 map outputs
 

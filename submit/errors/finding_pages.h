@@ -47,7 +47,7 @@ makes the others wait for its task.
 
 - mrsubmit drain WORKER stops giving it tasks. --undo brings it back.
 - Look for other programs on this host, a full disk, or a disk that fails.
-- mrworker --slots may be too high for its processors.
+- mrworker --slots may be too high for its CPUs.
 )"},
     {"MR2005", "The combiner removes hardly any records.",
      R"(It costs time, but the map output stays almost as large.
@@ -119,7 +119,7 @@ scratch disk, and all of these files are merged at the end.
     {"MR2013", "The plugin was built without optimisation.",
      R"(User code can be several times slower without it.
 
-  the tasks have used 480 s of processor time, and the plugin was built without optimisation
+  the tasks have used 480 s of CPU time, and the plugin was built without optimisation
 
 - Compile with -O2. With CMake: -DCMAKE_BUILD_TYPE=Release
 - -g can stay: it costs no time, and failures then name source lines.

@@ -4,6 +4,7 @@
 
 #include "common/base/strings.h"
 #include "common/io/env.h"
+#include "common/options/job_options.h"
 
 namespace mr::submit {
 namespace {
@@ -90,17 +91,9 @@ RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage) {
     options.reducers = own.reducers;
     options.inputs.clear();
     options.stdin_is_input = false;
-    // Options for the first stage's input and code do not apply to this stage.
-    const wire::JobConfig defaults;
     options.input_format_given = false;
-    config.input_format = defaults.input_format;
-    config.record_bytes = defaults.record_bytes;
-    config.delimiter = defaults.delimiter;
-    config.skip_header = defaults.skip_header;
-    config.growing_inputs = defaults.growing_inputs;
-    config.splits_per_file = defaults.splits_per_file;
     if (options.combiner == "on") options.combiner = "auto";
-    config.resume_from = {};
+    config = WithoutFirstStageOptions(std::move(config));
   }
   if (stage < stages) {
     // The next stage reads this output at once, and compressed files cannot be split.

@@ -49,8 +49,8 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
   const Range duration{Unit::kMilliseconds}, bytes{Unit::kBytes};
   std::vector<DaemonOption> options = {
       {{"coordinator", 'c', kValue, "ENDPOINT",
-        "tcp://HOST:PORT, ipc://PATH, or file:PATH (a rendezvous file); comma-separated if there "
-        "are several coordinators"},
+        "the coordinator to connect to: tcp://HOST:PORT, ipc://PATH, or file:PATH (a rendezvous "
+        "file); comma-separated if there are several coordinators"},
        &o.coordinator,
        "MR_COORDINATOR"},
       {{"cluster", 0, kValue, "NAME", "refuse a coordinator of any other cluster"}, &o.cluster},
@@ -62,12 +62,13 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
         "auto"},
        &o.slots},
       {{"memory", 0, kValue, "SHARE|SIZE",
-        "for all tasks together: a share of the RAM, or a size; divided evenly among the slots",
+        "memory for all tasks together: a share of the RAM, or a size; divided evenly among the "
+        "slots",
         "80%"},
        &o.memory},
       {{"map-memory", 0, kValue, "SHARE|SIZE",
-        "keep map outputs in memory, up to this share of the RAM or size, while the host has room; "
-        "off: always on disk",
+        "keep map outputs in memory, up to this share of the RAM or size, while the host has free "
+        "memory; off: always on disk",
         "25%"},
        &o.map_memory},
       {{"scratch", 0, kValue, "DIR,…",
@@ -90,16 +91,19 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
         "account), curve (with --key-file), or none (default: curve with a key file, else auto)",
         "", "auto|curve|none"},
        &o.auth},
-      {{"key-file", 0, kValue, "FILE", "keys made by 'mrsubmit config keygen'"},
+      {{"key-file", 0, kValue, "FILE",
+        "authenticate and encrypt with the keys in this file, made by 'mrsubmit config keygen'"},
        &o.key_file,
        "MR_KEY_FILE"},
-      {{"labels", 0, kPairs, "NAME=VALUE,…", "shown with the worker; repeatable"}, &o.labels},
+      {{"labels", 0, kPairs, "NAME=VALUE,…",
+        "attach labels that are shown with this worker; repeatable"},
+       &o.labels},
       {{"mrtask", 0, kValue, "FILE", "program that runs plugins (default: next to mrworker)"},
        &o.mrtask},
       {{"sandbox", 0, kValue, "LEVEL",
-        "for user code: basic (it cannot signal, trace or read this worker, nor open its key "
-        "files), full (it also sees no other processes, and changes no files but its job's), or "
-        "off",
+        "how to isolate user code: basic (it cannot signal, trace or read this worker, nor open "
+        "its key files), full (it also sees no other processes, and changes no files but its "
+        "job's), or off",
         "basic", "off|basic|full"},
        &o.sandbox},
       {{"run-as", 0, kValue, "USER",
@@ -121,7 +125,7 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
         Range{Unit::kBytes, kMinTaskFileSize}},
        &o.task_file_size},
       {{"allow-core", 0, kFlag, "",
-        "let debuggers of the same account look into this program, and allow core files of it"},
+        "allow core files of this program, and let debuggers of the same account attach to it"},
        &o.allow_core,
        "MR_ALLOW_CORE"},
       {{"drain-timeout", 0, kValue, "D", "after SIGTERM, how long running tasks may continue",
@@ -143,12 +147,14 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
         "for 'mrsubmit logs', keep the first SIZE of what each attempt writes to stdout and stderr",
         "1Mi", "", bytes},
        &o.task_log.head_bytes},
-      {{"log-tail", 0, kValue, "SIZE", "also keep the last SIZE; lines in between are dropped",
-        "4Mi", "", bytes},
+      {{"log-tail", 0, kValue, "SIZE",
+        "also keep the last SIZE of each attempt's log; lines in between are dropped", "4Mi", "",
+        bytes},
        &o.task_log.tail_bytes},
   };
   constexpr std::string_view kHttpHelp =
-      "this worker's status, /metrics and /healthz: HOST:PORT (port 0: any), unix:/PATH, or off";
+      "where to serve this worker's status, /metrics and /healthz: HOST:PORT (port 0: any), "
+      "unix:/PATH, or off";
   for (const auto& rows :
        {HttpOptionRows(o.http, kHttpHelp, "off"), LogOptionRows(o.log), AuditOptionRows(o.audit)})
     options.insert(options.end(), rows.begin(), rows.end());

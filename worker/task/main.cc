@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <climits>
 #include <cstdio>
 #include <exception>
 #include <optional>
@@ -16,7 +17,7 @@
 #include "common/base/open_files.h"
 #include "common/base/output.h"
 #include "common/base/strings.h"
-#include "common/daemon/command_line.h"
+#include "common/daemon/daemon_options.h"
 #include "common/io/env.h"
 #include "common/io/private_files.h"
 #include "common/options/version.h"
@@ -267,57 +268,90 @@ int RunCollect(const Options& options) {
   return collected->missing.empty() ? 0 : kExitOutputsGone;
 }
 
-void AddTools(CLI::App& app, Options& options) {
-  CLI::App* describe = app.add_subcommand(
-      "describe", "print what a plugin offers, as JSON; exit 6 if it is unusable");
-  describe->add_option("plugin", options.plugin, "the plugin's .so file")->required();
-  describe->add_option("--name", options.shown_name, "name of the plugin in messages");
-  describe->add_option("--source", options.source, "the path to show if the plugin is a copy");
-  describe->add_flag("--json", options.json, "on one line");
-  describe->add_flag("--sanitized", options.sanitized,
-                     "accept a plugin that was built with a sanitizer");
-  CLI::App* sample =
-      app.add_subcommand("sample", "print sampled keys of a job's map, in hexadecimal, sorted");
-  sample->add_option("plugin", options.plugin, "the plugin's .so file")->required();
-  sample->add_option("--spec", options.spec, "file with an encoded RunAttempt message")->required();
-  sample->add_option("--name", options.shown_name, "name of the plugin in messages");
-  CLI::App* test = app.add_subcommand("test", "check the laws of a job, for 'mrsubmit test'");
-  test->add_option("plugin", options.plugin, "the plugin's .so file")->required();
-  test->add_option("--order", options.order, "file with an encoded LawOrder")->required();
-  test->add_option("--report", options.report, "file for the encoded LawReport")->required();
-  test->add_option("--name", options.shown_name, "name of the plugin in messages");
-  CLI::App* replay = app.add_subcommand(
-      "replay", "run an attempt again; exit 1 if it fails (used by 'mrsubmit replay')");
-  replay->add_option("--capsule", options.capsule, "directory with the attempt")->required();
-  replay->add_flag("--here", options.here, "in this process, for debuggers");
-  replay->add_flag("--silent", options.silent, "do not pass on what the plugin prints");
-  replay->add_option("--compare", options.earlier,
-                     "directory of an earlier run of the same map: find the first difference");
-  CLI::App* collect = app.add_subcommand(
-      "collect", "fetch the map outputs that a reduce reads; exit 5 if some are gone");
-  collect->add_option("--capsule", options.capsule, "directory with the attempt")->required();
-  CLI::App* autopsy =
-      app.add_subcommand("autopsy", "examine a dead task (started by mrworker)")->group("");
-  CLI::App* compare =
-      app.add_subcommand("compare", "compare two map outputs (started by mrworker)")->group("");
-  for (CLI::App* tool : {autopsy, compare})
-    tool->add_option("--parent", options.parent_pid, "exit when this process exits");
+constexpr Range kDescriptorOrPid{Unit::kCount, 0, INT_MAX};
+
+DaemonOption ParentRow(Options& o) {
+  return {{"parent", 0, OptionKind::kValue, "PID", "exit when this process exits (set by mrworker)",
+           "", "", kDescriptorOrPid},
+          &o.parent_pid};
+}
+
+Tool Program(Options& o) {
+  using enum OptionKind;
+  return {"mrtask",
+          "hosts a plugin for mrworker, or describes one",
+          {{{"link-fd", 0, kValue, "FD", "socket to the worker (set by mrworker)", "", "",
+             kDescriptorOrPid},
+            &o.link_fd},
+           {{"black-box-fd", 0, kValue, "FD", "memory shared with the worker (set by mrworker)", "",
+             "", kDescriptorOrPid},
+            &o.black_box_fd},
+           ParentRow(o),
+           {{"uid-min", 0, kValue, "N",
+             "run attempts as the user of their job, with at least this id (set by mrworker)", "",
+             "", Range{Unit::kCount, 0, UINT32_MAX}},
+            &o.users.uid_min},
+           {{"ban-users", 0, kValue, "USER,…", "run no attempts as these users (set by mrworker)"},
+            &o.users.banned},
+           {{"version", 0, kFlag, "", "print the version"}, &o.version}}};
+}
+
+std::vector<Tool> Tools(Options& o) {
+  using enum OptionKind;
+  const DaemonOption name{{"name", 0, kValue, "NAME", "name of the plugin in messages"},
+                          &o.shown_name},
+      source{{"source", 0, kValue, "PATH", "the path to show if the plugin is a copy"}, &o.source},
+      json{{"json", 0, kFlag, "", "print the JSON on one line"}, &o.json},
+      sanitized{{"sanitized", 0, kFlag, "", "accept a plugin that was built with a sanitizer"},
+                &o.sanitized},
+      spec{{"spec", 0, kValue, "FILE", "file with an encoded RunAttempt message"}, &o.spec},
+      order{{"order", 0, kValue, "FILE", "file with an encoded LawOrder"}, &o.order},
+      report{{"report", 0, kValue, "FILE", "file for the encoded LawReport"}, &o.report},
+      capsule{{"capsule", 0, kValue, "DIR", "directory with the attempt"}, &o.capsule},
+      here{{"here", 0, kFlag, "", "run it in this process, for debuggers"}, &o.here},
+      silent{{"silent", 0, kFlag, "", "do not pass on what the plugin prints"}, &o.silent},
+      compare{{"compare", 0, kValue, "DIR",
+               "directory of an earlier run of the same map: find the first difference"},
+              &o.earlier};
+  const auto of_plugin = [&](Tool tool) {
+    tool.argument = &o.plugin;
+    tool.argument_name = "PLUGIN";
+    return tool;
+  };
+  return {of_plugin({"describe",
+                     "print what a plugin offers, as JSON; exit 6 if it is unusable",
+                     {name, source, json, sanitized}}),
+          of_plugin({"sample",
+                     "print sampled keys of a job's map, in hexadecimal, sorted",
+                     {spec, name},
+                     {"spec"}}),
+          of_plugin({"test",
+                     "check the laws of a job, for 'mrsubmit test'",
+                     {order, report, name},
+                     {"order", "report"}}),
+          {"replay",
+           "run an attempt again; exit 1 if it fails (used by 'mrsubmit replay')",
+           {capsule, here, silent, compare},
+           {"capsule"}},
+          {"collect",
+           "fetch the map outputs that a reduce reads; exit 5 if some are gone",
+           {capsule},
+           {"capsule"}},
+          {.name = "autopsy",
+           .summary = "examine a dead task (started by mrworker)",
+           .options = {ParentRow(o)},
+           .hidden = true},
+          {.name = "compare",
+           .summary = "compare two map outputs (started by mrworker)",
+           .options = {ParentRow(o)},
+           .hidden = true}};
 }
 
 int Main(int argc, char** argv) {
   Options options;
-  CLI::App app("hosts a plugin for mrworker, or describes one", "mrtask");
-  app.add_option("--link-fd", options.link_fd, "socket to the worker (set by mrworker)");
-  app.add_option("--black-box-fd", options.black_box_fd,
-                 "memory shared with the worker (set by mrworker)");
-  app.add_option("--parent", options.parent_pid, "exit when this process exits (set by mrworker)");
-  app.add_option("--uid-min", options.users.uid_min,
-                 "run attempts as the user of their job, with at least this id (set by mrworker)");
-  app.add_option("--ban-users", options.users.banned,
-                 "run no attempts as these users (set by mrworker)");
-  app.add_flag("--version", options.version, "print the version");
-  AddTools(app, options);
-  if (const std::optional<int> code = ParseCommandLine(app, argc, argv)) return *code;
+  std::string command;
+  if (const auto code = ParseTool(Program(options), Tools(options), argc, argv, command))
+    return *code;
   if (options.version) {
     Print(VersionText("mrtask", false));
     return 0;
@@ -326,17 +360,17 @@ int Main(int argc, char** argv) {
   log.level = "warning";
   if (const Status started = InitLogging("mrtask", log); !started)
     return Refuse(started.error().text);
-  if (app.got_subcommand("autopsy")) return Help(options, &ServeAutopsy);
-  if (app.got_subcommand("compare")) return Help(options, &ServeComparison);
-  if (app.got_subcommand("test") || app.got_subcommand("sample") || options.sanitized) {
+  if (command == "autopsy") return Help(options, &ServeAutopsy);
+  if (command == "compare") return Help(options, &ServeComparison);
+  if (command == "test" || command == "sample" || options.sanitized) {
     if (const Status ready = PreloadSanitizers(PosixEnv(), options.plugin, argv); !ready)
       return Refuse(ready.error().text);
   }
-  if (app.got_subcommand("test")) return RunTest(options);
-  if (app.got_subcommand("replay")) return RunReplay(options, argv);
-  if (app.got_subcommand("collect")) return RunCollect(options);
-  if (app.got_subcommand("describe")) return Describe(options);
-  if (app.got_subcommand("sample")) return RunSample(options);
+  if (command == "test") return RunTest(options);
+  if (command == "replay") return RunReplay(options, argv);
+  if (command == "collect") return RunCollect(options);
+  if (command == "describe") return Describe(options);
+  if (command == "sample") return RunSample(options);
   if (options.link_fd >= 0 && options.black_box_fd >= 0) return Serve(options, argv);
   PrintError(
       "mrtask: mrworker starts this program; to inspect a plugin, use 'mrtask describe PLUGIN'\n");

@@ -27,6 +27,7 @@ struct Daemon {
   LogOptions log;
   std::string auth;
   std::string key_file;
+  bool insecure = false;
   DaemonCommandLine::Check check;
 
   std::vector<DaemonOption> Rows() {
@@ -41,6 +42,7 @@ struct Daemon {
         {{"labels", 0, kPairs, "NAME=VALUE", "labels"}, &labels},
         {{"auth", 0, kValue, "HOW", "auth", "none"}, &auth},
         {{"key-file", 0, kValue, "FILE", "keys"}, &key_file},
+        {{"insecure", 0, kFlag, "", "no checks"}, &insecure, "MR_TEST_INSECURE"},
     };
     for (const DaemonOption& row : LogOptionRows(log)) rows.push_back(row);
     return rows;
@@ -193,6 +195,65 @@ TEST(Options, Pairs_NeedNameAndValue) {
   Daemon bad;
   EXPECT_EQ(bad.Parse({"--labels", "nothing"}), 2);
   EXPECT_NE(testing::internal::GetCapturedStderr().find("NAME=VALUE"), std::string::npos);
+}
+
+TEST_F(Config, Pairs_AreOverriddenNameByName) {
+  const std::string path = Write("[coordinator]\nlabels = \"a=1,b=2\"\n");
+  Daemon daemon;
+  ASSERT_EQ(daemon.Parse({"--labels", "b=3,c=4", "--config", path.c_str()}), std::nullopt);
+  EXPECT_EQ(daemon.labels,
+            (std::map<std::string, std::string>{{"a", "1"}, {"b", "3"}, {"c", "4"}}));
+}
+
+TEST_F(Config, Flags_TakeOnlyBooleans) {
+  const std::string path = Write("[coordinator]\ninsecure = true\n");
+  for (const auto& [text, expected] :
+       {std::pair("False", false), {"0", false}, {"on", true}, {"", true}}) {
+    ::setenv("MR_TEST_INSECURE", text, 1);  // an empty variable counts as not set
+    Daemon daemon;
+    EXPECT_EQ(daemon.Parse({"--config", path.c_str()}), std::nullopt);
+    EXPECT_EQ(daemon.insecure, expected) << text;
+  }
+  ::unsetenv("MR_TEST_INSECURE");
+  EXPECT_NE(Daemon().Refusal({"--insecure=maybe"}).find("--insecure: 'maybe'"), std::string::npos);
+}
+
+TEST_F(Config, SingleValue_IsGivenExactlyOnce) {
+  EXPECT_NE(Daemon().Refusal({"--auth", "a", "--auth", "b"}).find("one value"), std::string::npos);
+  EXPECT_NE(Daemon().Refusal({"--auth"}).find("needs a value"), std::string::npos);
+  EXPECT_NE(Daemon().Refusal({"extra"}).find("unexpected argument 'extra'"), std::string::npos);
+  for (const char* wrong : {"[coordinator]\nauth = [\"a\", \"b\"]\n", "[coordinator]\nauth = []\n"})
+    EXPECT_NE(Daemon().Refusal({"--config", Write(wrong).c_str()}).find(":2: --auth: "),
+              std::string::npos);
+}
+
+TEST(ParseTool, SetsTheTargetsOrNamesTheMistake) {
+  std::string command, from, peers, node, plugin;
+  const auto row = [](std::string_view name, std::string& target) {
+    return DaemonOption{{name, 0, OptionKind::kValue, "X", "help"}, &target};
+  };
+  const Tool restore{
+      "restore", "restores",        {row("from", from), row("peers", peers), row("node", node)},
+      {"from"},  {"peers", "node"}, &plugin,
+      "PLUGIN"};
+  // The first line on stderr.
+  const auto run = [&](std::vector<const char*> words) {
+    words.insert(words.begin(), "tool");
+    testing::internal::CaptureStderr();
+    const auto code = ParseTool({"tool", "a tool", {}}, {restore}, static_cast<int>(words.size()),
+                                words.data(), command);
+    const std::string text = testing::internal::GetCapturedStderr();
+    EXPECT_EQ(code, text.empty() ? std::nullopt : std::optional(2));
+    return text.substr(0, text.find('\n'));
+  };
+  EXPECT_EQ(run({"restore", "a.so", "--from", "f"}), "");
+  EXPECT_EQ(command + " " + plugin + " " + from, "restore a.so f");
+  EXPECT_EQ(run({"restor"}), "tool: unknown command 'restor'. Did you mean restore?");
+  EXPECT_EQ(run({"restore", "a.so"}), "tool: --from is required");
+  EXPECT_EQ(run({"restore", "--from", "f"}), "tool: PLUGIN is required");
+  EXPECT_EQ(run({"restore", "a.so", "b.so", "--from", "f"}), "tool: unexpected argument 'b.so'");
+  EXPECT_EQ(run({"restore", "a.so", "--from", "f", "--peers", "p"}),
+            "tool: --peers requires --node");
 }
 
 TEST_F(Config, PrintConfig_SaysWhereEachValueComesFrom) {

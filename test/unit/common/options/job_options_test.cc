@@ -214,6 +214,19 @@ TEST_F(TheTable, Bounds_AreTheSameForClientAndCoordinator) {
   }
 }
 
+TEST_F(TheTable, FirstStageOnly_DecidesWhatLaterStagesInherit) {
+  const wire::JobConfig plain = WithoutFirstStageOptions(SpecOf({}).config);
+  for (const JobOption& row : JobOptions()) {
+    const std::string value = OtherValue(row);
+    if (value.empty()) continue;
+    const wire::JobConfig other = SpecOf(Typed(row.option, value)).config;
+    EXPECT_EQ(WithoutFirstStageOptions(other) == plain, row.job.first_stage_only)
+        << "--" << row.option.name;
+  }
+  for (const char* name : {"input-format", "skip-header", "growing-inputs", "splits-per-file"})
+    EXPECT_TRUE(JobOptionNamed(name).job.first_stage_only) << name;
+}
+
 TEST_F(TheTable, OnlyWhatMapsSee_DecidesWhatResumeReuses) {
   const wire::JobConfig plain = SpecOf({}).config;
   for (const JobOption& row : JobOptions()) {

@@ -1,0 +1,88 @@
+#include "submit/config/help_groups.h"
+
+#include <algorithm>
+#include <span>
+
+#include "common/base/strings.h"
+
+namespace mr::submit {
+namespace {
+
+// The order of the help is defined here and not by the table of job options, because the order of
+// that table is also the order of the fields in a job's JSON.
+struct Heading {
+  std::string_view title;
+  std::string_view names;  // separated by spaces
+};
+
+constexpr Heading kCommandHeadings[] = {
+    {"getting started", "run cat new test replay help"},
+    {"other jobs and data", "stream describe gen verify"},
+    {"watching and controlling jobs", "ls status attach wait top set kill"},
+    {"examining a job", "logs explain tasks counters events timeline report"},
+    {"cluster and setup", "doctor workers drain gc config completion"},
+};
+
+// For `run` and `stream`. Each command shows the options that it has.
+constexpr Heading kJobHeadings[] = {
+    {"common options", "map reduce local output param reducers overwrite dry-run"},
+    {"streaming",
+     "combine key-fields sort-fields partition-fields separator output-separator accept-exit "
+     "reporter-prefix"},
+    {"Hadoop compatibility", "define trailing-tab no-trailing-tab split-per-file"},
+    {"input",
+     "input input-list input-list0 input-format input-compression skip-header growing-inputs"},
+    {"output", "output-format compress-output"},
+    {"what tasks can use", "param-file file ship ship-archive env job-dir workdir seed sandbox"},
+    {"naming and repeating a job", "name labels spec like resume"},
+    {"chains of jobs", "then then-param then-reducers keep-stages"},
+    {"while the job runs", "detach wait-timeout on-interrupt tie open echo"},
+    {"failures",
+     "on-failure max-attempts max-worker-deaths max-failed-tasks skip-bad-records task-timeout "
+     "audit"},
+    {"scheduling", "priority max-running slots-per-task backup backup-factor"},
+    {"performance and memory",
+     "split-size max-splits splits-per-file combiner shuffle-codec task-memory memory"},
+};
+
+constexpr Heading kTestHeadings[] = {
+    {"common options", "param input file expect update"},
+    {"random rounds", "rounds seed sample timeout failing-input"},
+};
+
+// Items that no heading names come last, under `other`.
+template <class T>
+std::vector<HelpGroup<T>> Arrange(std::vector<T> items, std::span<const Heading> headings,
+                                  std::string_view other) {
+  std::vector<HelpGroup<T>> groups;
+  for (const Heading& heading : headings) {
+    HelpGroup<T> group{heading.title, {}};
+    for (const std::string_view name : Split(heading.names, ' ')) {
+      const auto item = std::find_if(items.begin(), items.end(),
+                                     [&](const T& each) { return each.name == name; });
+      if (item == items.end()) continue;
+      group.members.push_back(*item);
+      items.erase(item);
+    }
+    if (!group.members.empty()) groups.push_back(std::move(group));
+  }
+  if (!items.empty()) groups.push_back({other, std::move(items)});
+  return groups;
+}
+
+}  // namespace
+
+std::vector<HelpGroup<CommandSpec>> CommandGroups(const std::vector<CommandSpec>& commands) {
+  std::vector<CommandSpec> shown = commands;
+  std::erase_if(shown, [](const CommandSpec& command) { return command.hidden(); });
+  return Arrange(std::move(shown), kCommandHeadings, "other commands");
+}
+
+std::vector<HelpGroup<Option>> OptionGroups(const CommandSpec& command) {
+  std::span<const Heading> headings;
+  if (command.name == "run" || command.name == "stream") headings = kJobHeadings;
+  if (command.name == "test") headings = kTestHeadings;
+  return Arrange(command.options, headings, headings.empty() ? "options" : "other options");
+}
+
+}  // namespace mr::submit
