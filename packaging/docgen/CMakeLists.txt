@@ -1,9 +1,12 @@
 # Manual pages and completion scripts, which the build makes from the tables of options.
-# packaging/mr.toml has the same source; test/reference writes it.
+# docs/reference and packaging/mr.toml have the same source; the target update-reference writes them.
 mr_room(mr_docgen SOURCES config_tables.cc option_text.cc
   DEPS mr_submit mr_coordinator_options mr_worker_options)
 if(MR_SANITIZE)  # such builds are for tests, and are not installed
   return()
+endif()
+if(BUILD_TESTING)
+  add_subdirectory(reference EXCLUDE_FROM_ALL)
 endif()
 add_executable(mr-docgen main.cc mdoc.cc command_pages.cc daemon_completions.cc daemon_pages.cc other_pages.cc)
 mr_optimise(mr-docgen -O1)

@@ -1,9 +1,9 @@
 // The pages of mrsubmit and its commands.
-#include <cctype>
-
 #include "common/base/strings.h"
+#include "packaging/docgen/option_text.h"
 #include "packaging/docgen/pages.h"
 #include "submit/commands/commands.h"
+#include "submit/config/help_groups.h"
 
 namespace mr::docgen {
 namespace {
@@ -47,12 +47,14 @@ MadeFile MainPage() {
       "Submits jobs and shows what they do.\nWith\n.Fl \\-local ,\na job runs on this machine "
       "without any daemon; otherwise, a coordinator gives its tasks to workers.\n.Pp\nEach command "
       "has a page of its own and prints its options with\n.Fl \\-help .\n",
-      ".Ss Commands\n", kListBegin);
-  for (const submit::CommandSpec& command : submit::Commands()) {
-    if (!command.hidden())
+      Section("COMMANDS"));
+  for (const auto& group : submit::CommandGroups(submit::Commands())) {
+    text += StrCat(".Ss ", Capitalised(group.title), "\n", kListBegin);
+    for (const submit::CommandSpec& command : group.members)
       text += StrCat(".It Xr ", Escaped(PageOf(command)), " 1\n", Running(command.summary));
+    text += kListEnd;
   }
-  text += StrCat(kListEnd, ".Ss Global options\nEvery command accepts them.\n",
+  text += StrCat(".Ss Global options\nEvery command accepts them.\n",
                  Options(submit::GlobalOptions()), Rest("mrsubmit", submit::MainExamples()));
   return {"mrsubmit.1", std::move(text)};
 }
@@ -63,12 +65,15 @@ MadeFile PageFor(const submit::CommandSpec& command) {
       StrCat(PageHead(page, 1, command.summary), Section("SYNOPSIS"), ".Nm mrsubmit ", command.name,
              "\n", command.options.empty() ? "" : ".Op Ar options\n",
              command.usage.empty() ? "" : Escaped(command.usage) + "\n", Section("DESCRIPTION"));
-  std::string summary = command.summary;
-  summary.front() = static_cast<char>(std::toupper(summary.front()));
-  text += Running(summary + ".");
+  text += Running(Capitalised(command.summary) + ".");
   if (!command.aliases.empty())
     text += Paragraph(StrCat("Also called: ", Join(command.aliases, ", "), "."));
-  if (!command.options.empty()) text += Section("OPTIONS") + Options(command.options);
+  if (!command.options.empty()) text += Section("OPTIONS");
+  const auto groups = submit::OptionGroups(command);
+  for (const auto& group : groups) {
+    if (groups.size() > 1) text += StrCat(".Ss ", Capitalised(group.title), "\n");
+    text += Options(group.members);
+  }
   text +=
       ".Pp\nThe global options of\n.Xr mrsubmit 1\nare accepted, too, for example\n"
       ".Fl \\-json\nand\n.Fl \\-help .\n";

@@ -16,7 +16,7 @@ constexpr std::string_view kWorkerText =
     "Each slot runs one task at a time, in a process of its own (mrtask). Map outputs stay in "
     "--scratch until no job needs them.";
 
-// The commands of coordinator/server/operator.cc, which have no table.
+// The commands of coordinator/server/operator.cc.
 constexpr std::string_view kStateCommands =
     R"(They work on the state directory of a coordinator that is stopped, to set up a group or to
 replace a lost disk.

@@ -1,6 +1,7 @@
 #include "packaging/docgen/option_text.h"
 
 #include <array>
+#include <cctype>
 #include <limits>
 
 #include "common/base/strings.h"
@@ -18,6 +19,12 @@ std::string RangeText(const Range& range) {
   if (range.max < std::numeric_limits<uint32_t>::max())
     return StrCat(unit, " from ", text(range.min), " to ", text(range.max));
   return range.min == 0 ? unit : StrCat(unit, " of at least ", text(range.min));
+}
+
+std::string Capitalised(std::string_view text) {
+  std::string out(text);
+  if (!out.empty()) out.front() = static_cast<char>(std::toupper(out.front()));
+  return out;
 }
 
 std::vector<std::string> Wrapped(std::string_view text, size_t width) {

@@ -1,355 +1,41 @@
-// Makes the pages of docs/reference from the tables that the programs themselves use. Fails if a
-// page in the tree differs. `MR_REWRITE=1` writes the pages, to be reviewed as a diff.
+// Checks that docs/reference and packaging/mr.toml equal what packaging/docgen generates from the
+// programs' tables, and that these tables are complete.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <regex>
 #include <set>
-#include <span>
 #include <sstream>
 
-#include "common/base/exit_codes.h"
 #include "common/base/strings.h"
-#include "common/daemon/config_table.h"
-#include "common/daemon/daemon_options.h"
-#include "common/options/job_options.h"
 #include "common/wire/engine_counters.h"
-#include "coordinator/server/server_options.h"
-#include "coordinator/web/metrics.h"
-#include "packaging/docgen/config_tables.h"
-#include "packaging/docgen/option_text.h"
-#include "submit/commands/commands.h"
+#include "packaging/docgen/reference/pages.h"
 #include "submit/errors/error_codes.h"
 #include "submit/errors/finding_pages.h"
-#include "test/reference/json_page.h"
-#include "test/reference/markdown.h"
 #include "test/support/paths.h"
-#include "worker/agent/worker_options.h"
-#include "worker/web/worker_status.h"
 
 namespace mr {
 namespace {
 
-// ---- options ------------------------------------------------------------------------------------
-
-std::string NamesOf(const Option& option) {
-  std::string name = StrCat("--", option.name);
-  if (option.kind == OptionKind::kOptionalValue)
-    name += StrCat("[=", option.value, "]");
-  else if (!option.value.empty())
-    name += StrCat(" ", option.value);
-  std::string cell = Code(name);
-  if (option.letter != 0)
-    cell = StrCat(Code(StrCat("-", std::string(1, option.letter))), " ", cell);
-  if (!option.alias.empty()) cell += StrCat(" ", Code(StrCat("--", option.alias)));
-  return cell;
-}
-
-std::string ValuesOf(const Option& option) {
-  std::vector<std::string> values;
-  for (const std::string_view choice : Split(option.choices, '|')) {
-    if (!choice.empty()) values.push_back(Code(choice));
+// Compares the generated files whose names begin with `prefix`.
+void Compare(std::string_view prefix) {
+  int compared = 0;
+  for (const docgen::MadeFile& file : docgen::ReferenceFiles(MR_PLUGIN_DIR "/wordcount.so")) {
+    if (!file.name.starts_with(prefix)) continue;
+    std::ostringstream written;
+    written << std::ifstream(std::filesystem::path(MR_SOURCE_DIR) / file.name).rdbuf();
+    EXPECT_EQ(file.text, written.str())
+        << file.name << " is out of date; run cmake --build build/dev --target update-reference";
+    ++compared;
   }
-  if (option.range.unit != Unit::kNone) values.push_back(docgen::RangeText(option.range));
-  return Join(values, ", ");
+  EXPECT_GT(compared, 0);
 }
 
-std::string JobOptionsPage() {
-  std::string text =
-      R"(The options of `mrsubmit run`, in the order of its help.
+TEST(ReferencePages, EqualTheTables) { Compare("docs/reference/"); }
 
-In the table `[defaults]` of a [configuration file](configuration.md) and in a job file
-(`run --spec`), the key is the long name without dashes: `shuffle-codec = "lz4"`. The column *JSON*
-has the key in the output of `mrsubmit describe JOB --json`.
-)";
-  text += Head({"option", "default", "values", "JSON", "meaning"});
-  for (const auto& [option, job] : JobOptions())
-    text += Row({NamesOf(option), Code(option.default_value), ValuesOf(option), Code(job.json),
-                 Plain(option.help)});
-  return text;
-}
-
-std::string DaemonTable(const std::vector<DaemonOption>& rows) {
-  std::string text = Head({"option", "default", "values", "variable", "SIGHUP", "meaning"});
-  for (const std::vector<DaemonOption>& part : {rows, CommonOptionRows()}) {
-    for (const DaemonOption& row : part)
-      text += Row({NamesOf(row.option), Code(row.option.default_value), ValuesOf(row.option),
-                   Code(row.variable), row.live ? "yes" : "", Plain(row.option.help)});
-  }
-  return text;
-}
-
-std::string DaemonsPage() {
-  coordinator::ServerOptions coordinator;
-  worker::WorkerOptions worker;
-  return StrCat(
-      R"(In a [configuration file](configuration.md), the key is the long name without dashes. A
-flag overrides a variable, which overrides the file.
-
-`SIGHUP` makes a daemon read its configuration again. Options with *yes* in that column change at
-once, the others at the next start.
-
-## mrcoordinator
-)",
-      DaemonTable(OptionsOf(coordinator)), "\n## mrworker\n", DaemonTable(OptionsOf(worker)));
-}
-
-// ---- mrsubmit -----------------------------------------------------------------------------------
-
-std::string CommandsPage() {
-  std::string text = R"(`mrsubmit COMMAND --help` prints the same.
-
-## Global options
-
-Every command accepts these options. The variable stands in for the option.
-)";
-  text += Head({"option", "variable", "values", "meaning"});
-  for (const Option& option : submit::GlobalOptions())
-    text += Row({NamesOf(option), Code(submit::VariableOf(option)), ValuesOf(option),
-                 Plain(DescribeOption(option))});
-  for (const submit::CommandSpec& command : submit::Commands()) {
-    if (command.hidden()) continue;
-    text += StrCat("\n## ", command.name, "\n\n```text\n",
-                   HelpHead(StrCat("mrsubmit ", command.name), command.summary, command.examples,
-                            command.usage),
-                   "```\n");
-    if (!command.aliases.empty()) text += StrCat("\nAlso called: ", Codes(command.aliases), "\n");
-    if (command.name == "run") {
-      text += "\nOptions: see [job options](job-options.md).\n";
-      continue;
-    }
-    if (!command.options.empty()) text += Head({"option", "values", "meaning"});
-    for (const Option& option : command.options)
-      text += Row({NamesOf(option), ValuesOf(option), Plain(DescribeOption(option))});
-  }
-  return text;
-}
-
-std::string HelpOn(const std::string& topic) {
-  submit::Console console{submit::Settings()};
-  const std::vector<submit::CommandSpec>& commands = submit::Commands();
-  submit::Invocation invocation{commands, *submit::FindCommand(commands, "help"),
-                                {topic},  submit::Settings(),
-                                console,  PosixEnv(),
-                                {},       {}};
-  testing::internal::CaptureStdout();
-  EXPECT_EQ(submit::HelpCommand(invocation), submit::kExitDone);
-  return testing::internal::GetCapturedStdout();
-}
-
-std::string ConfigurationPage() {
-  std::string text = StrCat(
-      R"(All programs can share one TOML file: each ignores the tables of the others.
-[mr.toml](../../packaging/mr.toml) is an example with every key.
-
-`mrsubmit help config` prints:
-
-```text
-)",
-      HelpOn("config"), R"(```
-
-`mrcoordinator` and `mrworker` read only one file: that of `--config`, or `/etc/mr/mr.toml`.
-)");
-  text += Head({"table", "read by", "keys"});
-  text +=
-      Row({"none: top of the file", "`mrsubmit`", "[global options](commands.md#global-options)"});
-  text += Row({"`[defaults]`", "`mrsubmit run`", "[job options](job-options.md)"});
-  text += Row({"`[cluster.NAME]`", "`mrsubmit --cluster NAME`", Codes(submit::ClusterKeys())});
-  for (const submit::KeyTable& table : submit::KeyTables()) {
-    std::string keys;
-    for (const Option& key : table.keys) {
-      keys += StrCat(keys.empty() ? "" : "; ", Code(key.name), ": ", key.help,
-                     key.default_value.empty() ? "" : StrCat(" (", key.default_value, ")"));
-    }
-    const std::string name(table.name);
-    const std::string each = table.for_each ? StrCat(", ", Code(StrCat("[", name, ".NAME]"))) : "";
-    text += Row({Code(StrCat("[", name, "]")) + each, "`mrsubmit`", keys});
-  }
-  text += Row({"`[coordinator]`", "`mrcoordinator`", "[its options](daemons.md#mrcoordinator)"});
-  text += Row({"`[worker]`", "`mrworker`", "[its options](daemons.md#mrworker)"});
-  for (const SharedTable& table : SharedTables()) {
-    const std::string prefix = table.prefix;
-    text += Row(
-        {Code(StrCat("[", table.name, "]")), "both daemons",
-         StrCat(Codes(table.keys), prefix.empty() ? "" : StrCat(" (", Code("--" + prefix), "…)"))});
-  }
-  return text;
-}
-
-// ---- codes, counters, metrics -------------------------------------------------------------------
-
-std::string ExitCodesPage() {
-  const auto table = [](std::span<const ExitCodeRow> rows) {
-    std::string text = Head({"code", "meaning"});
-    for (const ExitCodeRow& row : rows) text += Row({StrCat(row.code), Plain(row.meaning)});
-    return text;
-  };
-  return StrCat(
-      "More codes may be added: treat any unknown non-zero code as a failure.\n\n"
-      "## mrsubmit\n",
-      table(submit::ExitCodeRows()), "\n## mrcoordinator and mrworker\n", table(kDaemonExitCodes));
-}
-
-// A table, then a section for each code.
-std::string CodePages(std::span<const submit::ErrorCodeRow> rows) {
-  std::string text = Head({"code", "meaning"});
-  for (const submit::ErrorCodeRow& row : rows) text += Row({Code(row.code), Plain(row.meaning)});
-  for (const submit::ErrorCodeRow& row : rows)
-    text += StrCat("\n## ", row.code, "\n\n", row.meaning, "\n\n```text\n", row.text, "```\n");
-  return text;
-}
-
-std::string ErrorCodesPage() {
-  std::string text =
-      R"(`mrsubmit` prints a code in brackets after an error. `mrsubmit help MR1001` explains one.
-
-| begins with | means |
-|---|---|
-| `MR02` | the plugin cannot be used |
-| `MR03` | the job was refused before it started |
-| `MR04` | the cluster cannot be reached |
-| `MR10` | user code, or what the job was given, has failed |
-| `MR11` | something else has failed; this does not count against `--max-attempts` |
-)";
-  return text + CodePages(submit::kErrorCodeRows);
-}
-
-std::string FindingsPage() {
-  return R"(`mrsubmit explain JOB` says what makes a job slow, and what helps. `mrsubmit help MR2001`
-explains one finding.
-)" + CodePages(submit::kFindingRows);
-}
-
-std::string CountersPage() {
-  std::string text =
-      R"(`mrsubmit counters JOB` shows these and the counters of user code. A job's counter is the
-sum over its completed tasks. Counters that stayed at zero may be missing.
-)";
-  text += Head({"counter", "meaning"});
-  for (const wire::EngineCounter& counter : wire::kEngineCounters)
-    text += Row({Code(counter.name), Plain(counter.meaning)});
-  return text;
-}
-
-// `phase="map",state="running"` becomes `phase`, `state`.
-std::string LabelsOf(std::string_view sample) {
-  const size_t begin = sample.find('{');
-  if (begin == std::string_view::npos) return "";
-  std::vector<std::string> names;
-  for (const std::string_view label : Split(sample.substr(begin + 1), ','))
-    names.push_back(Code(label.substr(0, label.find('='))));
-  return Join(names, ", ");
-}
-
-// `exposition` is what the program serves; see common/web/http/metrics_text.h.
-std::string MetricsTable(const std::string& exposition) {
-  std::string text = Head({"metric", "type", "labels", "meaning"});
-  std::string name, type, help;
-  for (const std::string_view line : Split(exposition, '\n')) {
-    std::istringstream words{std::string(line)};
-    std::string hash, what;
-    if (line.starts_with("# HELP ")) {
-      words >> hash >> what >> name >> std::ws;
-      std::getline(words, help);
-    } else if (line.starts_with("# TYPE ")) {
-      words >> hash >> what >> what >> type;
-    } else if (!name.empty()) {
-      text += Row({Code(name), type, LabelsOf(line), Plain(help)});
-      name.clear();  // one row, however many samples
-    }
-  }
-  return text;
-}
-
-// With at least one sample of each metric.
-std::string CoordinatorMetrics() {
-  coordinator::WebSnapshot snapshot;
-  snapshot.replica.leads = true;
-  snapshot.cluster.workers.emplace_back().alive = true;
-  return coordinator::MetricsText(snapshot, {{{"/", 200}, 1}});
-}
-
-std::string WorkerMetrics() {
-  worker::WorkerStatus worker;
-  worker.scratch.emplace_back();
-  return worker::MetricsText(worker);
-}
-
-std::string MetricsPage() {
-  return StrCat(R"(Both daemons serve `/metrics` for Prometheus on the address of `--http`.
-
-## mrcoordinator
-)",
-                MetricsTable(CoordinatorMetrics()), "\n## mrworker\n",
-                MetricsTable(WorkerMetrics()));
-}
-
-// ---- the pages ----------------------------------------------------------------------------------
-
-struct Page {
-  std::string name;  // of the file, without .md
-  std::string title;
-  std::string content;  // in the index
-  std::string (*text)();
-};
-
-const std::vector<Page>& Pages() {
-  static const std::vector<Page> pages = {
-      {"commands", "Commands", "every command of `mrsubmit`, and its global options", CommandsPage},
-      {"job-options", "Job options", "every option of `mrsubmit run`", JobOptionsPage},
-      {"configuration", "Configuration files", "places, tables and keys", ConfigurationPage},
-      {"daemons", "Daemons", "the options of `mrcoordinator` and `mrworker`", DaemonsPage},
-      {"exit-codes", "Exit codes", "of all programs", ExitCodesPage},
-      {"error-codes", "Error codes", "`MR0210` to `MR1199`", ErrorCodesPage},
-      {"findings", "Findings", "what makes a job slow, and what helps", FindingsPage},
-      {"counters", "Counters", "what the engine counts for each job", CountersPage},
-      {"metrics", "Metrics", "what the daemons export to Prometheus", MetricsPage},
-      {"json", "JSON", "what `--json`, `_SUCCESS` and the HTTP API contain", JsonPage},
-  };
-  return pages;
-}
-
-std::string IndexPage() {
-  std::string text = "The programs' own tables and JSON, as text.\n" + Head({"page", "content"});
-  for (const Page& page : Pages())
-    text += Row({StrCat("[", page.title, "](", page.name, ".md)"), page.content});
-  // Written by hand, but for the tables of scripts/abi-offsets.
-  text +=
-      Row({"[Plugin interface](plugin-abi.md)", "calls and bytes between Millrace and a plugin"});
-  return text;
-}
-
-// `file` is relative to the root of the tree.
-void Compare(const std::string& file, const std::string& now) {
-  const std::filesystem::path path = std::filesystem::path(MR_SOURCE_DIR) / file;
-  if (std::getenv("MR_REWRITE") != nullptr) {
-    std::filesystem::create_directories(path.parent_path());
-    std::ofstream(path) << now;
-    return;
-  }
-  std::ostringstream written;
-  written << std::ifstream(path).rdbuf();
-  EXPECT_EQ(now, written.str()) << "run MR_REWRITE=1 build/dev/test/reference_pages";
-}
-
-void ComparePage(const std::string& name, const std::string& title, const std::string& text) {
-  Compare(StrCat("docs/reference/", name, ".md"),
-          StrCat("<!-- Made by test/reference/reference_pages.cc; do not edit. -->\n\n# ", title,
-                 "\n\n", text));
-}
-
-TEST(ReferencePages, EqualTheTables) {
-  ComparePage("README", "Reference", IndexPage());
-  for (const Page& page : Pages()) ComparePage(page.name, page.title, page.text());
-}
-
-TEST(ExampleConfiguration, EqualsTheTables) {
-  Compare("packaging/mr.toml", docgen::ExampleConfig());
-}
+TEST(ExampleConfiguration, EqualsTheTables) { Compare("packaging/mr.toml"); }
 
 // Every text in the sources below `folder` that matches the group in `pattern`.
 std::set<std::string> Mentioned(const std::string& folder, const std::regex& pattern) {
@@ -378,7 +64,7 @@ TEST(ReferencePages, HaveEveryCounterAndErrorCode) {
 }
 
 TEST(ReferencePages, HaveEveryMetricOfAlertsAndDashboard) {
-  const std::string served = CoordinatorMetrics() + WorkerMetrics();
+  const std::string served = docgen::ServedMetrics();
   const std::regex metric("\\b((?:mr|process)_[a-z0-9_]+)");
   std::set<std::string> used = Mentioned("packaging/prometheus", metric);
   used.merge(Mentioned("packaging/grafana", metric));
@@ -393,7 +79,7 @@ TEST(ReferencePages, HaveEveryMetricOfAlertsAndDashboard) {
 
 TEST(ReferencePages, ShowTheResultOfEveryJsonFunction) {
   const std::regex declared("std::(?:string|optional<std::string>) ([A-Za-z]+Json)\\(");
-  EXPECT_THAT(Mentioned("test/reference", std::regex("submit::([A-Za-z]+Json)")),
+  EXPECT_THAT(Mentioned("packaging/docgen/reference", std::regex("submit::([A-Za-z]+Json)")),
               testing::IsSupersetOf(Mentioned("submit/views", declared)));
 }
 

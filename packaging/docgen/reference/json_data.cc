@@ -1,9 +1,9 @@
-#include "test/reference/json_data.h"
+#include "packaging/docgen/reference/json_data.h"
 
 #include "submit/gen/data_files.h"
+#include "submit/gen/kinds.h"
 #include "submit/gen/sorted_output.h"
 #include "submit/project/project.h"
-#include "test/unit/submit/gen/gen_testing.h"
 
 namespace mr {
 namespace {
@@ -23,9 +23,15 @@ std::string ManifestOf(std::string_view kind, uint64_t size_bytes) {
   request.vocabulary = {"tea", "milk", "coffee"};
   for (const submit::DataKind& each : submit::DataKinds()) {
     if (each.name != kind) continue;
-    const submit::MadeData made = submit::MakeData(each, request);
-    Json content{{"files", 1}, {"size_bytes", made.text.size()}};
-    content.update(made.answers);
+    const submit::Dataset data = each.make(request);
+    submit::Counts counts(data.counts);
+    std::string text;
+    for (const submit::DataFile& file : submit::CutIntoFiles(data, 1, each.sizes, request.seed)) {
+      for (uint64_t unit = file.begin; unit < file.end; ++unit)
+        data.tables[file.table].append(unit, text, counts);
+    }
+    Json content{{"files", 1}, {"size_bytes", text.size()}};
+    content.update(data.answers(counts));
     return DumpJson(submit::MakeManifest(kind, request.seed, content));
   }
   return "{}";

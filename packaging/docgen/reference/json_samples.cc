@@ -1,4 +1,4 @@
-#include "test/reference/json_samples.h"
+#include "packaging/docgen/reference/json_samples.h"
 
 #include <memory>
 #include <string>

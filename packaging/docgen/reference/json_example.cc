@@ -1,10 +1,10 @@
-#include "test/reference/json_example.h"
-
-#include <gtest/gtest.h>
+#include "packaging/docgen/reference/json_example.h"
+#include "common/base/logging.h"
 
 #include <cctype>
 
-#include "test/reference/markdown.h"
+#include "common/base/logging.h"
+#include "packaging/docgen/reference/markdown.h"
 
 namespace mr {
 namespace {
@@ -37,7 +37,7 @@ std::string JsonExamplePrinter::Print(const JsonExample& example) {
   text += "```\n";
   if (!example.meanings.empty() || !links_.empty()) text += Head({"field", "meaning"});
   for (const auto& [field, meaning] : example.meanings) {
-    EXPECT_TRUE(fields_.contains(field)) << title_ << " does not show the field " << field;
+    CHECK(fields_.contains(field)) << title_ << " does not show the field " << field;
     text += Row({Code(field), meaning});
   }
   for (const auto& [field, title] : links_)

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "test/reference/json_example.h"
+#include "packaging/docgen/reference/json_example.h"
 
 namespace mr {
 

@@ -7,6 +7,7 @@ namespace mr {
 
 // Calls the programs' own functions with the samples of json_samples.h, so a new field appears on
 // the page without further work.
-std::string JsonPage();
+// `wordcount`: the path of that plugin, whose description is one of the examples.
+std::string JsonPage(const std::string& wordcount);
 
 }  // namespace mr

@@ -1,25 +1,22 @@
-#include "test/reference/json_page.h"
-
-#include <gtest/gtest.h>
+#include "packaging/docgen/reference/json_page.h"
 
 #include <map>
 #include <vector>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/version.h"
 #include "coordinator/core/state/bad_records.h"
 #include "coordinator/core/state/manifest.h"
+#include "packaging/docgen/reference/json_data.h"
+#include "packaging/docgen/reference/json_example.h"
+#include "packaging/docgen/reference/json_samples.h"
 #include "submit/doctor/finding.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/replay/verdict.h"
 #include "submit/verify/check_report.h"
-#include "submit/views/console.h"
 #include "submit/views/json_views.h"
 #include "submit/views/law_report.h"
-#include "test/reference/json_data.h"
-#include "test/reference/json_example.h"
-#include "test/reference/json_samples.h"
-#include "test/support/paths.h"
 #include "worker/plugin/describe.h"
 
 namespace mr {
@@ -85,13 +82,9 @@ std::string ChangedOutputJson() {
         ""}}));
 }
 
-std::string PluginJson() {
-  const auto app =
-      worker::AppLibrary::Load(PosixEnv(), MR_PLUGIN_DIR "/wordcount.so", "wordcount.so");
-  if (!app) {
-    ADD_FAILURE() << app.error().text;
-    return "{}";
-  }
+std::string PluginJson(const std::string& wordcount) {
+  const auto app = worker::AppLibrary::Load(PosixEnv(), wordcount, "wordcount.so");
+  CHECK(app.has_value()) << app.error().text;
   return With(
       worker::DescribeJson(**app, "/opt/mr/plugins/wordcount.so", "f633f9d421a77755", false),
       {{"/abi/sdk_version", "0.1.0"},
@@ -100,23 +93,14 @@ std::string PluginJson() {
        {"/abi/flags", Json::array({"optimized"})}});
 }
 
-// What the console writes with --json, through submit::ErrorJson and submit::NoteJson.
+// What the console writes to standard error with --json.
 std::vector<std::string> ConsoleLines() {
-  submit::Settings settings;
-  settings.AddWeaker("json", {{"true"}, "--json"});
-  const submit::Console console(settings);
-  testing::internal::CaptureStderr();
-  console.Error("no INPUT given\ntry 'mrsubmit run --help'", submit::kExitUsage);
-  console.Error("input /data/a.tsv looks like bzip2, which cannot be read as lines   [MR0313]",
-                submit::kExitRefused, "bzip2");
-  console.Warn("the chain stopped at stage 1 of 2.");
-  console.Note("mrsubmit: the coordinator is back");
-  const std::string text = testing::internal::GetCapturedStderr();
-  std::vector<std::string> lines;
-  for (const std::string_view line : Split(text, '\n')) {
-    if (!line.empty()) lines.emplace_back(line);
-  }
-  return lines;
+  return {submit::ErrorJson("no INPUT given\ntry 'mrsubmit run --help'", submit::kExitUsage),
+          submit::ErrorJson(
+              "input /data/a.tsv looks like bzip2, which cannot be read as lines   [MR0313]",
+              submit::kExitRefused, "bzip2"),
+          submit::NoteJson("warning", "the chain stopped at stage 1 of 2."),
+          submit::NoteJson("note", "mrsubmit: the coordinator is back")};
 }
 
 std::string JoinedEventNames() {
@@ -243,7 +227,7 @@ std::vector<JsonExample> JobExamples() {
   };
 }
 
-std::vector<JsonExample> ClusterExamples() {
+std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
   const wire::ClusterResponse cluster = sample::Cluster();
   return {
       {"`mrsubmit workers`",
@@ -288,7 +272,7 @@ std::vector<JsonExample> ClusterExamples() {
         {"protocol", "version of the messages between the programs"}}},
       {"`mrsubmit describe PLUGIN`",
        "The plugin's jobs and their parameters.",
-       {PluginJson()},
+       {PluginJson(wordcount)},
        {{"flags", "how it was compiled"},
         {"fold", "how the engine itself combines values: `sum`, `min`, `max`, `dedup` or `none`"},
         {"contract", "what two plugins must have in common for `set plugin=` and `--resume`"}}},
@@ -372,7 +356,7 @@ std::vector<JsonExample> FileExamples() {
 
 }  // namespace
 
-std::string JsonPage() {
+std::string JsonPage(const std::string& wordcount) {
   std::string text =
       R"(These examples come from the programs' own functions; only the data is invented.
 Programs print most objects on one line. `{…}` and `[…]` stand for what an earlier example shows.
@@ -395,7 +379,7 @@ never rename them.
 )",
       JobExamples());
   add("", DataExamples());
-  add("", ClusterExamples());
+  add("", ClusterExamples(wordcount));
   add("\n## Files in the output directory\n", FileExamples());
   text += R"(
 ## HTTP

@@ -23,7 +23,7 @@ struct JsonExample {
 // {…} or […], with a link to that example.
 class JsonExamplePrinter {
  public:
-  // The test fails if `meanings` names a field that the example does not show.
+  // CHECKs that the example shows every field that `meanings` names.
   std::string Print(const JsonExample& example);
 
  private:
