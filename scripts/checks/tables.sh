@@ -21,7 +21,7 @@ common/daemon         common/base common/web/http common/io common/daemon common
 common/output         common/base common/io common/json common/store common/wire common/output
 common/socket         common/base common/socket
 common/net            common/abi common/base common/io common/socket common/wire common/net
-common/web/http           common/base common/web/http common/socket
+common/web/http           common/base common/codec common/web/http common/socket
 apps/sdk              apps/sdk common/abi
 apps                  apps
 coordinator           common coordinator
@@ -83,11 +83,13 @@ foreign_rooms() {
 ^msgpack                                  ^common/wire/codec[a-z_]*\.(cc|h)$                                MessagePack
 ^httplib\.h$                              ^test/                                                              cpp-httplib
 ^boost/sort/                              ^worker/map/branchless_sort\.h$                                   Boost.Sort
+^boost/(beast|asio)                       ^common/web/http/http_message\.cc$                                Boost.Beast
+^(gelf|libelf)\.h$                        ^worker/plugin/elf_file\.cc$                                      libelf
 ^boost/dll                                ^worker/plugin/app_library\.cc$                                     Boost.DLL
-^CLI/                                     ^(common/daemon/[a-z_]*\.(cc|h)|submit/config/command_line\.cc)$           CLI11
+^CLI/                                     ^common/options/arguments\.cc$                                    CLI11
 ^toml\+\+                                 ^common/options/toml_reader\.cc$                                  toml++
 ^nlohmann/                                ^common/(json/json|net/private_file)\.h$                          nlohmann-json
-^(zlib|zstd|zstd_errors|lz4|lz4frame|lz4hc)\.h$  ^(common/codec/.*\.cc|worker/(output|run)/.*\.cc|common/web/http/gzip\.cc|coordinator/(core/state/packed_list|replica/command_parts)\.cc|submit/(views/export_file|gen/tera)\.cc)$  a compressor
+^(zlib|zstd|zstd_errors|lz4|lz4frame|lz4hc)\.h$  ^(common/codec/.*\.cc|worker/(output|run)/.*\.cc|coordinator/(core/state/packed_list|replica/command_parts)\.cc|submit/gen/tera\.cc)$  a compressor
 ^(bzlib|lzma)\.h$                         ^common/codec/.*\.cc$                                             a decompressor
 ^xxh(ash|3)\.h$                           ^common/base/hash(_avx2)?\.(cc|h)$                                xxHash
 ^openssl/                                 ^(common/(base/hash|socket/tls_stream)|test/unit/common/socket/tls_stream_test)\.cc$  OpenSSL
@@ -183,6 +185,7 @@ worker/task/attempt/side_files.cc               Rename  the copy that it has mad
 worker/task/tools/replay.cc                  RemoveTree  out/ and tmp/ of a capsule
 packaging/deb/millrace/postrm          rm,find  the directories of the services, and links to their units
 packaging/docgen/main.cc               ReplaceFile  pages in the directory that the build names
+packaging/docgen/reference/main.cc     ReplaceFile  the generated files of the source tree
 packaging/slurm/mr-slurm               rm  the directory that it has made for this Slurm job
 scripts/crash-test.sh                  rm  below what mktemp has made
 scripts/setup                          rm  what mktemp has made
@@ -215,7 +218,7 @@ impure_headers     ^common/(io/env|base/random)\.h$
 law_checks         ^worker/task/tools/law_
 logging_header     ^common/base/logging\.h$
 logging_includers  ^common/base/|_options\.h$
-option_parsers     ^(common/daemon/daemon_options|submit/config/command_line|coordinator/server/operator|worker/task/main)\.cc$
+option_parsers     ^common/options/arguments\.cc$
 printers           ^(common/base/output|submit/views/console|submit/watch/(events|full_screen)|worker/task/(attempt/attempt_runner|tools/forked_process))\.(cc|h)$
 stdio_users        ^common/base/(output|logging)\.cc$
 file_rooms         ^common/io/env_posix[a-z_]*\.cc$|^common/(base/(append_file|output)|daemon/process|socket/socket|net/key_file|net/private_file)\.cc$|^submit/local/(child_process|janitor)\.cc$|^worker/sandbox/(hidden_files|kernel_file|landlock|off_limits|writable_files)\.cc$|^worker/(agent/shell|agent/spawn|userjob|process|diagnosis|task/tools)/[a-z_]*(spawn|process|key_board|crash|limits)[a-z_]*\.cc$

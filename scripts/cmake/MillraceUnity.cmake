@@ -45,6 +45,7 @@ mr_unit(request -O1 mr_submit_errors mr_submit_settings mr_submit_config mr_subm
   mr_submit_inputs mr_submit_plugin mr_submit_streaming mr_submit_request)
 mr_unit(views -O1 mr_submit_views mr_submit_gen mr_submit_project mr_submit_client mr_submit_watch mr_submit_replay
   mr_submit_verify mr_submit_doctor)
+mr_unit(daemon -O1 mr_common_daemon mr_common_http)
 
 # Keeps SOURCE out of the unit of LIBRARY. PROPERTY VALUE… are further properties of the source.
 function(mr_compile_alone LIBRARY SOURCE)

@@ -37,7 +37,7 @@ pid_of() {
 }
 descendants() {
   local child
-  for child in $(pgrep -P "$1" || true); do
+  for child in $(grep -lsE "^PPid:\s+$1\$" /proc/[0-9]*/status | cut -d/ -f3 || true); do
     descendants "$child"
     echo "$child"
   done

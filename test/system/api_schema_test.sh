@@ -131,7 +131,7 @@ case_every_command() {
   exit_code=$(mr doctor >/dev/null 2>&1 && echo 0 || echo $?) fits doctor
   fits drain w1
   printf '%s\n' cat completion help >>fitting.txt  # print no JSON
-  mr --help | sed -n '/^commands:/,/^$/s/^  \([a-z]*\) .*/\1/p' | sort >commands.txt
+  mr --help | sed -n '/^usage:/,/^global options:/s/^  \([a-z]*\) .*/\1/p' | sort >commands.txt
   [[ -s commands.txt ]] || fail 'mrsubmit --help lists no commands'
   same commands.txt <(sort -u fitting.txt)
   stop_cluster

@@ -136,10 +136,13 @@ void LimitGathering(const Settings& settings, std::vector<std::string>& params) 
 
 const std::vector<Option>& StreamOptions() {
   static const std::vector<Option> options = {
-      {"map", 'm', kValue, "COMMAND", "reads input lines and writes lines: KEY, a tab, VALUE"},
+      {"map", 'm', kValue, "COMMAND",
+       "the mapper: reads input lines and writes lines of KEY, a tab and VALUE"},
       {"reduce", 0, kValue, "COMMAND",
-       "reads these lines sorted by key, and writes the output; none: no reduce tasks"},
-      {"combine", 0, kValue, "COMMAND", "reduces the lines of one map task beforehand"},
+       "the reducer: reads the mapper's lines sorted by key, and writes the output; none: no "
+       "reduce tasks"},
+      {"combine", 0, kValue, "COMMAND",
+       "the combiner: reduces the lines of one map task before the shuffle"},
       {"key-fields", 0, kValue, "N", "how many fields of a line are its key", "1", "",
        Range{Unit::kCount, 1, 1000}},
       {"sort-fields", 0, kValue, "SPEC",
@@ -147,22 +150,24 @@ const std::vector<Option>& StreamOptions() {
       {"partition-fields", 0, kValue, "N",
        "lines that are equal in their first N fields go to the same reduce task (default: the key)",
        "", "", Range{Unit::kCount, 1, 1000}},
-      {"separator", 0, kValue, "CHARACTER", "between fields", "\\t"},
+      {"separator", 0, kValue, "CHARACTER", "the character that separates fields", "\\t"},
       {"output-separator", 0, kValue, "CHARACTER",
-       "behind the key in the output (default: as the command writes it)"},
+       "the character that follows the key in the output (default: as the command writes it)"},
       {"trailing-tab", 0, kFlag, "",
-       "write a tab behind a key without a value, and nothing from a reducer without records; the "
-       "rule with Hadoop's options"},
+       "write a tab after a key without a value, and nothing from a reducer without records; the "
+       "default with Hadoop's options"},
       {"no-trailing-tab", 0, kFlag, "", "with Hadoop's options: write lines as the command does"},
       {"split-per-file", 0, kFlag, "",
-       "start another mapper for each file, whose name is in $mapreduce_map_input_file; the rule "
+       "start a new mapper for each file, whose name is in $mapreduce_map_input_file; the default "
        "with Hadoop's options"},
       {"accept-exit", 0, kValue, "CODES",
-       "exit codes of the commands that are no failure: 1 for grep, or any"},
+       "treat these exit codes of the commands as success: 1 for grep, or any"},
       {"reporter-prefix", 0, kValue, "TEXT",
-       "lines on standard error that begin with it count and report: reporter:counter:GROUP,NAME,1",
+       "lines on standard error with this prefix update counters and status: "
+       "reporter:counter:GROUP,NAME,1",
        "reporter:"},
-      {"define", 'D', kPairs, "KEY=VALUE", "a setting of Hadoop; known ones act like our options"},
+      {"define", 'D', kPairs, "KEY=VALUE",
+       "set a Hadoop property; known ones act like the corresponding options"},
   };
   return options;
 }
