@@ -71,7 +71,7 @@ case_clang_tidy_repeats_only_after_a_change() {
   cpp_project
   stand_in clang-tidy-16 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-16)' \"\$@\""
   put common/old.h 'using Result = int;'
-  put common/new.cc '#include "common/old.h"' 'Result New() { return 0; }'
+  put common/new.cc '#include "common/old.h"' 'Result New() { return 0; }' '#include <cstddef>'
   passes
   passes
   [[ $(grep -c new.cc calls) == 1 ]] || fail "not exactly one run: $(cat calls)"
