@@ -56,16 +56,6 @@ inline std::size_t FieldsSize(View line, std::uint32_t count, char separator) {
   return end;
 }
 
-// Field number `number`, from 1; empty if the line has fewer fields.
-inline View FieldAt(View line, std::uint32_t number, char separator) {
-  if (number > 1) {
-    const std::size_t before = FieldsSize(line, number - 1, separator);
-    if (before == line.size()) return {};
-    line.remove_prefix(before + 1);
-  }
-  return line.substr(0, FieldsSize(line, 1, separator));
-}
-
 struct KeyValue {
   View key, value;
 };

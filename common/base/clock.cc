@@ -9,7 +9,7 @@ namespace mr {
 Now SystemClock::Read() const {
   const auto unix_now = std::chrono::system_clock::now().time_since_epoch();
   return Now{std::chrono::time_point_cast<Duration>(std::chrono::steady_clock::now()),
-             std::chrono::duration_cast<std::chrono::milliseconds>(unix_now).count()};
+             ToMs(unix_now)};
 }
 
 std::string FormatUtc(int64_t unix_ms) {

@@ -13,6 +13,8 @@ using Duration = std::chrono::nanoseconds;
 // Monotonic, for intervals and deadlines. It has no relation to the date.
 using Time = std::chrono::time_point<std::chrono::steady_clock, Duration>;
 
+constexpr int64_t ToMs(Duration duration) { return duration / std::chrono::milliseconds(1); }
+
 // The time that a core receives with every event.
 struct Now {
   Time mono;            // for deadlines
@@ -29,19 +31,6 @@ class Clock {
 class SystemClock final : public Clock {
  public:
   Now Read() const override;
-};
-
-// A clock that moves only when Advance is called; for tests and simulation. One thread.
-class ManualClock final : public Clock {
- public:
-  Now Read() const override { return now_; }
-  void Advance(Duration step) {
-    now_.mono += step;
-    now_.unix_ms += std::chrono::duration_cast<std::chrono::milliseconds>(step).count();
-  }
-
- private:
-  Now now_{Time(std::chrono::hours(1)), 1'700'000'000'000};
 };
 
 // RFC 3339 in UTC with milliseconds, as JSON carries it: 2025-11-23T09:14:10.123Z.

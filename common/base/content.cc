@@ -169,9 +169,7 @@ Content ExpectedContent(std::string_view path) {
                                 return each.text.size();
                               }).text.size();
   path = WithoutRotationNumber(path);
-  std::string name(path.substr(path.size() - std::min(path.size(), kLongest)));
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](unsigned char c) { return std::tolower(c); });
+  const std::string name = Lowercase(path.substr(path.size() - std::min(path.size(), kLongest)));
   for (const Ending& ending : kEndings) {
     if (name.ends_with(ending.text)) return ending.content;
   }

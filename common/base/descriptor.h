@@ -1,9 +1,12 @@
-// A file descriptor that closes itself, and a pipe made of two.
+// A file descriptor that closes itself, a pipe made of two, and a complete write.
 #pragma once
 
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <string_view>
 #include <utility>
 
 namespace mr {
@@ -40,5 +43,19 @@ struct Pipe {
 
   Descriptor read, write;
 };
+
+// Writes all of `text`. Returns 0, or errno. Safe in a signal handler.
+inline int WriteAll(int descriptor, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = ::write(descriptor, text.data(), text.size());
+    if (written > 0) text.remove_prefix(static_cast<size_t>(written));
+    if (written >= 0 || errno == EINTR) continue;
+    if (errno != EAGAIN) return errno;
+    // Another process that shares the pipe made it non-blocking. It is full, not broken.
+    pollfd room{descriptor, POLLOUT, 0};
+    ::poll(&room, 1, -1);
+  }
+  return 0;
+}
 
 }  // namespace mr

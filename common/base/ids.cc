@@ -20,15 +20,6 @@ char PhaseLetter(Phase phase) {
   return '?';
 }
 
-// Removes a decimal number from the front of `text`.
-template <class T>
-bool TakeNumber(std::string_view& text, T& out) {
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc()) return false;
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  return true;
-}
-
 bool TakeLetter(std::string_view& text, char letter) {
   if (text.empty() || text.front() != letter) return false;
   text.remove_prefix(1);
@@ -109,19 +100,14 @@ std::string ToString(const WorkerRef& ref) {
   return StrCat(ToString(ref.worker), "@", session);
 }
 
-std::string JobFileName(JobId id) {
-  char nonce[20];
-  std::snprintf(nonce, sizeof nonce, "-%016llx", static_cast<unsigned long long>(id.nonce));
-  return NumberText(id) + nonce;
-}
+std::string JobFileName(JobId id) { return StrCat(NumberText(id), "-", ToHex64(id.nonce)); }
 
 std::optional<JobId> ParseJobFileName(std::string_view name) {
   constexpr size_t kNonceDigits = 16;
   JobId job;
   if (!TakeNumbered(name, job) || !TakeLetter(name, '-') || name.size() != kNonceDigits)
     return std::nullopt;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), job.nonce, 16);
-  if (error != std::errc() || end != name.data() + name.size()) return std::nullopt;
+  if (!ParseWhole(name, job.nonce, 16)) return std::nullopt;
   return job;
 }
 

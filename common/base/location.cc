@@ -41,8 +41,7 @@ std::string SchemeOf(std::string_view text) {
   if (std::isalpha(static_cast<unsigned char>(name[0])) == 0 ||
       !std::all_of(name.begin(), name.end(), in_scheme))
     return "";
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](unsigned char c) { return std::tolower(c); });
+  name = Lowercase(name);
   const bool known = std::any_of(kKnownSchemes.begin(), kKnownSchemes.end(),
                                  [&](const auto& s) { return s.name == name; });
   return known || text.substr(colon).starts_with("://") ? name : "";

@@ -1,13 +1,13 @@
 #include "common/base/output.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
 #include <cstring>
 
+#include "common/base/descriptor.h"
 #include "common/base/exit_codes.h"
 #include "common/base/strings.h"
 #include "common/base/terminal_text.h"
@@ -18,20 +18,6 @@ namespace {
 // The errno that ended each stream; 0 = still usable.
 std::atomic<int> out_error{0};
 std::atomic<int> err_error{0};
-
-// Returns 0, or errno.
-int WriteAll(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
-    if (written > 0) text.remove_prefix(static_cast<size_t>(written));
-    if (written >= 0 || errno == EINTR) continue;
-    if (errno != EAGAIN) return errno;
-    // Another process that shares the pipe made it non-blocking. It is full, not broken.
-    pollfd room{descriptor, POLLOUT, 0};
-    ::poll(&room, 1, -1);
-  }
-  return 0;
-}
 
 bool WriteTo(int descriptor, std::atomic<int>& error, std::string_view text) {
   if (error == 0) error = WriteAll(descriptor, text);

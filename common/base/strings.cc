@@ -55,6 +55,13 @@ std::string Join(std::span<const std::string> parts, std::string_view separator)
   return out;
 }
 
+std::string Lowercase(std::string_view text) {
+  std::string out(text);
+  std::transform(out.begin(), out.end(), out.begin(),
+                 [](unsigned char c) { return std::tolower(c); });
+  return out;
+}
+
 std::string_view Trim(std::string_view text) {
   constexpr std::string_view kSpace = " \t\r\n\f\v";
   const size_t begin = text.find_first_not_of(kSpace);
@@ -85,9 +92,7 @@ size_t EditDistance(std::string_view a, std::string_view b) {
 bool TakeDecimal(std::string_view& text, double& value) {
   const size_t length = std::min(text.find_first_not_of("0123456789."), text.size());
   if (length == 0 || length > 20) return false;
-  const std::string_view digits = text.substr(0, length);
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  if (error != std::errc() || end != digits.data() + digits.size()) return false;
+  if (!ParseWhole(text.substr(0, length), value)) return false;
   text.remove_prefix(length);
   return true;
 }
@@ -277,6 +282,12 @@ std::string ToHex(std::string_view bytes) {
     out.push_back(kDigits[static_cast<unsigned char>(c) & 15]);
   }
   return out;
+}
+
+std::string ToHex64(uint64_t value) {
+  char text[17];
+  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(value));
+  return text;
 }
 
 std::string ToBase64(std::string_view bytes) {

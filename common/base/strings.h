@@ -5,6 +5,7 @@
 #include <concepts>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -58,6 +59,34 @@ template <std::same_as<std::string> Text>
 std::vector<std::string_view> Split(Text&& text, char separator) = delete;  // text would dangle
 std::string Join(std::span<const std::string> parts, std::string_view separator);
 std::string_view Trim(std::string_view text);  // without ASCII white space at both ends
+std::string Lowercase(std::string_view text);
+
+// Whether all of `text` is a number that fits into `number`. `base` applies to integers only.
+template <class T>
+bool ParseWhole(std::string_view text, T& number, [[maybe_unused]] int base = 10) {
+  const char* const end = text.data() + text.size();
+  std::from_chars_result read{};
+  if constexpr (std::integral<T>) {
+    read = std::from_chars(text.data(), end, number, base);
+  } else {
+    read = std::from_chars(text.data(), end, number);
+  }
+  return read.ec == std::errc() && read.ptr == end;
+}
+template <class T>
+std::optional<T> ParseAs(std::string_view text, int base = 10) {
+  T number{};
+  return ParseWhole(text, number, base) ? std::optional<T>(number) : std::nullopt;
+}
+
+// Removes a decimal number from the front of `text`.
+template <class T>
+bool TakeNumber(std::string_view& text, T& out) {
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
+  if (error != std::errc()) return false;
+  text.remove_prefix(static_cast<size_t>(end - text.data()));
+  return true;
+}
 
 // The candidate nearest to `word` (Damerau-Levenshtein distance <= 2), for "did you mean". Empty if
 // none is near.
@@ -85,6 +114,7 @@ std::string FormatCounted(uint64_t count, std::string_view thing);  // "1 task",
 std::string ShellWord(std::string_view text);
 
 std::string ToHex(std::string_view bytes);
+std::string ToHex64(uint64_t value);  // 16 digits
 std::string ToBase64(std::string_view bytes);
 
 }  // namespace mr

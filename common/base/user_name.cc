@@ -15,4 +15,15 @@ std::string UserName() {
   return name == nullptr ? StrCat("uid", ::geteuid()) : std::string(name);
 }
 
+std::string HostName() {
+  char name[256] = {};
+  if (::gethostname(name, sizeof name - 1) != 0) return "localhost";
+  return name;
+}
+
+std::string VariableOr(const char* name, const char* otherwise) {
+  const char* value = std::getenv(name);
+  return value == nullptr || *value == '\0' ? otherwise : value;
+}
+
 }  // namespace mr

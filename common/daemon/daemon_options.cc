@@ -92,8 +92,7 @@ Status SetTargets(const std::vector<DaemonOption>& rows, const OptionLayers& lay
 // Adds `layer` below `layers`. Here, one value may hold several pairs: NAME=VALUE,NAME=VALUE.
 Status AddLayer(const std::vector<Option>& options, const Layer& layer, OptionLayers& layers) {
   for (const auto& entry : layer) {
-    const auto option = std::find_if(options.begin(), options.end(),
-                                     [&](const Option& each) { return each.name == entry.first; });
+    const auto option = std::ranges::find(options, entry.first, &Option::name);
     Setting setting = entry.second;
     if (option == options.end())
       return UnknownKey(setting.origin, entry.first, "", OptionNames(options));

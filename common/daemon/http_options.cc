@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/daemon/process.h"
 #include "common/io/env.h"
 

@@ -37,11 +37,9 @@ Result<std::unique_ptr<SignalQueue>> SignalQueue::Open(std::span<const int> numb
   return std::unique_ptr<SignalQueue>(new SignalQueue(descriptor));
 }
 
-SignalQueue::~SignalQueue() { ::close(descriptor_); }
-
 int SignalQueue::Next() {
   signalfd_siginfo info{};
-  const ssize_t got = ::read(descriptor_, &info, sizeof info);
+  const ssize_t got = ::read(descriptor_.get(), &info, sizeof info);
   return got == static_cast<ssize_t>(sizeof info) ? static_cast<int>(info.ssi_signo) : 0;
 }
 
@@ -58,11 +56,5 @@ PidFile::~PidFile() {
 void SurviveMemoryShortage() { std::ofstream("/proc/self/oom_score_adj") << -500; }
 
 void CloseToDebuggers() { ::prctl(PR_SET_DUMPABLE, 0); }
-
-std::string HostName() {
-  char name[256] = {};
-  if (::gethostname(name, sizeof name - 1) != 0) return "localhost";
-  return name;
-}
 
 }  // namespace mr

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "common/base/descriptor.h"
 #include "common/base/result.h"
 #include "common/io/env.h"
 
@@ -19,16 +20,13 @@ void BlockSignals(std::span<const int> numbers);
 class SignalQueue {
  public:
   static Result<std::unique_ptr<SignalQueue>> Open(std::span<const int> numbers);
-  ~SignalQueue();
-  SignalQueue(const SignalQueue&) = delete;
-  SignalQueue& operator=(const SignalQueue&) = delete;
 
-  int descriptor() const { return descriptor_; }  // readable when a signal is pending
-  int Next();                                     // 0: none is pending
+  int descriptor() const { return descriptor_.get(); }  // readable when a signal is pending
+  int Next();                                           // 0: none is pending
 
  private:
   explicit SignalQueue(int descriptor) : descriptor_(descriptor) {}
-  int descriptor_;
+  const Descriptor descriptor_;
 };
 
 // Writes "PID\n". The destructor removes the file.
@@ -46,8 +44,6 @@ class PidFile {
   const std::string path_;
   const std::string text_;  // the content that was written
 };
-
-std::string HostName();
 
 // Makes the kernel end other processes first when memory runs out. Needs privileges; without them,
 // nothing changes. Child processes inherit it. Call it before CloseToDebuggers, which forbids it.

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 
 namespace mr {
 namespace {
@@ -18,8 +19,7 @@ namespace {
 constexpr Duration kReportEvery = std::chrono::seconds(2);  // `systemctl status` is as old as this
 
 std::string TakeVariable(const char* name) {
-  const char* value = std::getenv(name);
-  std::string taken = value == nullptr ? "" : value;
+  std::string taken = VariableOr(name);
   ::unsetenv(name);
   return taken;
 }

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <memory>
 
+#include "common/base/descriptor.h"
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
 
@@ -43,8 +44,7 @@ Result<std::string> ReadGivenFile(Env& env, const std::string& path, uint64_t ma
   // Without O_NONBLOCK, opening a named pipe would wait for its writer.
   const int opened = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
   if (opened < 0) return FailErrno(errno, StrCat("cannot open ", path));
-  const auto close = [](const int* fd) { ::close(*fd); };
-  const std::unique_ptr<const int, decltype(close)> guard(&opened, close);
+  const Descriptor guard(opened);
   std::string content;
   while (content.size() <= max_bytes) {
     MR_ASSIGN_OR_RETURN(const std::string more, ReadPipe(opened, path));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "common/base/descriptor.h"
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
@@ -28,15 +29,6 @@ int CreateInMemory(const std::string& name) {
   const int made = ::memfd_create(name.c_str(), MFD_CLOEXEC | MFD_ALLOW_SEALING | MFD_NOEXEC_SEAL);
   if (made >= 0 || errno != EINVAL) return made;
   return ::memfd_create(name.c_str(), MFD_CLOEXEC | MFD_ALLOW_SEALING);
-}
-
-bool WriteSealedBytes(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t put = ::write(descriptor, bytes.data(), bytes.size());
-    if (put < 0 && errno != EINTR) return false;
-    if (put > 0) bytes.remove_prefix(static_cast<size_t>(put));
-  }
-  return true;
 }
 
 // All bytes of a file, mapped into this process.
@@ -72,7 +64,7 @@ Result<SealedFile> SealedFile::Make(const std::string& name, std::string_view by
   const auto fail = [&] { return FailErrno(errno, StrCat("cannot copy ", name, " to memory")); };
   SealedFile file(CreateInMemory(
       name.size() <= kNameBytesMax ? name : BaseName(name).substr(0, kNameBytesMax)));
-  if (file.empty() || !WriteSealedBytes(file.descriptor_, bytes)) return fail();
+  if (file.empty() || WriteAll(file.descriptor_, bytes) != 0) return fail();
   if (::fchmod(file.descriptor_, 0444) != 0) return fail();
   constexpr int kSeals = F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL;
   if (::fcntl(file.descriptor_, F_ADD_SEALS, kSeals) != 0) return fail();
@@ -100,7 +92,7 @@ Result<SealedFile> SealedFile::CopyToDisk(const std::string& directory) const {
   if (!mapping) return fail();
   const SealedFile writable(
       ::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, S_IRUSR | S_IXUSR));
-  if (writable.empty() || !WriteSealedBytes(writable.descriptor_, mapping.bytes())) return fail();
+  if (writable.empty() || WriteAll(writable.descriptor_, mapping.bytes()) != 0) return fail();
   SealedFile copy(::open(writable.path().c_str(), O_RDONLY | O_CLOEXEC));
   if (copy.empty()) return fail();
   return copy;

@@ -17,13 +17,6 @@ namespace {
 constexpr size_t kHeadBytes = 4096;
 constexpr size_t kPidDigitsMax = 10;
 
-std::optional<int64_t> ParseNumber(std::string_view text) {
-  int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 bool IsPid(std::string_view text) {
   const std::string_view digits = Trim(text);
   return !digits.empty() && digits.size() <= kPidDigitsMax &&
@@ -33,26 +26,13 @@ bool IsPid(std::string_view text) {
 // The start time of the process, in seconds since the Unix epoch, accurate to 1 s. nullopt: the
 // process is not running.
 std::optional<int64_t> StartOf(int64_t pid) {
-  const auto file = PosixEnv().OpenForRead(StrCat("/proc/", pid, "/stat"));
-  if (!file) return std::nullopt;
-  char text[1024] = {};
-  const auto got = (*file)->ReadAt(0, text);  // fstat reports a size of 0
-  if (!got) return std::nullopt;
-  // The line is "PID (name) STATE …", and the name may contain any character. The 20th word after
-  // the name is the start time in clock ticks since boot.
-  constexpr size_t kStartWord = 19;
-  const std::string_view line(text, *got);
-  const size_t name_end = line.rfind(") ");
-  if (name_end == std::string_view::npos) return std::nullopt;
-  const std::vector<std::string_view> words = Split(line.substr(name_end + 2), ' ');
-  if (words.size() <= kStartWord || words[0] == "Z" || words[0] == "X") return std::nullopt;
-  const auto ticks = ParseNumber(words[kStartWord]);
+  const auto ticks = StartTicks(PosixEnv(), static_cast<uint64_t>(pid));
   timespec now{};
   timespec since_boot{};
   if (!ticks || ::clock_gettime(CLOCK_REALTIME, &now) != 0 ||
       ::clock_gettime(CLOCK_BOOTTIME, &since_boot) != 0)
     return std::nullopt;
-  return now.tv_sec - since_boot.tv_sec + *ticks / ::sysconf(_SC_CLK_TCK);
+  return now.tv_sec - since_boot.tv_sec + static_cast<int64_t>(*ticks) / ::sysconf(_SC_CLK_TCK);
 }
 
 // The running process that owns the pid file at `path`. If a process started after the file was
@@ -61,12 +41,29 @@ std::optional<int64_t> OwnerOfPidFile(Env& env, const std::string& path) {
   constexpr int64_t kNsPerSecond = 1'000'000'000;
   const auto stat = env.Stat(path);
   const auto text = ReadWholeFile(env, path);
-  const auto pid = text ? ParseNumber(Trim(*text)) : std::nullopt;
+  const auto pid = text ? ParseAs<int64_t>(Trim(*text)) : std::nullopt;
   const auto start = pid ? StartOf(*pid) : std::nullopt;
   return start && stat && *start <= stat->mtime_ns / kNsPerSecond + 1 ? pid : std::nullopt;
 }
 
 }  // namespace
+
+std::optional<uint64_t> StartTicks(Env& env, uint64_t pid) {
+  constexpr size_t kStateField = 0, kStartField = 19;  // after the name
+  const auto file = env.OpenForRead(StrCat("/proc/", pid, "/stat"));
+  if (!file) return std::nullopt;
+  char text[1024] = {};
+  const auto got = (*file)->ReadAt(0, text);  // fstat reports a size of 0
+  if (!got) return std::nullopt;
+  // The line is "PID (name) STATE …", and the name may contain any character.
+  const std::string_view line(text, *got);
+  const size_t name_end = line.rfind(") ");
+  if (name_end == std::string_view::npos) return std::nullopt;
+  const std::vector<std::string_view> fields = Split(line.substr(name_end + 2), ' ');
+  if (fields.size() <= kStartField) return std::nullopt;
+  if (fields[kStateField] == "Z" || fields[kStateField] == "X") return std::nullopt;
+  return ParseAs<uint64_t>(fields[kStartField]);
+}
 
 Status CheckOwnKind(Env& env, const std::string& path, std::string_view kind,
                     const std::function<bool(std::string_view)>& is_kind) {

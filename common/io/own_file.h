@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,10 @@ Status CheckOwnKind(Env& env, const std::string& path, std::string_view kind,
 
 // Removes the file if its content is still `text`; otherwise leaves it alone.
 Status RemoveIfHolds(Env& env, const std::string& path, std::string_view text);
+
+// When the process started, in clock ticks since boot; none if it has ended, or only its parent
+// still remembers it.
+std::optional<uint64_t> StartTicks(Env& env, uint64_t pid);
 
 // Returns the text that it has written, for RemoveIfHolds. Errors: also those of CheckOwnKind.
 Result<std::string> WritePidFile(Env& env, const std::string& path, int64_t pid);

@@ -24,7 +24,7 @@ bool IsInside(std::string_view name) {
 
 // Takes "NUMBER " from the front.
 template <class T>
-bool TakeNumber(std::string_view& text, int base, T& number) {
+bool TakeIndexField(std::string_view& text, int base, T& number) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
   if (error != std::errc() || end == text.data() + text.size() || *end != ' ') return false;
   text.remove_prefix(static_cast<size_t>(end - text.data()) + 1);
@@ -37,7 +37,7 @@ std::optional<std::vector<ShippedFile>> ParseIndex(std::string_view index, uint6
   uint64_t all = 0;
   while (!index.empty()) {
     ShippedFile file;
-    if (!TakeNumber(index, 8, file.mode) || !TakeNumber(index, 10, file.size_bytes))
+    if (!TakeIndexField(index, 8, file.mode) || !TakeIndexField(index, 10, file.size_bytes))
       return std::nullopt;
     const size_t end = index.find('\0');
     if (end == std::string_view::npos || file.size_bytes > contents_end - all) return std::nullopt;

@@ -24,11 +24,7 @@ Json JsonTime(int64_t unix_ms) { return unix_ms == 0 ? Json() : Json(FormatUtc(u
 
 Json JsonSeconds(int64_t ms) { return static_cast<double>(ms) / 1000; }
 
-Json JsonBits(uint64_t value) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(value));
-  return text;
-}
+Json JsonBits(uint64_t value) { return ToHex64(value); }
 
 Json JsonData(std::string_view bytes, uint64_t whole_bytes) {
   std::string_view text = bytes;

@@ -9,6 +9,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/io/env.h"
 #include "common/io/paths.h"
 #include "common/io/private_files.h"
@@ -17,12 +18,6 @@ namespace mr::net {
 namespace {
 
 constexpr size_t kDigestChars = 16;
-
-std::string MachineName() {
-  char name[256] = {};
-  if (::gethostname(name, sizeof name - 1) != 0) return "localhost";
-  return name;
-}
 
 std::string HomeDirectory() {
   if (const char* home = std::getenv("HOME"); home != nullptr && *home == '/') return home;
@@ -52,7 +47,7 @@ std::vector<std::string> NamesOf(const std::vector<std::string>& endpoints) {
   std::vector<std::string> names;
   for (const std::string& text : endpoints) {
     if (const auto endpoint = ParseEndpoint(text))
-      names.push_back(CredentialName(*endpoint, MachineName()));
+      names.push_back(CredentialName(*endpoint, HostName()));
   }
   std::sort(names.begin(), names.end());
   names.erase(std::unique(names.begin(), names.end()), names.end());
@@ -129,7 +124,7 @@ void CredentialFiles::RemoveOld(const std::vector<std::string>& endpoints) {
 }
 
 Result<Credentials> FindCredentials(const Endpoint& endpoint) {
-  const std::string name = CredentialName(endpoint, MachineName());
+  const std::string name = CredentialName(endpoint, HostName());
   std::optional<Error> ignored;
   for (const std::string& directory : CredentialDirectories()) {
     const std::string path = JoinPath(directory, name);

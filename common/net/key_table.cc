@@ -4,12 +4,6 @@
 
 namespace mr::net {
 
-KeyTable KeyTable::OfOwner(const std::vector<std::string>& public_keys) {
-  std::map<std::string, KeyOwner, std::less<>> owners;
-  for (const std::string& key : public_keys) owners[key] = {wire::Principal::Owner(), 0};
-  return KeyTable(std::move(owners));
-}
-
 const wire::Principal* KeyTable::Find(std::string_view public_key, int64_t now_unix_ms) const {
   const auto found = owners_.find(public_key);
   if (found == owners_.end()) return nullptr;

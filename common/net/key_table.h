@@ -23,8 +23,6 @@ class KeyTable {
   KeyTable() = default;  // no key may connect
   explicit KeyTable(std::map<std::string, KeyOwner, std::less<>> owners)
       : owners_(std::move(owners)) {}
-  // Keys whose owners have all rights and no names.
-  static KeyTable OfOwner(const std::vector<std::string>& public_keys);
 
   // Null if the key may not connect, or not any more.
   const wire::Principal* Find(std::string_view public_key, int64_t now_unix_ms) const;

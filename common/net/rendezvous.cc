@@ -115,7 +115,7 @@ Result<Rendezvous> AwaitRendezvous(const std::string& path, Duration timeout) {
     Result<Rendezvous> rendezvous = ReadRendezvous(path);
     if (rendezvous || rendezvous.error().code != ErrorCode::kNotFound) return rendezvous;
     if (clock.Read().mono >= deadline) {
-      const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count();
+      const auto waited = ToMs(timeout);
       return Fail(ErrorCode::kTimeout,
                   StrCat("the rendezvous file ", path, " did not appear within ",
                          FormatElapsed(waited), ": is mrcoordinator --rendezvous running?"));

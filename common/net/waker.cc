@@ -13,17 +13,15 @@ Result<std::unique_ptr<Waker>> Waker::Create() {
   return std::make_unique<Waker>(descriptor);
 }
 
-Waker::~Waker() { ::close(descriptor_); }
-
 void Waker::Wake() {
   const uint64_t one = 1;
   // If the counter is full, the waiting thread will wake anyway.
-  [[maybe_unused]] const ssize_t written = ::write(descriptor_, &one, sizeof one);
+  [[maybe_unused]] const ssize_t written = ::write(descriptor_.get(), &one, sizeof one);
 }
 
 void Waker::Drain() {
   uint64_t count = 0;
-  [[maybe_unused]] const ssize_t got = ::read(descriptor_, &count, sizeof count);
+  [[maybe_unused]] const ssize_t got = ::read(descriptor_.get(), &count, sizeof count);
 }
 
 }  // namespace mr::net

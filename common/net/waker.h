@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "common/base/descriptor.h"
 #include "common/base/result.h"
 
 namespace mr::net {
@@ -12,16 +13,13 @@ class Waker {
  public:
   static Result<std::unique_ptr<Waker>> Create();
   explicit Waker(int descriptor) : descriptor_(descriptor) {}  // takes ownership; for Create
-  ~Waker();
-  Waker(const Waker&) = delete;
-  Waker& operator=(const Waker&) = delete;
 
-  int descriptor() const { return descriptor_; }
+  int descriptor() const { return descriptor_.get(); }
   void Wake();
   void Drain();  // called by the waiting thread; resets the descriptor
 
  private:
-  const int descriptor_;
+  const Descriptor descriptor_;
 };
 
 }  // namespace mr::net

@@ -18,12 +18,6 @@ tl::unexpected<Error> Wrong(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
-template <class T>
-bool ParseWhole(std::string_view text, T& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 // Uses the largest unit that gives a whole number.
 std::string DurationText(uint64_t milliseconds) {
   constexpr std::pair<int64_t, std::string_view> kUnits[] = {

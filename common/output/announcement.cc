@@ -10,12 +10,6 @@ namespace {
 
 constexpr size_t kWordsPerLine = 6;
 
-template <class T>
-bool ParseNumber(std::string_view text, T& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 }  // namespace
 
 std::string FormatAnnouncement(const std::vector<AnnouncedFile>& files) {
@@ -32,11 +26,10 @@ std::vector<AnnouncedFile> ParseAnnouncement(std::string_view text) {
   for (size_t end; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
     const std::vector<std::string_view> words = Split(text.substr(0, end), ' ');
     AnnouncedFile each;
-    const bool whole = words.size() == kWordsPerLine &&
-                       ParseNumber(words[0], each.file.size_bytes) &&
-                       ParseNumber(words[1], each.file.record_count) &&
-                       ParseNumber(words[2], each.file.checksum) &&
-                       ParseNumber(words[3], each.inode) && ParseNumber(words[4], each.mtime_ns);
+    const bool whole =
+        words.size() == kWordsPerLine && ParseWhole(words[0], each.file.size_bytes) &&
+        ParseWhole(words[1], each.file.record_count) && ParseWhole(words[2], each.file.checksum) &&
+        ParseWhole(words[3], each.inode) && ParseWhole(words[4], each.mtime_ns);
     if (!whole) continue;
     each.file.name = words[5];
     files.push_back(std::move(each));

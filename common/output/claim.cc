@@ -20,19 +20,9 @@ constexpr int kClaimTries = 10;  // other claims may appear and vanish between t
 constexpr size_t kNonceDigits = 16;
 constexpr std::string_view kLockSuffix = ".lock";
 
-std::string NonceName(uint64_t nonce) {
-  char text[kNonceDigits + 1];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(nonce));
-  return text;
-}
-
 std::optional<uint64_t> ParseNonceName(std::string_view name) {
   if (name.ends_with(kLockSuffix)) name.remove_suffix(kLockSuffix.size());
-  uint64_t nonce = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), nonce, 16);
-  if (name.size() != kNonceDigits || error != std::errc() || end != name.data() + name.size())
-    return std::nullopt;
-  return nonce;
+  return name.size() == kNonceDigits ? ParseAs<uint64_t>(name, 16) : std::nullopt;
 }
 
 std::string ClaimPath(const std::string& out) {
@@ -43,8 +33,8 @@ std::string ClaimPath(const std::string& out) {
 // enough.
 std::string LockPath(const std::string& directory, uint64_t nonce) {
   if (PlaceOf(directory) == Scheme::kHdfs)
-    return StrCat(P_tmpdir "/millrace-", NonceName(nonce), kLockSuffix);
-  return JoinPath(directory, StrCat(NonceName(nonce), kLockSuffix));
+    return StrCat(P_tmpdir "/millrace-", ToHex64(nonce), kLockSuffix);
+  return JoinPath(directory, StrCat(ToHex64(nonce), kLockSuffix));
 }
 
 std::string Format(const Claimant& claimant) {
@@ -102,7 +92,7 @@ Result<Claim> ClaimInStore(Env& env, ObjectStore& store, const std::string& out,
       return Fail(ErrorCode::kAlreadyExists, TakenText(out, *holder));
     if (holder) MR_RETURN_IF_ERROR(ReleaseOutput(env, out, holder->nonce));
     // Whatever the answer, the next look tells who has the claim.
-    put = PutNew(store, KeyOf(ClaimPath(out)), StrCat(NonceName(mine.nonce), "\n", Format(mine)));
+    put = PutNew(store, KeyOf(ClaimPath(out)), StrCat(ToHex64(mine.nonce), "\n", Format(mine)));
     if (!put && put.error().code != ErrorCode::kAlreadyExists &&
         put.error().code != ErrorCode::kUnavailable)
       break;
@@ -119,7 +109,7 @@ void RemoveLoneLocks(Env& env, const std::string& out) {
   for (const std::string& name : *names) {
     const auto nonce = ParseNonceName(name);
     const bool alone =
-        nonce && std::find(names->begin(), names->end(), NonceName(*nonce)) == names->end();
+        nonce && std::find(names->begin(), names->end(), ToHex64(*nonce)) == names->end();
     if (alone) [[maybe_unused]]
       const Status removed = ReleaseOutput(env, out, *nonce);
   }
@@ -133,8 +123,7 @@ Result<std::unique_ptr<FileLock>> Prepare(Env& env, const std::string& directory
   if (claimant.local) {
     MR_ASSIGN_OR_RETURN(lock, env.Lock(LockPath(directory, claimant.nonce)));
   }
-  MR_ASSIGN_OR_RETURN(const auto file,
-                      env.CreateNew(JoinPath(directory, NonceName(claimant.nonce))));
+  MR_ASSIGN_OR_RETURN(const auto file, env.CreateNew(JoinPath(directory, ToHex64(claimant.nonce))));
   MR_RETURN_IF_ERROR(file->Append(Format(claimant)));
   MR_RETURN_IF_ERROR(file->Close());
   return lock;
@@ -207,7 +196,7 @@ Status ReleaseOutput(Env& env, const std::string& out, uint64_t nonce) {
   }
   const std::string directory = ClaimPath(out);
   for (const std::string& path :
-       {JoinPath(directory, NonceName(nonce)), LockPath(directory, nonce)}) {
+       {JoinPath(directory, ToHex64(nonce)), LockPath(directory, nonce)}) {
     const Status removed = env.RemoveFile(path);
     if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
   }

@@ -23,10 +23,7 @@ constexpr std::string_view kNetworkGhost = ".nfs";  // a removed file that a pro
 // The number in "_stage3"; 0 for other names.
 uint32_t StageOf(std::string_view name) {
   if (!name.starts_with(kStagePrefix)) return 0;
-  name.remove_prefix(kStagePrefix.size());
-  uint32_t stage = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), stage);
-  return error == std::errc() && end == name.data() + name.size() ? stage : 0;
+  return ParseAs<uint32_t>(name.substr(kStagePrefix.size())).value_or(0);
 }
 
 class Inspector {

@@ -14,13 +14,6 @@ bool IsPlainName(std::string_view name) {
   return !name.empty() && name.front() != '.' && name.find('/') == std::string_view::npos;
 }
 
-std::optional<uint64_t> ParseHex(const std::string& text) {
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 // `old_name`: in receipts without "v", some fields had other names.
 const Json& Field(const Json& entry, const char* name, const char* old_name) {
   return entry.contains(name) ? entry[name] : entry.at(old_name);
@@ -31,7 +24,7 @@ std::optional<wire::OutputFile> ParseFile(const Json& entry) {
   file.name = entry.at("name").get<std::string>();
   file.size_bytes = Field(entry, "size_bytes", "bytes").get<uint64_t>();
   file.record_count = entry.at("records").get<uint64_t>();
-  const auto checksum = ParseHex(Field(entry, "checksum", "xxh3").get<std::string>());
+  const auto checksum = ParseAs<uint64_t>(Field(entry, "checksum", "xxh3").get<std::string>(), 16);
   if (!checksum) return std::nullopt;
   file.checksum = *checksum;
   return file;
@@ -62,7 +55,7 @@ std::optional<Receipt> ReceiptOf(const Json& json) {
   if (json.value("v", 1) > kJsonVersion) return std::nullopt;
   Receipt receipt;
   const auto job = ParseJobId(json.at("job").get<std::string>());
-  const auto nonce = ParseHex(json.at("nonce").get<std::string>());
+  const auto nonce = ParseAs<uint64_t>(json.at("nonce").get<std::string>(), 16);
   if (!job || !nonce) return std::nullopt;
   receipt.job = {job->value, *nonce};
   receipt.committed_at = json.value("committed_at", "");

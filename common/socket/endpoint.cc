@@ -33,9 +33,7 @@ Result<Endpoint> ParseTcp(std::string_view text, std::string_view rest) {
     // A lone * means "all interfaces" when listening.
     if (!fits && host != "*") return Malformed(text);
   }
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
-  if (port.empty() || error != std::errc() || end != port.data() + port.size())
-    return Malformed(text);
+  if (!ParseWhole(port, endpoint.port)) return Malformed(text);
   endpoint.host = std::string(host);
   return endpoint;
 }

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/io/env.h"
 #include "common/json/json.h"
 #include "common/store/http_client.h"
@@ -252,10 +253,7 @@ Result<wire::S3Keys> FindS3Keys(const std::string& profile, const GetVariable& v
 }
 
 Result<wire::S3Keys> FindS3Keys(const std::string& profile) {
-  return FindS3Keys(profile, [](const std::string& name) {
-    const char* const value = std::getenv(name.c_str());
-    return std::string(value == nullptr ? "" : value);
-  });
+  return FindS3Keys(profile, [](const std::string& name) { return VariableOr(name.c_str()); });
 }
 
 }  // namespace mr

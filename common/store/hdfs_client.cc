@@ -8,6 +8,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/store/retry.h"
+#include "common/store/sigv4.h"
 #include "common/store/webhdfs.h"
 
 namespace mr {
@@ -16,7 +17,7 @@ namespace {
 std::string UserParameter(const StoreAccess& access) {
   const std::string& user =
       access.settings.hdfs_user.empty() ? access.user : access.settings.hdfs_user;
-  return user.empty() ? "" : StrCat("&user.name=", PercentEncoded(user));
+  return user.empty() ? "" : StrCat("&user.name=", UriEncode(user, Slashes::kKeep));
 }
 
 }  // namespace

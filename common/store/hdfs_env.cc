@@ -6,6 +6,7 @@
 #include "common/base/strings.h"
 #include "common/store/hdfs_client.h"
 #include "common/store/read_ahead.h"
+#include "common/store/sigv4.h"
 #include "common/store/webhdfs.h"
 
 namespace mr {
@@ -126,7 +127,7 @@ class HdfsEnv final : public Env {
     std::vector<std::string> names;
     for (bool complete = false; !complete;) {
       const std::string after =
-          names.empty() ? "" : StrCat("&startAfter=", PercentEncoded(names.back()));
+          names.empty() ? "" : StrCat("&startAfter=", UriEncode(names.back(), Slashes::kKeep));
       const auto answer =
           client_.Ask("GET", SplitHdfsPath(path).path, StrCat("LISTSTATUS_BATCH", after));
       const auto page = answer ? ParseListing(answer->body) : Fail(answer.error());
@@ -200,7 +201,7 @@ class HdfsEnv final : public Env {
     const auto answer =
         client_.Ask("PUT", SplitHdfsPath(from).path,
                     StrCat("RENAME&renameoptions=", options,
-                           "&destination=", PercentEncoded(SplitHdfsPath(to).path)));
+                           "&destination=", UriEncode(SplitHdfsPath(to).path, Slashes::kKeep)));
     if (answer) return {};
     // An earlier try may have moved it without an answer.
     const auto target = Stat(to);

@@ -123,13 +123,6 @@ bool IsDirect(std::string_view server) {
          server.starts_with("169.254.");
 }
 
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return std::tolower(c); });
-  return out;
-}
-
 // One request on its way: gives curl its options and receives the answer.
 class Exchange {
  public:
@@ -169,7 +162,7 @@ class Exchange {
     bool has_type = false;
     for (const std::string& header : request.headers) {
       AddHeader(header);
-      has_type |= Lower(header.substr(0, 13)) == "content-type:";
+      has_type |= Lowercase(header.substr(0, 13)) == "content-type:";
     }
     AddHeader("Expect:");  // do not wait for "100 Continue"
     if (!has_type) AddHeader("Content-Type:");
@@ -227,7 +220,7 @@ class Exchange {
       const size_t blank = std::min(line.find(' '), line.size() - 1);
       std::from_chars(line.data() + blank + 1, line.data() + line.size(), answer_.status);
     } else if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
-      answer_.headers[Lower(line.substr(0, colon))] = Trim(line.substr(colon + 1));
+      answer_.headers[Lowercase(line.substr(0, colon))] = Trim(line.substr(colon + 1));
     }
     return !too_large_;
   }

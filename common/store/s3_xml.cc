@@ -80,8 +80,7 @@ std::string XmlEscape(std::string_view text) {
 }  // namespace
 
 const XmlElement* XmlElement::Child(std::string_view wanted) const {
-  const auto found = std::find_if(children.begin(), children.end(),
-                                  [&](const XmlElement& child) { return child.name == wanted; });
+  const auto found = std::ranges::find(children, wanted, &XmlElement::name);
   return found == children.end() ? nullptr : &*found;
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/strings.h"
 #include "common/json/json.h"
+#include "common/store/sigv4.h"
 
 namespace mr {
 namespace {
@@ -111,22 +112,7 @@ Result<std::string> WebHdfsTarget(std::string_view path, std::string_view query)
     if (name == "." || name == "..")
       return Fail(ErrorCode::kInvalidArgument, "a path in HDFS cannot have the names . and ..");
   }
-  return StrCat(kPrefix, PercentEncoded(path), "?op=", query);
-}
-
-std::string PercentEncoded(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  constexpr std::string_view kPlain = "-._~/";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x80 && (std::isalnum(byte) != 0 || kPlain.find(c) != std::string_view::npos)) {
-      out += c;
-    } else {
-      out += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
-    }
-  }
-  return out;
+  return StrCat(kPrefix, UriEncode(path, Slashes::kKeep), "?op=", query);
 }
 
 Result<std::string> DataNodeUrl(std::string_view location, std::string_view target) {

@@ -27,7 +27,6 @@ std::vector<std::string> NameNodesOf(std::string_view authority);
 // The URL of a request without its server: /webhdfs/v1/PATH?op=QUERY. Errors: kInvalidArgument if
 // HDFS cannot have such a path.
 Result<std::string> WebHdfsTarget(std::string_view path, std::string_view query);
-std::string PercentEncoded(std::string_view text);  // for a path or a value of a query
 // Where a name node has sent the client for the data: http://HOST:PORT and the query of
 // `location`, with the path of `target`. (Name nodes do not encode all characters of a path.)
 Result<std::string> DataNodeUrl(std::string_view location, std::string_view target);

@@ -15,12 +15,12 @@ bool DecidesSubmission(const std::string& name) {
   return name == term::kInput || name == term::kReduce || name == term::kOrder;
 }
 
-std::string TextOf(const PluginBuild& build, const std::string& name) {
+}  // namespace
+
+std::string TermOf(const PluginBuild& build, const std::string& name) {
   const auto found = build.contract.find(name);
   return found == build.contract.end() ? "unknown" : found->second;
 }
-
-}  // namespace
 
 std::string ContractDifference(const JobConfig& before, const JobConfig& now, bool any_output) {
   if (before.plugin_sha256 == now.plugin_sha256 && before.job_name == now.job_name) return "";
@@ -32,8 +32,8 @@ std::string ContractDifference(const JobConfig& before, const JobConfig& now, bo
   for (const std::string& name : names) {
     if (!any_output && !DecidesSubmission(name)) continue;
     if (name == term::kCombiner && !before.combine) continue;
-    const std::string old_text = TextOf(before.plugin_build, name);
-    const std::string new_text = TextOf(now.plugin_build, name);
+    const std::string old_text = TermOf(before.plugin_build, name);
+    const std::string new_text = TermOf(now.plugin_build, name);
     if (old_text != new_text) return StrCat(name, ": ", new_text, " instead of ", old_text);
     if (new_text.find(kCustom) != std::string::npos)
       return StrCat(name, ": ", new_text,

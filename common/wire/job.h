@@ -487,6 +487,14 @@ struct Failure {
             group_values, lacks_lines)
 };
 
+// "std::invalid_argument: not a number: 'n/a'"; for an attempt's line in a table.
+inline std::string DescribeFailure(const Failure& failure) {
+  if (failure.type.empty()) return failure.message;
+  if (failure.message.empty()) return failure.type;
+  if (failure.message.starts_with(failure.type)) return failure.message;  // "SIGSEGV, access to …"
+  return failure.type + ": " + failure.message;
+}
+
 // The number of the record or group at which user code failed, as users see and type it: from 1.
 // 0 = it did not fail at a record.
 constexpr uint64_t ShownRecord(const Failure& failure) {

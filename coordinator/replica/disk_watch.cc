@@ -11,7 +11,7 @@ namespace {
 constexpr Duration kLookEvery = std::chrono::milliseconds(250);
 
 std::string Seconds(Duration duration) {
-  const auto tenths = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count() / 100;
+  const auto tenths = ToMs(duration) / 100;
   return StrCat(tenths / 10, ".", tenths % 10, " s");
 }
 

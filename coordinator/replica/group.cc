@@ -35,11 +35,8 @@ Result<Group> ParseGroup(const std::string& text) {
   for (const std::string_view part : Split(text, ',')) {
     const size_t equals = part.find('=');
     GroupMember member;
-    const std::string_view number = part.substr(0, equals);
-    const auto [end, error] =
-        std::from_chars(number.data(), number.data() + number.size(), member.node.value);
-    if (equals == std::string_view::npos || error != std::errc() ||
-        end != number.data() + number.size() || member.node.value == 0) {
+    if (equals == std::string_view::npos ||
+        !ParseWhole(part.substr(0, equals), member.node.value) || member.node.value == 0) {
       return Reject(text,
                     StrCat("'", Printable(std::string(part), 100), "' is not NUMBER=ENDPOINT"));
     }
@@ -88,10 +85,8 @@ std::optional<GroupId> ParseId(std::string_view hex) {
   GroupId id{};
   if (hex.size() != 2 * id.size()) return std::nullopt;
   for (size_t i = 0; i < id.size(); ++i) {
-    const char* digits = hex.data() + 2 * i;
     unsigned byte = 0;
-    const auto [end, error] = std::from_chars(digits, digits + 2, byte, 16);
-    if (error != std::errc() || end != digits + 2) return std::nullopt;
+    if (!ParseWhole(hex.substr(2 * i, 2), byte, 16)) return std::nullopt;
     id.at(i) = static_cast<char>(byte);
   }
   return id;

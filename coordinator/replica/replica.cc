@@ -180,7 +180,6 @@ Status Replica::ApplyCommitted() {
   bool saves = false;
   {
     const MutexLock lock(mutex_);
-    counts_.entries_applied += committed.size();
     if (applied_ == snapshot_index_) is_snapshot_asked_for_ = false;
     saves = (wants_snapshot_ || is_snapshot_asked_for_) && !saving_;
   }

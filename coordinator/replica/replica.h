@@ -87,7 +87,6 @@ struct ReplicaCounts {
   uint64_t elections = 0;       // started by this member
   uint64_t leader_changes = 0;  // terms with a known leader
   uint64_t proposals = 0;
-  uint64_t entries_applied = 0;
   uint64_t snapshots_saved = 0;
   uint64_t snapshots_loaded = 0;  // from another member
   uint64_t syncs = 0;

@@ -68,8 +68,7 @@ void Replica::Run() {
 void Replica::WatchOwner(Time now) {
   if (core_->role() != raft::RoleKind::kLeader || core_->transferee() != raft::NodeId{}) return;
   if (now - owner_seen_ < options_.absent_owner || !HandOverToBest()) return;
-  LOG(ERROR) << "the coordinator's main loop has been busy for "
-             << std::chrono::duration_cast<std::chrono::milliseconds>(now - owner_seen_).count()
+  LOG(ERROR) << "the coordinator's main loop has been busy for " << ToMs(now - owner_seen_)
              << " ms, so another member takes over";
 }
 

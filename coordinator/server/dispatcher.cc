@@ -127,8 +127,7 @@ void Dispatcher::HandleRequest(const Incoming& incoming) {
   if (took <= kSlowRequest) return;
   if (const auto more = log_pace_.Next(kind)) {
     LOG(WARNING) << "a " << kind << " of " << FormatSize(incoming.bytes.size()) << " took "
-                 << std::chrono::duration_cast<std::chrono::milliseconds>(took).count()
-                 << " ms, and other requests waited meanwhile" << *more;
+                 << ToMs(took) << " ms, and other requests waited meanwhile" << *more;
   }
 }
 

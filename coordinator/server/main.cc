@@ -14,6 +14,7 @@
 #include "common/base/output.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/daemon/daemon_options.h"
 #include "common/daemon/process.h"
 #include "common/daemon/service_notify.h"
@@ -50,9 +51,7 @@ class StateDirectory {
     std::unique_ptr<StateDirectory> directory(new StateDirectory(env));
     directory->temporary_ = wanted.empty();
     if (wanted.empty()) {
-      const char* base = std::getenv("TMPDIR");
-      const std::string prefix =
-          JoinPath(base != nullptr && *base != '\0' ? base : "/tmp", "mrcoordinator-");
+      const std::string prefix = JoinPath(VariableOr("TMPDIR", "/tmp"), "mrcoordinator-");
       MR_ASSIGN_OR_RETURN(directory->path_, CreateTemporaryDirectory(prefix));
     } else {
       MR_ASSIGN_OR_RETURN(directory->path_, AbsolutePath(wanted));

@@ -89,8 +89,7 @@ Result<std::unique_ptr<Replica>> OpenMember(Env& env, net::NetContext& context,
   replica.client_endpoint = options.client_endpoint;
   replica.http = options.http;
   replica.disk = std::make_shared<DiskWatch>([voice = links->MakeVoice(context)](Duration silent) {
-    const auto length = std::chrono::duration_cast<std::chrono::milliseconds>(silent);
-    voice(DiskSilence{static_cast<uint64_t>(length.count())});
+    voice(DiskSilence{static_cast<uint64_t>(ToMs(silent))});
   });
   MR_ASSIGN_OR_RETURN(auto member,
                       Replica::Open(replica, std::move(opened->store), std::move(opened->restored),

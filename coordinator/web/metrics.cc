@@ -159,9 +159,7 @@ void AddLogMetrics(http::MetricsText& metrics, const ReplicaView& replica) {
   metrics.Seconds("mr_log_sync_seconds_total", "", replica.sync_us / 1000);
   metrics.Family("mr_log_sync_wait_seconds", "gauge",
                  "How long the coordinator has been waiting for its disk; 0 if it is not.");
-  metrics.Seconds(
-      "mr_log_sync_wait_seconds", "",
-      std::chrono::duration_cast<std::chrono::milliseconds>(replica.disk_silence()).count());
+  metrics.Seconds("mr_log_sync_wait_seconds", "", ToMs(replica.disk_silence()));
   metrics.Family("mr_log_sync_seconds", "histogram", "Duration of log syncs.");
   metrics.Histogram("mr_log_sync_seconds", "", replica.sync_times);
   metrics.Family("mr_log_longest_sync_seconds", "gauge", "Longest log sync.");

@@ -28,8 +28,7 @@ constexpr const char* kPaths[] = {"/",
 
 const page::File& FileAt(std::string_view path) {
   const auto files = page::Files();
-  return *std::find_if(files.begin(), files.end(),
-                       [&](const page::File& file) { return file.path == path; });
+  return *std::ranges::find(files, path, &page::File::path);
 }
 
 http::Response SendFile(const page::File& file, const http::Request& request) {

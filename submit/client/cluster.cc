@@ -85,9 +85,7 @@ std::unique_ptr<Cluster> Cluster::OfLocalRuns(LocalHistory history) {
 
 Error Cluster::Unreachable() const {
   const std::string where = net::EndpointsText(client_->endpoints());
-  const double seconds =
-      static_cast<double>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count()) /
-      1000.0;
+  const double seconds = static_cast<double>(ToMs(timeout_)) / 1000.0;
   if (client_->leaderless()) {
     return Error{ErrorCode::kTimeout,
                  StrCat("coordinator ", where,

@@ -64,7 +64,6 @@ class Cluster {
 
   bool encrypted() const { return encrypted_; }  // the connection
   std::string endpoint() const { return client_ ? client_->endpoint() : std::string(); }
-  Duration timeout() const { return timeout_; }
   void set_timeout(Duration timeout) { timeout_ = timeout; }  // of each request from now on
 
  private:

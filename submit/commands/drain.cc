@@ -50,9 +50,7 @@ Result<wire::WorkerView> WaitUntilDrained(Cluster& cluster, const Console& conso
     }
     MR_ASSIGN_OR_RETURN(const wire::ClusterResponse answer,
                         cluster.Ask<wire::ClusterResponse>(wire::GetClusterRequest{}));
-    const auto found =
-        std::find_if(answer.workers.begin(), answer.workers.end(),
-                     [&](const wire::WorkerView& each) { return each.name == worker.name; });
+    const auto found = std::ranges::find(answer.workers, worker.name, &wire::WorkerView::name);
     if (found == answer.workers.end() || !found->taken_out)
       return Fail(ErrorCode::kNotFound,
                   StrCat(worker.name, " is in service again: a user put it back"));

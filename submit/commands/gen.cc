@@ -28,8 +28,7 @@ constexpr OwnOption kOwnOptions[] = {
 
 Result<const DataKind*> FindKind(const std::string& name) {
   const std::span<const DataKind> kinds = DataKinds();
-  const auto found = std::find_if(kinds.begin(), kinds.end(),
-                                  [&](const DataKind& kind) { return kind.name == name; });
+  const auto found = std::ranges::find(kinds, name, &DataKind::name);
   if (found != kinds.end()) return &*found;
   std::vector<std::string> names;
   for (const DataKind& kind : kinds) names.emplace_back(kind.name);

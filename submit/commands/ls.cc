@@ -20,7 +20,7 @@ std::string Upper(std::string text) {
   return text;
 }
 
-std::string WholeSeconds(int64_t milliseconds) {
+std::string ElapsedSeconds(int64_t milliseconds) {
   const std::string elapsed = FormatElapsed(milliseconds);
   return elapsed.substr(0, elapsed.find('.'));
 }
@@ -55,7 +55,7 @@ const std::vector<JobColumn>& JobColumns() {
        [](const JobView& j, int64_t) { return StrCat(j.reduce.done, "/", j.reduce.total); },
        By([](const JobView& j, int64_t) { return j.reduce.total; })},
       {"elapsed", true,
-       [](const JobView& j, int64_t now) { return WholeSeconds(ElapsedMs(j, now)); },
+       [](const JobView& j, int64_t now) { return ElapsedSeconds(ElapsedMs(j, now)); },
        By([](const JobView& j, int64_t now) { return ElapsedMs(j, now); })},
       {"user", false, [](const JobView& j, int64_t) { return j.user; },
        By([](const JobView& j, int64_t) { return j.user; })},

@@ -65,9 +65,8 @@ RunEnd RunStage(RunSite& site, const RunOptions& whole, uint32_t stage, JobId be
   if (const Status taken = HoldOutputOf(site, whole, options, nonce, before); !taken)
     return {StopBefore(site.in, taken.error()).value(), {}};
   if (whole.wait_timeout_ms) {
-    const auto gone = std::chrono::duration_cast<std::chrono::milliseconds>(
-        std::chrono::steady_clock::now() - begin);
-    options.wait_timeout_ms = std::max<int64_t>(*whole.wait_timeout_ms - gone.count(), 0);
+    const auto gone = ToMs(std::chrono::steady_clock::now() - begin);
+    options.wait_timeout_ms = std::max<int64_t>(*whole.wait_timeout_ms - gone, 0);
   }
   TellStage(site, options);
   return RunJob(site, options, nonce, InputOf(whole, stage));

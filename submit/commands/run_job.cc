@@ -299,8 +299,7 @@ void OpenPage(const Console& console, const std::string& url) {
     console.Note("--open: this coordinator has no web page (it was started with --http off)");
     return;
   }
-  const char* browser = std::getenv("BROWSER");
-  const std::string program = browser != nullptr && *browser != '\0' ? browser : "xdg-open";
+  const std::string program = VariableOr("BROWSER", "xdg-open");
   const std::string script =
       "command -v \"$0\" >/dev/null || exit 127; exec setsid -f \"$0\" \"$1\" >/dev/null 2>&1 "
       "</dev/null";

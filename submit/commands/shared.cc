@@ -23,8 +23,7 @@ int UsageStop(Invocation& invocation, const std::string& text) {
 
 Result<uint64_t> NumberOption(const Invocation& invocation, std::string_view name) {
   const std::vector<Option>& options = invocation.command.options;
-  const auto row = std::find_if(options.begin(), options.end(),
-                                [name](const Option& option) { return option.name == name; });
+  const auto row = std::ranges::find(options, name, &Option::name);
   return invocation.settings.Number(*row);
 }
 

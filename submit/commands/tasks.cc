@@ -129,8 +129,7 @@ int ShowTask(Invocation& invocation, Cluster& cluster, const TaskId& task) {
   const auto answer = cluster.Ask<wire::ListTasksResponse>(std::move(request));
   if (!answer) return StopWith(invocation, answer.error());
   const std::vector<wire::TaskView>& tasks = answer->tasks;
-  const auto found = std::find_if(tasks.begin(), tasks.end(),
-                                  [&](const wire::TaskView& each) { return each.id == task; });
+  const auto found = std::ranges::find(tasks, task, &wire::TaskView::id);
   if (found == tasks.end())
     return StopAs(invocation, kExitNotFound, StrCat("there is no task ", ToString(task)));
   const int64_t now = SystemClock().Read().unix_ms;

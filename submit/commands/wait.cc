@@ -52,9 +52,8 @@ Result<wire::JobView> WaitForOne(Waiter& waiter, JobId job) {
   for (;;) {
     int64_t wait_ms = version == 0 ? 0 : kPollMs;
     if (waiter.deadline) {
-      const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
-          *waiter.deadline - SystemClock().Read().mono);
-      wait_ms = std::clamp<int64_t>(left.count(), 0, wait_ms);
+      const auto left = ToMs(*waiter.deadline - SystemClock().Read().mono);
+      wait_ms = std::clamp<int64_t>(left, 0, wait_ms);
     }
     MR_ASSIGN_OR_RETURN(wire::JobView view,
                         waiter.Watch(job, version, static_cast<uint32_t>(wait_ms)));

@@ -184,8 +184,7 @@ Result<ConfigLayer> ParseConfig(std::string_view text, const std::string& path) 
   for (auto& [name, node] : document) {
     const bool is_table = node.kind == TomlNode::Kind::kTable;
     const std::span<const KeyTable> own = KeyTables();
-    const auto own_table = std::find_if(own.begin(), own.end(),
-                                        [&](const KeyTable& each) { return each.name == name; });
+    const auto own_table = std::ranges::find(own, name, &KeyTable::name);
     if (is_table && std::find(std::begin(kDaemonTables), std::end(kDaemonTables), name) !=
                         std::end(kDaemonTables)) {
       continue;

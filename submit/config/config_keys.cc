@@ -14,8 +14,7 @@ constexpr std::string_view kDefaults = "defaults";
 constexpr std::string_view kCluster = "cluster";
 
 const Option* Named(const std::vector<Option>& options, std::string_view name) {
-  const auto row = std::find_if(options.begin(), options.end(),
-                                [&](const Option& option) { return option.name == name; });
+  const auto row = std::ranges::find(options, name, &Option::name);
   return row == options.end() ? nullptr : &*row;
 }
 

@@ -46,7 +46,7 @@ Finding RunCheck(const HealthCheck& check, Duration timeout) {
     finding = Failed(error.what(), "look at the limits: ulimit -a");
   }
   if (!finding) {
-    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count();
+    const auto ms = ToMs(timeout);
     finding = Failed(StrCat("no answer within ", static_cast<double>(ms) / 1000, " s"),
                      "find out which disk, network file system or name server does not respond");
   }

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <utility>
 
+#include "common/base/clock.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/options/version.h"
@@ -28,10 +29,6 @@ constexpr size_t kSocketFolderMax = 80;  // a socket's path has at most 107 byte
 Finding Ok(std::string text) { return {"", Health::kOk, std::move(text), ""}; }
 Finding Warning(std::string text, std::string fix) {
   return {"", Health::kWarning, std::move(text), std::move(fix)};
-}
-
-int64_t Milliseconds(Duration time) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
 }
 
 // The content of a small kernel file, for which stat() reports no size.
@@ -116,7 +113,7 @@ Finding CheckScratch(Env& env, const std::string& directory) {
                   "set TMPDIR to a directory on a local disk where you can write");
   const std::string text =
       StrCat(directory, ": ", FormatSize(space->free_bytes), " free of ",
-             FormatSize(space->total_bytes), ", a synced write takes ", Milliseconds(*sync), " ms");
+             FormatSize(space->total_bytes), ", a synced write takes ", ToMs(*sync), " ms");
   // Workers reserve 5 % of the file system by default.
   if (space->free_bytes < std::max(kSpaceMin, space->total_bytes / 20))
     return Warning(StrCat(text, "; workers take no tasks if less than 5 % is free"),

@@ -97,8 +97,7 @@ HealthCheck StoreCheck(Env& env, const std::string& url) {
             }
             return {"", Health::kOk,
                     StrCat(found ? "there" : "nothing is there yet", "; the store answers in ",
-                           std::chrono::duration_cast<std::chrono::milliseconds>(took).count(),
-                           " ms. Workers need credentials of their own"),
+                           ToMs(took), " ms. Workers need credentials of their own"),
                     ""};
           }};
 }

@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/base/descriptor.h"
+
 namespace mr::submit {
 namespace {
 
@@ -38,20 +40,15 @@ Result<Janitor> Janitor::Start(const std::string& directory) {
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0)
     return FailErrno(errno, "cannot make a socket pair");
+  Descriptor theirs(ends[0]), ours(ends[1]);
   const pid_t pid = ::fork();
-  if (pid < 0) {
-    const int saved = errno;
-    ::close(ends[0]);
-    ::close(ends[1]);
-    return FailErrno(saved, "cannot fork");
-  }
+  if (pid < 0) return FailErrno(errno, "cannot fork");
   if (pid == 0) {
-    ::close(ends[1]);
-    Watch(ends[0], directory);
+    ours.Close();
+    Watch(theirs.get(), directory);
   }
-  ::close(ends[0]);
   Janitor janitor;
-  janitor.socket_ = ends[1];
+  janitor.socket_ = ours.Release();
   janitor.pid_ = pid;
   return janitor;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/io/private_files.h"
 #include "submit/local/janitor.h"
 
@@ -37,8 +38,7 @@ class RunDirectory {
 
  private:
   Status Begin() {
-    const char* variable = std::getenv("TMPDIR");
-    const std::string base = variable == nullptr || *variable == '\0' ? "/tmp" : variable;
+    const std::string base = VariableOr("TMPDIR", "/tmp");
     constexpr std::string_view kLongest = "/mrsubmit-XXXXXX/99/c.sock";
     const std::string chosen = base.size() + kLongest.size() < kSocketPathMax ? base : "/tmp";
     MR_ASSIGN_OR_RETURN(path_, CreateTemporaryDirectory(JoinPath(chosen, kRunPrefix)));

@@ -9,11 +9,6 @@
 namespace mr::submit {
 namespace {
 
-std::string TermOf(const wire::PluginBuild& build, const char* term) {
-  const auto found = build.contract.find(term);
-  return found == build.contract.end() ? "unknown" : found->second;
-}
-
 Status CheckTypes(const wire::JobConfig& old, const std::string& name,
                   const wire::PluginBuild& build) {
   for (const char* term : {wire::term::kKeys, wire::term::kValues, wire::term::kGroups}) {

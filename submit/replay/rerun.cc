@@ -78,7 +78,7 @@ Status Rebuild(const RerunSite& site, const AttemptId& map, Capsule& reduce) {
   if (failure) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("cannot rebuild the output of ", ToString(map.task), ": it failed with ",
-                       CauseText(*failure)));
+                       DescribeFailure(*failure)));
   }
   return site.env.RemoveTree(capsule.directory);
 }

@@ -21,9 +21,7 @@ Result<StageValue> ParseStageValue(const std::string& option, const std::string&
                                    size_t stages) {
   const size_t colon = text.find(':');
   StageValue parsed;
-  const char* end = text.data() + (colon == std::string::npos ? 0 : colon);
-  const auto [stop, error] = std::from_chars(text.data(), end, parsed.stage);
-  if (colon == std::string::npos || error != std::errc() || stop != end) {
+  if (colon == std::string::npos || !ParseWhole(text.substr(0, colon), parsed.stage)) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--", option, ": '", text,
                        "' does not begin with a stage number and a colon, as in 2:…"));

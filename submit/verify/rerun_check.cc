@@ -44,7 +44,7 @@ Result<wire::GetTaskResponse> FetchWinner(Cluster& cluster, const TaskId& task) 
 
 std::string SecondRunText(const wire::CapsuleOutcome& second) {
   if (second.outcome.failure)
-    return StrCat("a second run here fails: ", CauseText(*second.outcome.failure));
+    return StrCat("a second run here fails: ", DescribeFailure(*second.outcome.failure));
   if (!second.difference)
     return "two runs here agree, so it depends on the machine, the time or the environment";
   const wire::RecordDifference& record = *second.difference;
@@ -82,8 +82,8 @@ RerunTask CompareResults(const TaskId& task, const wire::AttemptResult& before,
                          const wire::AttemptOutcome& now) {
   RerunTask result{task, {}, "", ""};
   if (!now.result) {
-    result.problem =
-        StrCat("fails now: ", now.failure ? CauseText(*now.failure) : std::string("no result"));
+    result.problem = StrCat("fails now: ",
+                            now.failure ? DescribeFailure(*now.failure) : std::string("no result"));
     return result;
   }
   const auto* map_before = std::get_if<wire::MapResult>(&before);

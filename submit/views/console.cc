@@ -11,20 +11,16 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/base/terminal_text.h"
+#include "common/base/user_name.h"
 #include "submit/errors/error_codes.h"
 #include "submit/views/json_views.h"
 
 namespace mr::submit {
 namespace {
 
-std::string_view Variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 bool LocaleIsUtf8() {
   for (const char* name : {"LC_ALL", "LC_CTYPE", "LANG"}) {
-    const std::string_view value = Variable(name);
+    const std::string value = VariableOr(name);
     if (value.empty()) continue;
     return value.find("UTF-8") != std::string_view::npos ||
            value.find("utf8") != std::string_view::npos ||
@@ -37,9 +33,9 @@ bool LocaleIsUtf8() {
 bool WantColour(const std::string& choice, bool is_terminal) {
   if (choice == "always") return true;
   if (choice == "never") return false;
-  if (!Variable("NO_COLOR").empty()) return false;
-  if (!Variable("FORCE_COLOR").empty()) return true;
-  return is_terminal && Variable("TERM") != "dumb";
+  if (!VariableOr("NO_COLOR").empty()) return false;
+  if (!VariableOr("FORCE_COLOR").empty()) return true;
+  return is_terminal && VariableOr("TERM") != "dumb";
 }
 
 // The length in bytes of the escape sequence at the front of `text`; 0 if there is none.

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/base/log_text.h"
 #include "common/base/strings.h"
 
 namespace mr::submit {
@@ -52,18 +53,6 @@ bool IsLogLine(std::string_view line) {
   return true;
 }
 
-// The last `count` lines of `text`; 0 = all.
-std::string_view LastLines(std::string_view text, uint64_t count) {
-  if (count == 0 || text.empty()) return text;
-  size_t at = text.ends_with('\n') ? text.size() - 1 : text.size();
-  for (uint64_t lines = 0; lines < count; ++lines) {
-    if (at == 0) return text;
-    at = text.rfind('\n', at - 1);
-    if (at == std::string_view::npos) return text;
-  }
-  return text.substr(at + 1);
-}
-
 constexpr std::string_view kGapBegin = "… ";
 constexpr std::string_view kGapEnd = " lines) left out …";
 
@@ -96,7 +85,8 @@ bool LogFilter::Wants(std::string_view line) const {
 
 std::string LogFilter::Choose(std::string_view text) const {
   LogFilter all = *this;
-  return std::string(LastLines(all.Next(text, true), lines_));
+  const std::string chosen = all.Next(text, true);
+  return lines_ == 0 ? chosen : std::string(LastLines(chosen, lines_));
 }
 
 std::string LogFilter::Next(std::string_view piece, bool last) {

@@ -29,11 +29,6 @@ std::string Rate(double bytes_per_second) {
                               : StrCat(FormatSize(static_cast<uint64_t>(bytes_per_second)), "/s");
 }
 
-std::string Seconds(double seconds) {
-  const std::string text = FormatElapsed(static_cast<int64_t>(std::ceil(seconds)) * 1000);
-  return text.substr(0, text.find('.'));
-}
-
 // The columns that fit on a terminal. A narrow one lacks the columns on the right.
 struct Layout {
   size_t bar;
@@ -88,17 +83,22 @@ std::string FootLine(const wire::JobView& job, const ProgressMeter& meter,
         job.map.running + job.reduce.running > 0 ? "; running tasks continue" : "";
     return CutToWidth(StrCat("  paused: ", ReasonOf(job), rest), options.width);
   }
-  std::string line =
-      StrCat("  ", Counted(job.workers, "worker"), dot, job.slots_busy, "/", job.slots_total,
-             " slots busy", dot,
-             Seconds(static_cast<double>(options.now_unix_ms - job.submitted_unix_ms) / 1000.0),
-             " elapsed");
-  if (meter.pace().eta_s) line += StrCat(dot, "about ", Seconds(*meter.pace().eta_s), " left");
+  std::string line = StrCat(
+      "  ", Counted(job.workers, "worker"), dot, job.slots_busy, "/", job.slots_total,
+      " slots busy", dot,
+      WholeSeconds(static_cast<double>(options.now_unix_ms - job.submitted_unix_ms) / 1000.0),
+      " elapsed");
+  if (meter.pace().eta_s) line += StrCat(dot, "about ", WholeSeconds(*meter.pace().eta_s), " left");
   if (meter.pace().unsure) line += StrCat(dot, "? left");
   return CutToWidth(line, options.width);
 }
 
 }  // namespace
+
+std::string WholeSeconds(double seconds) {
+  const std::string text = FormatElapsed(static_cast<int64_t>(std::ceil(seconds)) * 1000);
+  return text.substr(0, text.find('.'));
+}
 
 std::string InOneLine(std::string_view text) { return Printable(text, kMaxLineBytes); }
 std::string ReasonOf(const wire::JobView& job) { return InOneLine(job.reason); }

@@ -41,4 +41,7 @@ std::string ProgressLine(const wire::JobView& job, const ProgressMeter& meter, i
 // A number that changes when a phase begins or ends. A plain line is then due at once.
 int PhaseOf(const wire::JobView& job);
 
+// "0:14": without fractions, because it changes with every refresh.
+std::string WholeSeconds(double seconds);
+
 }  // namespace mr::submit

@@ -38,15 +38,9 @@ OutputSize SizeOf(const wire::JobView& job) {
   return size;
 }
 
-std::string OneDecimal(double value) {
+std::string WithDecimals(int decimals, double value) {
   char text[32];
-  std::snprintf(text, sizeof text, "%.1f", value);
-  return text;
-}
-
-std::string TwoDecimals(double value) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.2f", value);
+  std::snprintf(text, sizeof text, "%.*f", decimals, value);
   return text;
 }
 
@@ -57,7 +51,7 @@ std::string Quantiles(std::vector<uint32_t> durations_ms) {
   const auto at = [&](double quantile) {
     const auto index =
         static_cast<size_t>(quantile * static_cast<double>(durations_ms.size() - 1) + 0.5);
-    return TwoDecimals(durations_ms[index] / 1000.0);
+    return WithDecimals(2, durations_ms[index] / 1000.0);
   };
   return StrCat("   median ", at(0.5), " s   p95 ", at(0.95), " s   max ", at(1.0), " s");
 }
@@ -76,7 +70,7 @@ std::string PhaseSummary(std::string_view label, const wire::PhaseProgress& phas
 std::string CostLine(const wire::JobView& job) {
   if (job.cpu_ms == 0 && job.peak_memory_bytes == 0) return "";
   std::string line =
-      StrCat("  cost      ", OneDecimal(static_cast<double>(job.cpu_ms) / 1000.0), " s CPU");
+      StrCat("  cost      ", WithDecimals(1, static_cast<double>(job.cpu_ms) / 1000.0), " s CPU");
   if (job.peak_memory_bytes > 0)
     line += StrCat(", peak ", FormatSize(job.peak_memory_bytes), " in one task");
   return line + "\n";
@@ -117,7 +111,7 @@ std::string DataLine(const wire::JobView& job, const Style& style) {
   if (shuffled > 0) {
     line += StrCat(FormatSize(shuffled), " shuffled ");
     const double less = static_cast<double>(mapped) / static_cast<double>(shuffled);
-    if (less >= 1.1) line += StrCat("(", OneDecimal(less), style.utf8 ? "×" : "x", " less) ");
+    if (less >= 1.1) line += StrCat("(", WithDecimals(1, less), style.utf8 ? "×" : "x", " less) ");
     line += StrCat(style.arrow(), " ");
   }
   line += StrCat(FormatSize(SizeOf(job).bytes), " written");
@@ -395,7 +389,7 @@ std::string FailureBody(const wire::JobView& job, const ReportContext& context) 
   const wire::FailureReport& report = *job.failure;
   const wire::Failure& failure = report.failure;
   std::string text =
-      StrCat("\n", Label("error"), CauseText(failure), Occurrences(report, context), "\n");
+      StrCat("\n", Label("error"), DescribeFailure(failure), Occurrences(report, context), "\n");
   text += WhereLine(job, failure, context);
   text += RecordLines(failure);
   text += WorkerLine(report);
@@ -423,12 +417,6 @@ std::string UserCounters(const wire::Counters& counters, const Style& style) {
                    FormatCount(static_cast<uint64_t>(value < 0 ? -value : value)));
   }
   return text;
-}
-
-std::string CauseText(const wire::Failure& failure) {
-  if (failure.type.empty() || failure.message.starts_with(failure.type)) return failure.message;
-  if (failure.message.empty()) return failure.type;
-  return StrCat(failure.type, ": ", failure.message);
 }
 
 std::string RecordPreview(std::string_view excerpt, uint64_t record_bytes) {

@@ -45,7 +45,4 @@ std::string UserCounters(const wire::Counters& counters, const Style& style);
 // The first bytes of a record: as text, or in hexadecimal if they are not valid UTF-8.
 std::string RecordPreview(std::string_view excerpt, uint64_t record_bytes);
 
-// "std::invalid_argument: not a number: 'n/a'"
-std::string CauseText(const wire::Failure& failure);
-
 }  // namespace mr::submit

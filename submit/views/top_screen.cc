@@ -21,12 +21,6 @@ constexpr std::string_view kTextKeys = "j k scroll   q back";
 
 double SecondsOf(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-// "0:14": without fractions, because it changes with every refresh.
-std::string WholeSeconds(double seconds) {
-  const std::string text = FormatElapsed(static_cast<int64_t>(std::ceil(seconds)) * 1000);
-  return text.substr(0, text.find('.'));
-}
-
 double JobFraction(const wire::JobView& job) {
   if (job.reduce.total == 0) return PhaseFraction(job.map);
   return (PhaseFraction(job.map) + ShuffleFraction(job) + PhaseFraction(job.reduce)) / 3;
@@ -122,8 +116,7 @@ void TopScreen::OnSilence(Now now) {
 // ---- what the user does -------------------------------------------------------------------------
 
 size_t TopScreen::SelectedRow() const {
-  const auto found = std::find_if(jobs_.begin(), jobs_.end(),
-                                  [&](const wire::JobView& job) { return job.id == selected_; });
+  const auto found = std::ranges::find(jobs_, selected_, &wire::JobView::id);
   return found == jobs_.end() ? 0 : static_cast<size_t>(found - jobs_.begin());
 }
 

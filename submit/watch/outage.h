@@ -59,7 +59,7 @@ inline Result<Duration> OutageTimeout(const Settings& settings) {
 // "mrsubmit: coordinator tcp://… does not answer; retrying (2m 0s so far)", or with the
 // coordinator's own text if it answered that it is unavailable.
 inline std::string OutageText(const std::string& endpoint, const Error& error, Duration lasted) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(lasted).count();
+  const auto ms = ToMs(lasted);
   const std::string what = error.code == ErrorCode::kUnavailable
                                ? error.text
                                : StrCat("coordinator ", endpoint, " does not answer");

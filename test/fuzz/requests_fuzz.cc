@@ -14,6 +14,7 @@
 #include "common/wire/codec.h"
 #include "coordinator/core/requests/permit.h"
 #include "test/fuzz/fuzz.h"
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::fuzz {

@@ -3,6 +3,7 @@
 #include "common/base/logging.h"
 #include "coordinator/core/coordinator_core.h"
 #include "test/fuzz/fuzz.h"
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::fuzz {

@@ -20,6 +20,7 @@
 #include "common/base/open_files.h"
 #include "common/base/output.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/daemon/daemon_options.h"
 #include "common/daemon/process.h"
 #include "common/daemon/service_notify.h"
@@ -70,8 +71,7 @@ struct Scratch {
 };
 
 Result<std::string> PrivateScratch(Spawner& spawner) {
-  const char* temporary = std::getenv("TMPDIR");
-  const std::string base = temporary != nullptr && *temporary != '\0' ? temporary : "/var/tmp";
+  const std::string base = VariableOr("TMPDIR", "/var/tmp");
   MR_ASSIGN_OR_RETURN(std::string root, CreateTemporaryDirectory(JoinPath(base, "mrworker-")));
   MR_RETURN_IF_ERROR(spawner.RemoveAtEnd(root));
   return AbsolutePath(root);

@@ -9,6 +9,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/io/env.h"
 #include "common/net/credentials.h"
 #include "worker/plugin/sanitizer.h"
@@ -25,16 +26,11 @@ void LetUsersIn(const std::vector<ScratchDisks::Disk>& disks) {
   }
 }
 
-std::string Variable(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 // Where FindS3Keys() may find this worker's credentials for S3.
 std::vector<std::string> S3KeyFiles() {
-  const std::string home = Variable("HOME");
-  return {home.empty() ? "" : JoinPath(home, ".aws"), Variable("AWS_SHARED_CREDENTIALS_FILE"),
-          Variable("AWS_CONFIG_FILE"), Variable("AWS_WEB_IDENTITY_TOKEN_FILE")};
+  const std::string home = VariableOr("HOME");
+  return {home.empty() ? "" : JoinPath(home, ".aws"), VariableOr("AWS_SHARED_CREDENTIALS_FILE"),
+          VariableOr("AWS_CONFIG_FILE"), VariableOr("AWS_WEB_IDENTITY_TOKEN_FILE")};
 }
 
 }  // namespace

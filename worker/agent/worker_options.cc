@@ -169,8 +169,7 @@ Result<uint32_t> ParseSlots(const std::string& text) {
     return static_cast<uint32_t>(std::max(1, CPU_COUNT(&allowed)));
   }
   uint32_t slots = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), slots);
-  if (error != std::errc() || end != text.data() + text.size() || slots == 0 || slots > kMaxSlots) {
+  if (!ParseWhole(text, slots) || slots == 0 || slots > kMaxSlots) {
     return Wrong(StrCat("--slots '", text, "' is neither auto nor a number from 1 to ", kMaxSlots));
   }
   return slots;
@@ -179,8 +178,7 @@ Result<uint32_t> ParseSlots(const std::string& text) {
 Result<uint64_t> ParseShare(const std::string& option, const std::string& text, uint64_t whole) {
   if (text.ends_with('%')) {
     double percent = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size() - 1, percent);
-    if (error != std::errc() || end != text.data() + text.size() - 1 ||
+    if (!ParseWhole(text.substr(0, text.size() - 1), percent) ||
         !(percent >= 0 && percent <= 100)) {
       return Wrong(StrCat(option, " '", text, "' is not a share from 0% to 100%"));
     }

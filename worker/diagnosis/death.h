@@ -28,7 +28,6 @@ struct DeathReport {
   uint32_t phase = 0;        // MR_PHASE_*: whose code was running
   bool handler_ran = false;  // crash_signal and fault_address are known
   int crash_signal = 0;
-  int crash_code = 0;  // si_code
   uint64_t fault_address = 0;
   uint32_t fault_access = 0;         // BlackBox::Access
   uint64_t used_up_stack_bytes = 0;  // the stack's size, if it overflowed

@@ -102,7 +102,6 @@ DeathReport ExamineDeath(const BlackBox& box, int wait_status, std::string_view 
   death.phase = box.where.phase;
   death.handler_ran = box.death.load() == BlackBox::kSignal;
   death.crash_signal = box.signal_number;
-  death.crash_code = box.signal_code;
   death.fault_address = box.fault_address;
   death.fault_access = box.fault_access;
   death.used_up_stack_bytes = box.used_up_stack_bytes;

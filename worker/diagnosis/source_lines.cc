@@ -13,6 +13,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/strings.h"
 #include "worker/plugin/elf_file.h"
 #include "worker/process/start_program.h"
@@ -25,24 +26,19 @@ constexpr uint64_t kProgramMemoryMax = uint64_t{2} << 30;
 constexpr size_t kProgramOutputMax = 64 << 10;
 
 // Starts the program `arguments` with its output in a new pipe. Returns the process id, or -1.
-int StartWithPipe(std::vector<std::string> arguments, int* output) {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return -1;
+int StartWithPipe(std::vector<std::string> arguments, Pipe& output) {
+  if (!output.Open()) return -1;
   // Do not pass on this process's environment: it may ask for downloads of debug information.
   char* environment[] = {const_cast<char*>("LC_ALL=C"), nullptr};
   ProgramStart start;
   start.arguments = std::move(arguments);
   start.environment = environment;
-  start.output = ends[1];
+  start.output = output.write.get();
   const int pid = StartProgram(start);
-  ::close(ends[1]);
-  if (pid < 0) {
-    ::close(ends[0]);
-    return -1;
-  }
+  output.write.Close();
+  if (pid < 0) return -1;
   const rlimit memory{kProgramMemoryMax, kProgramMemoryMax};
   ::prlimit(pid, RLIMIT_AS, &memory, nullptr);
-  *output = ends[0];
   return pid;
 }
 
@@ -113,11 +109,11 @@ std::vector<SourceLine> SourceLines(Env& env, const std::string& module,
     arguments.push_back(StrCat(
         "0x", std::string(digits, std::to_chars(digits, digits + sizeof digits, address, 16).ptr)));
   }
-  int output = -1;
-  const int pid = StartWithPipe(std::move(arguments), &output);
+  Pipe output;
+  const int pid = StartWithPipe(std::move(arguments), output);
   if (pid < 0) return lines;
-  const std::string text = ReadUntilDeadline(output);
-  ::close(output);
+  const std::string text = ReadUntilDeadline(output.read.get());
+  output.read.Close();
   ::kill(pid, SIGKILL);  // it has closed its output, or its time is up
   while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
   }

@@ -10,7 +10,6 @@ namespace {
 // Memory needed besides the collector: the input's buffer and batch, the window, a run's blocks and
 // compressor, and library code that an idle task has not touched yet.
 constexpr uint64_t kFixedBytes = 3u << 20;
-constexpr uint64_t kCursorBytes = 2 * (kBlockTargetBytes + kBlockHeaderBytes);
 constexpr uint32_t kFanInMax = 128;  // bounds the number of open files
 
 }  // namespace

@@ -13,18 +13,6 @@
 namespace mr::worker {
 namespace {
 
-std::string_view Extension(wire::Compression compression) {
-  switch (compression) {
-    case wire::Compression::kGzip:
-    case wire::Compression::kBgzf:
-      return ".gz";
-    case wire::Compression::kZstd:
-      return ".zst";
-    default:
-      return "";
-  }
-}
-
 bool IsNameByte(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
          c == '.';
@@ -96,15 +84,6 @@ std::string OutputLayout::AttemptDirectory(const AttemptId& attempt) const {
 
 std::string AttemptName(const AttemptId& attempt) {
   return StrCat(ToString(attempt), "@", attempt.epoch);
-}
-
-std::string OutputFileName(std::string_view output, const TaskId& task,
-                           wire::Compression compression) {
-  DCHECK(task.phase != Phase::kFinish) << ToString(task) << " writes no records";
-  char suffix[24];
-  std::snprintf(suffix, sizeof suffix, "-%c-%05u", task.phase == Phase::kMap ? 'm' : 'r',
-                task.index);
-  return StrCat(output, suffix, Extension(compression));
 }
 
 Status CheckOutputName(std::string_view name) {

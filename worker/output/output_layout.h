@@ -51,9 +51,6 @@ inline constexpr char kNewDirectory[] = "new";
 inline constexpr char kIncomingDirectory[] = "incoming";
 inline constexpr char kDiscardedDirectory[] = "discarded";
 
-// "part-r-00003", "errors-m-00120.gz".
-std::string OutputFileName(std::string_view output, const TaskId& task,
-                           wire::Compression compression);
 // Checks whether a plugin may use `name`: letters, digits, '_' and '.', not starting with '.' or
 // '_', and not "part".
 Status CheckOutputName(std::string_view name);

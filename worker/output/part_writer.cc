@@ -4,6 +4,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/wire/output_name.h"
 #include "worker/output/output_layout.h"
 
 namespace mr::worker {
@@ -34,7 +35,8 @@ Result<OutputWriter::File*> PartWriter::Named(std::string_view name) {
 }
 
 Result<PartFile*> PartWriter::AddFile(std::string_view output, size_t buffer_bytes) {
-  std::string name = OutputFileName(output, attempt_.task, compression_);
+  DCHECK(attempt_.task.phase != Phase::kFinish) << ToString(attempt_.task) << " writes no records";
+  std::string name = wire::OutputFileName(output, attempt_.task, compression_);
   MR_ASSIGN_OR_RETURN(auto compressor, MakeCompressor(compression_));
   MR_ASSIGN_OR_RETURN(auto file, CreateFile(name));
   files_.push_back(std::make_unique<PartFile>(std::move(name), buffer_bytes, std::move(file),

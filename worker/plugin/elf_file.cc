@@ -126,8 +126,7 @@ Status ElfFile::ReadSections(size_t count, size_t names_index) {
     const uint64_t size = raw->sh_type == SHT_NOBITS || raw->sh_type == SHT_NULL ? 0 : raw->sh_size;
     if (size != 0 && (size > stat.size_bytes || raw->sh_offset > stat.size_bytes - size))
       return Damaged("a section is cut off");
-    sections_.push_back(
-        {"", raw->sh_type, raw->sh_link, raw->sh_info, raw->sh_offset, size, raw->sh_entsize});
+    sections_.push_back({"", raw->sh_type, raw->sh_link, raw->sh_offset, size});
   }
   const Result<Table> names = ReadTable(names_index, names_index);
   if (!names) return Damaged("no section names");

@@ -28,10 +28,8 @@ class ElfFile {
     std::string name;
     uint32_t type = 0;
     uint32_t link = 0;
-    uint32_t info = 0;
     uint64_t offset = 0;
     uint64_t size = 0;  // 0 for sections without bytes in the file
-    uint64_t entry_size = 0;
   };
   struct VersionNeed {
     std::string library;                // "libc.so.6"

@@ -10,6 +10,7 @@
 
 #include "common/abi/mr_abi.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "worker/plugin/elf_file.h"
 
 namespace mr::worker {
@@ -99,8 +100,7 @@ Status PreloadSanitizers(Env& env, const std::string& plugin, char* const* argum
   if (!elf) return {};  // the plugin gate says what is wrong
   std::vector<std::string> runtimes = NeededSanitizers(*elf);
   if (runtimes.empty()) return {};
-  const char* preloaded = std::getenv(kPreload);
-  const std::string before = preloaded == nullptr ? "" : preloaded;
+  const std::string before = VariableOr(kPreload);
   if (before.find(runtimes.front()) != std::string::npos) {
     RestorePreload(before);
     const uint32_t flag = RuntimeNamed(runtimes.front())->flag;

@@ -25,10 +25,6 @@ struct BoardHeader {
 
 }  // namespace
 
-KeyBoard::~KeyBoard() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-}
-
 Result<KeyBoard> KeyBoard::Make() {
   KeyBoard board(::memfd_create("mr-keys", MFD_CLOEXEC));
   if (board.empty()) return FailErrno(errno, "cannot make memory for a task's credentials");
@@ -41,7 +37,7 @@ Status KeyBoard::Write(const wire::S3KeyRing& ring) {
   std::string bytes(sizeof header, '\0');
   std::memcpy(bytes.data(), &header, sizeof header);
   bytes += keys;
-  const ssize_t put = ::pwrite(descriptor_, bytes.data(), bytes.size(), 0);
+  const ssize_t put = ::pwrite(descriptor_.get(), bytes.data(), bytes.size(), 0);
   if (put == static_cast<ssize_t>(bytes.size())) return {};
   return FailErrno(put < 0 ? errno : ENOSPC, "cannot pass on credentials to a task");
 }
@@ -49,7 +45,7 @@ Status KeyBoard::Write(const wire::S3KeyRing& ring) {
 Result<wire::S3KeyRing> KeyBoard::Read() const {
   std::string bytes(kBytesMax, '\0');
   for (int i = 0; i < kTriesMax; ++i) {
-    const ssize_t got = ::pread(descriptor_, bytes.data(), bytes.size(), 0);
+    const ssize_t got = ::pread(descriptor_.get(), bytes.data(), bytes.size(), 0);
     if (got < 0) return FailErrno(errno, "cannot read the worker's credentials");
     BoardHeader header;
     if (static_cast<size_t>(got) < sizeof header) break;
@@ -70,8 +66,7 @@ Result<wire::S3Keys> KeyBoard::Find(const std::string& profile) const {
 }
 
 Result<wire::S3Keys> FindKeys(const wire::S3KeyRing& ring, const std::string& profile) {
-  const auto keys = std::find_if(ring.keys.begin(), ring.keys.end(),
-                                 [&](const wire::S3Keys& each) { return each.profile == profile; });
+  const auto keys = std::ranges::find(ring.keys, profile, &wire::S3Keys::profile);
   if (keys != ring.keys.end() && !keys->access_key_id.empty()) return *keys;
   return Fail(ErrorCode::kPermission, keys == ring.keys.end()
                                           ? "this worker has not passed on its credentials for S3"

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/result.h"
 #include "common/wire/store.h"
 
@@ -18,15 +19,9 @@ class KeyBoard {
   static Result<KeyBoard> Make();
   // Takes over the descriptor that has come with a wire::RunAttempt. -1: there are no credentials.
   explicit KeyBoard(int descriptor = -1) : descriptor_(descriptor) {}
-  ~KeyBoard();
-  KeyBoard(KeyBoard&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
-  KeyBoard& operator=(KeyBoard&& other) noexcept {
-    std::swap(descriptor_, other.descriptor_);
-    return *this;
-  }
 
-  bool empty() const { return descriptor_ < 0; }
-  int descriptor() const { return descriptor_; }
+  bool empty() const { return descriptor_.get() < 0; }
+  int descriptor() const { return descriptor_.get(); }
 
   // Replaces the credentials.
   Status Write(const wire::S3KeyRing& ring);
@@ -36,7 +31,7 @@ class KeyBoard {
   Result<wire::S3Keys> Find(const std::string& profile) const;
 
  private:
-  int descriptor_;
+  Descriptor descriptor_;
 };
 
 // The credentials of a profile. Errors: kPermission, with the reason, if the worker has none.

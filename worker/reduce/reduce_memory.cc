@@ -11,7 +11,6 @@ namespace {
 // Memory that every reduce needs besides segments and cursors: the buffers of output and scratch
 // run, and library code that an idle task has not touched yet.
 constexpr uint64_t kReduceFixedBytes = 3u << 20;
-constexpr uint64_t kReduceCursorBytes = 2 * (kBlockTargetBytes + kBlockHeaderBytes);
 constexpr uint32_t kParallelMax = 4;       // more do not make one reduce faster
 constexpr uint32_t kReduceFanInMax = 256;  // open files: a task may have 1024
 
@@ -30,7 +29,7 @@ uint32_t ReduceMemory::FanIn(const std::vector<Segment>& segments) const {
   uint64_t held = 0;
   for (const Segment& segment : segments) held += segment.memory.size();
   const uint64_t left = usable > held ? usable - held : 0;
-  return static_cast<uint32_t>(std::clamp<uint64_t>(left / kReduceCursorBytes, 2, kReduceFanInMax));
+  return static_cast<uint32_t>(std::clamp<uint64_t>(left / kCursorBytes, 2, kReduceFanInMax));
 }
 
 }  // namespace mr::worker

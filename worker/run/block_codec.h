@@ -14,7 +14,9 @@ namespace mr::worker {
 
 inline constexpr size_t kBlockHeaderBytes = 40;
 inline constexpr size_t kBlockTargetBytes = 128u << 10;  // of records, before compression
-inline constexpr size_t kMaxBlockBytes = 1u << 30;       // a block of one huge record
+// The memory that a merge needs for each of its inputs.
+inline constexpr uint64_t kCursorBytes = 2 * (kBlockTargetBytes + kBlockHeaderBytes);
+inline constexpr size_t kMaxBlockBytes = 1u << 30;  // a block of one huge record
 
 // The codec for runs that stay on their task's disk. kAuto leaves them uncompressed, because
 // compression takes longer than writing the extra bytes.

@@ -5,15 +5,14 @@
 
 #include <cerrno>
 
+#include "common/base/descriptor.h"
+
 namespace mr::worker {
 
 Status TellKernel(const std::string& path, const std::string& text) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
-  if (file < 0) return FailErrno(errno, path);
-  const ssize_t written = ::write(file, text.data(), text.size());
-  const int error = errno;
-  ::close(file);
-  if (written < 0) return FailErrno(error, path);
+  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  if (file.get() < 0 || ::write(file.get(), text.data(), text.size()) < 0)
+    return FailErrno(errno, path);
   return {};
 }
 

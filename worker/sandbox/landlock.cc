@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdint>
 
+#include "common/base/descriptor.h"
 #include "common/base/strings.h"
 
 namespace mr::worker {
@@ -33,13 +34,11 @@ constexpr int kFirstUsefulVersion = 2;
 
 // A rule set must restrict something. This one handles two rights and then allows both everywhere.
 Status AllowEverywhere(int ruleset, uint64_t rights) {
-  const int root = ::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC);
-  if (root < 0) return FailErrno(errno, "cannot open /");
-  const RuleBeneath rule{rights, root};
+  const Descriptor root(::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (root.get() < 0) return FailErrno(errno, "cannot open /");
+  const RuleBeneath rule{rights, root.get()};
   const long added = ::syscall(SYS_landlock_add_rule, ruleset, kRuleBeneath, &rule, 0);
-  const int error = errno;
-  ::close(root);
-  if (added != 0) return FailErrno(error, "landlock_add_rule");
+  if (added != 0) return FailErrno(errno, "landlock_add_rule");
   return {};
 }
 
@@ -65,12 +64,10 @@ Status EnterOwnDomain(int version) {
                                                       ", and ", kFirstUsefulVersion, " is needed"));
   constexpr uint64_t kRights = kMakeCharacterDevice | kMoveToOtherDirectory;
   const Ruleset wanted{kRights, 0, version >= kSignalScope ? kAbstractSockets | kSignals : 0};
-  const int ruleset =
-      static_cast<int>(::syscall(SYS_landlock_create_ruleset, &wanted, sizeof wanted, 0));
-  if (ruleset < 0) return FailErrno(errno, "landlock_create_ruleset");
-  const Status restricted = Restrict(ruleset, kRights);
-  ::close(ruleset);
-  return restricted;
+  const Descriptor ruleset(
+      static_cast<int>(::syscall(SYS_landlock_create_ruleset, &wanted, sizeof wanted, 0)));
+  if (ruleset.get() < 0) return FailErrno(errno, "landlock_create_ruleset");
+  return Restrict(ruleset.get(), kRights);
 }
 
 }  // namespace mr::worker

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/strings.h"
 #include "worker/sandbox/capabilities.h"
 #include "worker/sandbox/hidden_files.h"
@@ -168,15 +169,12 @@ std::string LackingForFull(const wire::Sandbox& found) {
 
 Result<SandboxTrial> SandboxTrial::Start(wire::SandboxLevel level,
                                          const std::vector<std::string>& hidden, bool as_other) {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return FailErrno(errno, "cannot try the sandbox");
+  Pipe answer;
+  if (!answer.Open()) return FailErrno(errno, "cannot try the sandbox");
   const int child = ::fork();
-  if (child == 0) Try(ends[1], level, hidden, as_other);
-  const int error = errno;
-  ::close(ends[1]);
-  if (child > 0) return SandboxTrial(level, child, ends[0]);
-  ::close(ends[0]);
-  return FailErrno(error, "cannot try the sandbox");
+  if (child == 0) Try(answer.write.get(), level, hidden, as_other);
+  if (child < 0) return FailErrno(errno, "cannot try the sandbox");
+  return SandboxTrial(level, child, answer.read.Release());
 }
 
 SandboxTrial::SandboxTrial(SandboxTrial&& other) noexcept

@@ -17,10 +17,7 @@ constexpr int kMovesPerStep = 16;  // then other servers have their turn
 constexpr size_t kReceiveBytes = 1u << 20;
 
 std::string Seconds(Duration duration) {
-  return StrCat(
-      static_cast<double>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) /
-          1000,
-      " s");
+  return StrCat(static_cast<double>(ToMs(duration)) / 1000, " s");
 }
 
 Result<std::unique_ptr<net::ByteStream>> OpenStream(const net::Endpoint& endpoint,

@@ -94,8 +94,7 @@ ServerAddress ParseServerAddress(std::string_view text) {
   ServerAddress address{0, std::string(text)};
   if (text.size() <= kServerDigits || text[kServerDigits] != '@') return address;
   uint64_t server = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + kServerDigits, server, 16);
-  if (error != std::errc() || end != text.data() + kServerDigits) return address;
+  if (!ParseWhole(text.substr(0, kServerDigits), server, 16)) return address;
   return {server, std::string(text.substr(kServerDigits + 1))};
 }
 

@@ -34,7 +34,7 @@ class StageClock {
   wire::StageTimes Times() const {
     wire::StageTimes times;
     for (size_t i = 0; i < sums_.size(); ++i) {
-      const int64_t ms = std::chrono::duration_cast<std::chrono::milliseconds>(sums_[i]).count();
+      const int64_t ms = ToMs(sums_[i]);
       times.*wire::kStages[i].ms =
           static_cast<uint32_t>(std::min<int64_t>(ms, std::numeric_limits<uint32_t>::max()));
     }

@@ -32,9 +32,7 @@ Result<Address> ParseAddress(const std::string& text, const std::string& option)
     address.host = text.substr(0, colon);
     if (address.host.starts_with('[') && address.host.ends_with(']'))
       address.host = address.host.substr(1, address.host.size() - 2);
-    const char* end = text.data() + text.size();
-    const auto [rest, error] = std::from_chars(text.data() + colon + 1, end, address.port);
-    const bool is_port = error == std::errc() && rest == end;
+    const bool is_port = ParseWhole(text.substr(colon + 1), address.port);
     if (is_port && address.port >= 0 && address.port <= 65535 && !address.host.empty())
       return address;
   }

@@ -124,8 +124,7 @@ std::string OneLine(std::string value) {
 }  // namespace
 
 std::string_view Request::Header(std::string_view name) const {
-  const auto found = std::find_if(fields.begin(), fields.end(),
-                                  [name](const Field& field) { return field.name == name; });
+  const auto found = std::ranges::find(fields, name, &Field::name);
   return found == fields.end() ? std::string_view() : std::string_view(found->value);
 }
 

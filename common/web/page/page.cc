@@ -22,8 +22,7 @@ constexpr std::string_view kReportPolicy =
 
 std::string_view TextOf(std::string_view name) {
   const std::span<const EmbeddedFile> all = Sources();
-  const auto found = std::find_if(all.begin(), all.end(),
-                                  [&](const EmbeddedFile& each) { return each.path == name; });
+  const auto found = std::ranges::find(all, name, &EmbeddedFile::path);
   return found == all.end() ? std::string_view() : found->text;
 }
 

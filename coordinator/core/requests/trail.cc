@@ -82,8 +82,7 @@ bool IsForbidden(ErrorCode code) {
 }
 
 void AddRequest(const RequestReceived& event, Actions& actions) {
-  const auto reply = std::find_if(actions.replies.begin(), actions.replies.end(),
-                                  [&](const Reply& each) { return each.token == event.token; });
+  const auto reply = std::ranges::find(actions.replies, event.token, &Reply::token);
   if (reply == actions.replies.end()) return;  // it is held
   const wire::ResponseBody& answer = reply->response.body;
   const auto* error = std::get_if<wire::ErrorResponse>(&answer);

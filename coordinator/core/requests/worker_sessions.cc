@@ -22,7 +22,7 @@ constexpr uint32_t kAbsentReports = 2;
 
 // Durations that do not fit (above 49 days) are clamped.
 uint32_t WholeMilliseconds(Duration duration) {
-  const int64_t count = std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
+  const int64_t count = ToMs(duration);
   return static_cast<uint32_t>(std::clamp<int64_t>(count, 0, std::numeric_limits<uint32_t>::max()));
 }
 

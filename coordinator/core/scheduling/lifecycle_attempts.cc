@@ -78,7 +78,7 @@ wire::AttemptTimes OnOurClock(wire::AttemptTimes times, Attempt& attempt, int64_
 
 // How long the attempt ran, but at most `limit`: its worker may say anything.
 Duration TookUpTo(Duration limit, const wire::AttemptTimes& times) {
-  const int64_t limit_ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
+  const int64_t limit_ms = ToMs(limit);
   if (times.started_unix_ms < 0 || times.ended_unix_ms <= times.started_unix_ms) return {};
   return std::chrono::milliseconds(std::min(limit_ms, times.ended_unix_ms - times.started_unix_ms));
 }
@@ -106,7 +106,7 @@ bool Fits(const JobEntry& job, const TaskId& task, const wire::AttemptResult& re
 }  // namespace
 
 void Lifecycle::OnBegun(Worker& worker, const AttemptId& id, Duration ago) {
-  const int64_t ago_ms = std::chrono::duration_cast<std::chrono::milliseconds>(ago).count();
+  const int64_t ago_ms = ToMs(ago);
   JobRun& run = core_.RunOf(id.task.job);
   run.pool.Begin(id, {core_.now.mono - ago, core_.now.unix_ms - ago_ms});
   CHECK_GT(worker.queued, 0u) << ToString(id) << " was not queued on " << worker.info.name;

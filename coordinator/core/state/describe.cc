@@ -255,11 +255,4 @@ std::string Brief(const wire::TaskView& task) {
   return text;
 }
 
-std::string DescribeFailure(const wire::Failure& failure) {
-  if (failure.type.empty()) return failure.message;
-  if (failure.message.empty()) return failure.type;
-  if (failure.message.starts_with(failure.type)) return failure.message;  // "SIGSEGV, access to …"
-  return StrCat(failure.type, ": ", failure.message);
-}
-
 }  // namespace mr::coordinator

@@ -14,7 +14,4 @@ std::string Brief(const wire::JobView& job);        // "j1 running: map 1/2 (1 r
 std::string Brief(const wire::TaskView& task);  // "j1-m0 completed: .0 aborted w1 (worker w1 was
                                                 // lost), .1 completed w2"
 
-// "std::invalid_argument: not a number: 'n/a'"; for an attempt's line in a table.
-std::string DescribeFailure(const wire::Failure& failure);
-
 }  // namespace mr::coordinator

@@ -53,9 +53,8 @@ using Kinds = std::map<std::tuple<wire::FailureCause, std::string_view, std::str
 // How long the attempt has worked until `end_unix_ms`. A reduce may start early and then waits for
 // the last maps, which does not count.
 int64_t WorkedMs(const Attempt& attempt, int64_t end_unix_ms) {
-  const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(attempt.able_since -
-                                                                            attempt.assigned_at);
-  return end_unix_ms - attempt.started_unix_ms - std::max<int64_t>(waited.count(), 0);
+  const auto waited = ToMs(attempt.able_since - attempt.assigned_at);
+  return end_unix_ms - attempt.started_unix_ms - std::max<int64_t>(waited, 0);
 }
 
 Look LookAt(const JobEntry& job, const JobRun& run, Phase phase, Kinds& failures) {

@@ -185,7 +185,7 @@ wire::JobState StateOf(const JobEntry& job, const JobRun& run) {
 int64_t KeptUntil(const CoreContext& core, const JobEntry& job) {
   if (job.stage != JobStage::kEnded || job.success) return 0;
   const Duration left = core.history.EndOf(job.id) + core.options.keep_failed - core.now.mono;
-  return core.now.unix_ms + std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
+  return core.now.unix_ms + ToMs(left);
 }
 
 wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full) {

@@ -15,48 +15,34 @@ constexpr std::string_view kListType = "list:";
 constexpr std::string_view kEnumType = "enum:";
 constexpr double kMaxNumber = 9.2e18;  // of a size in bytes, or a duration in milliseconds
 
-template <class T>
-bool IsNumber(std::string_view text) {
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 // The number of bits in "int" or "uint16": 64 if none is given, 0 if `type` is not a `name` type.
 int BitsOf(std::string_view type, std::string_view name) {
   if (!type.starts_with(name)) return 0;
   type.remove_prefix(name.size());
   int bits = 64;
-  if (!type.empty() && !IsNumber<int>(type)) return 0;
-  std::from_chars(type.data(), type.data() + type.size(), bits);
+  if (!type.empty() && !ParseWhole(type, bits)) return 0;
   return bits >= 8 && bits <= 64 ? bits : 0;
 }
 
 std::string WantedInteger(std::string_view value, int bits) {
   int64_t number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
   const int64_t max = std::numeric_limits<int64_t>::max() >> (64 - bits);
-  if (error == std::errc() && end == value.data() + value.size() && number <= max &&
-      number >= -max - 1)
-    return "";
+  if (ParseWhole(value, number) && number <= max && number >= -max - 1) return "";
   return bits == 64 ? "a whole number, for instance 3"
                     : StrCat("a whole number from ", -max - 1, " to ", max);
 }
 
 std::string WantedUnsigned(std::string_view value, int bits) {
   uint64_t number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
   const uint64_t max = std::numeric_limits<uint64_t>::max() >> (64 - bits);
-  if (error == std::errc() && end == value.data() + value.size() && number <= max) return "";
+  if (ParseWhole(value, number) && number <= max) return "";
   return bits == 64 ? "a whole number of 0 or more, for instance 3"
                     : StrCat("a whole number from 0 to ", max);
 }
 
 // Removes the number in front of a unit from `text`.
 bool TakeAmount(std::string_view& text, double& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  return error == std::errc() && number >= 0;
+  return TakeNumber(text, number) && number >= 0;
 }
 
 bool IsSize(std::string_view text) {
@@ -112,8 +98,8 @@ std::string WantedForm(std::string_view type, std::string_view value) {
   }
   if (const int bits = BitsOf(type, "int"); bits > 0) return WantedInteger(value, bits);
   if (const int bits = BitsOf(type, "uint"); bits > 0) return WantedUnsigned(value, bits);
-  if (type == "float32" && !IsNumber<float>(value)) return "a number, for instance 0.5";
-  if (type == "float" && !IsNumber<double>(value)) return "a number, for instance 0.5";
+  if (type == "float32" && !ParseAs<float>(value)) return "a number, for instance 0.5";
+  if (type == "float" && !ParseAs<double>(value)) return "a number, for instance 0.5";
   if (type == "bool" && !IsBool(value)) return "true or false";
   if (type == "bytes" && !IsSize(value)) return "a size, for instance 64MiB";
   if (type == "duration" && !IsDuration(value)) return "a duration, for instance 250ms or 10s";

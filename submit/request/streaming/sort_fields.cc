@@ -15,20 +15,17 @@ struct Field {
 };
 
 // Takes a number from the front. 0 if there is none.
-uint32_t TakeNumber(std::string_view& text) {
+uint32_t TakeNumberOrZero(std::string_view& text) {
   uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc()) return 0;
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  return number;
+  return TakeNumber(text, number) ? number : 0;
 }
 
 // "2,2nr"; false if it is malformed.
 bool ReadField(std::string_view word, Field& field) {
-  field.first = TakeNumber(word);
+  field.first = TakeNumberOrZero(word);
   if (word.starts_with(',')) {
     word.remove_prefix(1);
-    field.last = TakeNumber(word);
+    field.last = TakeNumberOrZero(word);
     if (field.last < field.first) return false;
   }
   field.letters = word;

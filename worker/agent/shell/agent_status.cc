@@ -37,9 +37,7 @@ WorkerStatus Agent::MakeStatus() const {
   status.registered = core_.registered();
   status.takes_work = core_.takes_work();
   status.disk_silent = core_.scratch_silent();
-  status.chore_ms =
-      std::chrono::duration_cast<std::chrono::milliseconds>(chores_->BusyFor(Chores::kScratch))
-          .count();
+  status.chore_ms = ToMs(chores_->BusyFor(Chores::kScratch));
   status.slots = settings_.core.slots;
   for (const ScratchDisks::Disk& disk : scratch_.disks())
     status.scratch.push_back({disk.root, disk.free_bytes, disk.reserve_bytes, disk.usable});

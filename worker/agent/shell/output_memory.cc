@@ -12,6 +12,8 @@
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "worker/agent/shell/scratch.h"
+#include "worker/agent/shell/task_memory.h"
+#include "worker/sandbox/kernel_file.h"
 #include "worker/sandbox/task_groups.h"
 #include "worker/shuffle/run_files.h"
 
@@ -24,20 +26,6 @@ constexpr double kShortStalledPercent = 10;  // and when processes wait for it t
 constexpr uint64_t kMoveBytes = 256u << 20;
 constexpr size_t kCopyBytes = 1u << 20;
 constexpr uint64_t kSmallestSize = 4096;  // of a file system in memory
-
-uint64_t KibibytesOrZero(std::string_view text, std::string_view name) {
-  const size_t at = text.find(name);
-  if (at == std::string_view::npos) return 0;
-  return std::strtoull(std::string(text.substr(at + name.size(), 32)).c_str(), nullptr, 10);
-}
-
-// Such files have no size. Empty if this kernel lacks it.
-std::string ReadKernelFile(const std::string& path) {
-  std::string text(4096, '\0');
-  const auto file = PosixEnv().OpenForRead(path);
-  text.resize(file ? (*file)->ReadAt(0, text).value_or(0) : 0);
-  return text;
-}
 
 Status Copy(const ReadableFile& from, WritableFile& to) {
   std::string buffer(kCopyBytes, '\0');
@@ -53,8 +41,8 @@ Status Copy(const ReadableFile& from, WritableFile& to) {
 // "some avg10=0.62 avg60=0.22 avg300=0.10 total=1212874"; see Documentation/accounting/psi.rst in
 // the sources of Linux.
 HostMemory ParseMemoryInfo(std::string_view info, std::string_view pressure) {
-  HostMemory host{KibibytesOrZero(info, "MemTotal:") * 1024,
-                  KibibytesOrZero(info, "MemAvailable:") * 1024};
+  HostMemory host{KibibytesIn(info, "MemTotal:").value_or(0) * 1024,
+                  KibibytesIn(info, "MemAvailable:").value_or(0) * 1024};
   constexpr std::string_view kStalled = "some avg10=";
   if (pressure.starts_with(kStalled)) {
     std::from_chars(pressure.data() + kStalled.size(), pressure.data() + pressure.size(),
@@ -101,8 +89,7 @@ OutputMemory::OutputMemory(const AgentLoop& loop, Env& env, Spawner& spawner,
 void OutputMemory::Observe() {
   if (!is_there() || std::exchange(observes_, true)) return;
   chores_.Add([this]() -> Chores::Sequel {
-    const HostMemory host =
-        ParseMemoryInfo(ReadKernelFile("/proc/meminfo"), ReadKernelFile(pressure_file_));
+    const HostMemory host = ParseMemoryInfo(AskKernel("/proc/meminfo"), AskKernel(pressure_file_));
     const SpaceInfo space = env_.Space(place_.here).value_or(SpaceInfo{});
     return [this, host, used = space.total_bytes - space.free_bytes] { OnObserved(host, used); };
   });

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/hash.h"
 #include "common/base/ids.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
@@ -18,9 +19,6 @@ tl::unexpected<Error> Reject(const std::string& text, std::string why) {
 bool IsInside(const std::string& path, const std::string& directory) {
   return path.starts_with(directory.ends_with('/') ? directory : directory + "/");
 }
-
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
-bool IsHexDigit(char c) { return IsDigit(c) || (c >= 'a' && c <= 'f'); }
 
 // "j42-00000000000000ab-m0.0@7.run", "…-m0.0@7", "…-workdir": the job, then an attempt or the job's
 // own folder.
@@ -37,8 +35,7 @@ bool IsPluginName(std::string_view name) {
   if (name.size() < kHashDigits) return false;
   const std::string_view hash = name.substr(0, kHashDigits);
   const std::string_view suffix = name.substr(kHashDigits);
-  return std::all_of(hash.begin(), hash.end(), IsHexDigit) &&
-         (suffix == ".so" || suffix == ".so.new" || suffix == ".so.damaged");
+  return IsSha256(hash) && (suffix == ".so" || suffix == ".so.new" || suffix == ".so.damaged");
 }
 
 }  // namespace

@@ -43,8 +43,7 @@ wire::SeenFile LookAt(Env& env, const wire::PathProbe& probe) {
   const Status works = TryToPublish(env, StrCat(probe.file, "-", RandomSeed()), *text);
   if (!works) seen.problem = works.error().text;
   const auto took = std::chrono::steady_clock::now() - begin;
-  seen.write_ms =
-      static_cast<uint32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(took).count());
+  seen.write_ms = static_cast<uint32_t>(ToMs(took));
   return seen;
 }
 

@@ -59,12 +59,6 @@ bool HoldsNamespace(int pid) {
          status.substr(ids + 1, status.find('\n', ids + 1) - ids - 1).ends_with("\t1");
 }
 
-std::optional<uint64_t> KibibytesIn(std::string_view text, std::string_view name) {
-  const size_t at = text.find(name);
-  if (at == std::string_view::npos) return std::nullopt;
-  return std::strtoull(std::string(text.substr(at + name.size(), 32)).c_str(), nullptr, 10);
-}
-
 }  // namespace
 
 Duration TimeToLimit(uint64_t used_bytes, uint64_t limit_bytes) {
@@ -72,6 +66,12 @@ Duration TimeToLimit(uint64_t used_bytes, uint64_t limit_bytes) {
   constexpr auto kMost = static_cast<uint64_t>(kLongestPause / std::chrono::milliseconds(1));
   return std::max<Duration>(std::chrono::milliseconds(std::min(room / kFillBytesPerMs, kMost)),
                             kShortestPause);
+}
+
+std::optional<uint64_t> KibibytesIn(std::string_view text, std::string_view name) {
+  const size_t at = text.find(name);
+  if (at == std::string_view::npos) return std::nullopt;
+  return std::strtoull(std::string(text.substr(at + name.size(), 32)).c_str(), nullptr, 10);
 }
 
 std::optional<MemoryUse> ParseRollup(std::string_view text) {

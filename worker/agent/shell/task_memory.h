@@ -54,4 +54,7 @@ class TaskMemory {
   std::map<uint64_t, Watched> watched_;
 };
 
+// The number after `name` in a file such as /proc/meminfo.
+std::optional<uint64_t> KibibytesIn(std::string_view text, std::string_view name);
+
 }  // namespace mr::worker

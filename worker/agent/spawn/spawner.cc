@@ -11,6 +11,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/base/descriptor.h"
 #include "common/base/strings.h"
 #include "worker/agent/spawn/spawner_process.h"
 
@@ -26,20 +27,15 @@ Result<Spawner> Spawner::Fork(const std::function<void()>& prepare, const TaskSt
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return FailErrno(errno, "cannot create the spawner's socket");
   }
+  Descriptor ours(ends[0]), theirs(ends[1]);
   const int pid = ::fork();
-  if (pid < 0) {
-    const int saved = errno;
-    ::close(ends[0]);
-    ::close(ends[1]);
-    return FailErrno(saved, "cannot fork the spawner");
-  }
+  if (pid < 0) return FailErrno(errno, "cannot fork the spawner");
   if (pid == 0) {
-    ::close(ends[0]);
+    ours.Close();
     if (prepare) prepare();
-    RunSpawner(ends[1], start);
+    RunSpawner(theirs.get(), start);
   }
-  ::close(ends[1]);
-  return Spawner(ends[0], pid);
+  return Spawner(ours.Release(), pid);
 }
 
 Spawner::Spawner(Spawner&& other) noexcept

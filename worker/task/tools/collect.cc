@@ -92,9 +92,7 @@ class Collector {
       return Fail(ErrorCode::kIo, std::move(failure.message));
     }
     for (const wire::MapOutput& source : sources) {
-      const auto found =
-          std::find_if(segments->begin(), segments->end(),
-                       [&](const Segment& segment) { return segment.source == source.attempt; });
+      const auto found = std::ranges::find(*segments, source.attempt, &Segment::source);
       const Status kept = Keep(source.attempt, found == segments->end() ? nullptr : &*found);
       if (!kept && kept.error().code != ErrorCode::kDataLoss) return Fail(kept.error());
       if (!kept) Miss({source}, FailureOf(kept.error()));

@@ -50,14 +50,6 @@ void Drain(const Pipe& pipe, size_t bytes_max, const std::function<void(std::str
   }
 }
 
-void WriteAll(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t count = ::write(descriptor, text.data(), text.size());
-    if (count < 0 && errno != EINTR) return;
-    if (count > 0) text.remove_prefix(static_cast<size_t>(count));
-  }
-}
-
 // The new process. Does not run the destructors of globals at its end: they would run once per
 // copy.
 [[noreturn]] void Work(const std::function<std::string(BlackBox&)>& work, BlackBox& box,

@@ -47,8 +47,7 @@ test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
 }
 
 uint64_t LineAt(const std::vector<test::Input>& inputs, const std::string& name, uint64_t offset) {
-  const auto input = std::find_if(inputs.begin(), inputs.end(),
-                                  [&](const test::Input& each) { return each.name == name; });
+  const auto input = std::ranges::find(inputs, name, &test::Input::name);
   if (input == inputs.end()) return 0;
   const auto begin = input->text.begin();
   return 1 +

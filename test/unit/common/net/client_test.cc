@@ -11,6 +11,7 @@
 #include "common/net/rendezvous.h"
 #include "common/wire/codec.h"
 #include "net_testing.h"
+#include "test/support/owner_keys.h"
 
 namespace {
 
@@ -256,7 +257,7 @@ struct KeyedServer {
     return rendezvous;
   }
   const KeyPair keys = *MakeKeyPair(), client = *MakeKeyPair();
-  NetContext context{Security{keys, "", KeyTable::OfOwner({client.public_key})}};
+  NetContext context{Security{keys, "", OwnerKeyTable({client.public_key})}};
   const ServerThread thread;
 };
 

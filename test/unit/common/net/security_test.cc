@@ -11,6 +11,7 @@
 #include "common/net/data_channel.h"
 #include "common/socket/handshakes.h"
 #include "net_testing.h"
+#include "test/support/owner_keys.h"
 
 namespace mr::net {
 namespace {
@@ -22,7 +23,7 @@ Security ClientOf(const KeyPair& own, const KeyPair& server) {
 TEST(Security, Curve_AllowedKeyComesIn) {
   const KeyPair server_keys = *MakeKeyPair();
   const KeyPair client_keys = *MakeKeyPair();
-  NetContext server_context(Security{server_keys, "", KeyTable::OfOwner({client_keys.public_key})});
+  NetContext server_context(Security{server_keys, "", OwnerKeyTable({client_keys.public_key})});
   NetContext client_context(ClientOf(client_keys, server_keys));
   auto server = MakeServer(server_context);
   auto channel = MakeChannel(client_context, server->endpoints().front());
@@ -57,8 +58,7 @@ void ExpectRefused(RequestServer& server, RequestChannel& channel, const Securit
 
 TEST(Security, Curve_UnknownKeyIsRefused) {
   const KeyPair server_keys = *MakeKeyPair();
-  NetContext server_context(
-      Security{server_keys, "", KeyTable::OfOwner({MakeKeyPair()->public_key})});
+  NetContext server_context(Security{server_keys, "", OwnerKeyTable({MakeKeyPair()->public_key})});
   NetContext client_context(ClientOf(*MakeKeyPair(), server_keys));
   auto server = MakeServer(server_context);
   auto channel = MakeChannel(client_context, server->endpoints().front());
@@ -178,7 +178,7 @@ TEST(Security, Curve_LimitsOfHandshakesEndWithThem) {
 TEST(Security, Curve_WrongServerKeyIsRefused) {
   const KeyPair client_keys = *MakeKeyPair();
   const KeyPair server_keys = *MakeKeyPair();
-  NetContext server_context(Security{server_keys, "", KeyTable::OfOwner({client_keys.public_key})});
+  NetContext server_context(Security{server_keys, "", OwnerKeyTable({client_keys.public_key})});
   NetContext client_context(ClientOf(client_keys, *MakeKeyPair()));
   auto server = MakeServer(server_context);
   auto channel = MakeChannel(client_context, server->endpoints().front());
@@ -191,7 +191,7 @@ TEST(Security, Curve_KeyBehindTheEndpointIsTaken_AndOneThatIsAllowedLater) {
   NetContext server_context(Security{server_keys, "", {}});
   NetContext client_context(Security{client_keys, "", {}});
   auto server = MakeServer(server_context);
-  server_context.SetKeys(Domain::kControl, KeyTable::OfOwner({client_keys.public_key}));
+  server_context.SetKeys(Domain::kControl, OwnerKeyTable({client_keys.public_key}));
   const std::string endpoint = server->endpoints().front();
   auto channel = MakeChannel(client_context, endpoint + "#" + server_keys.public_key);
 

@@ -15,6 +15,7 @@
 #include "coordinator/core/scheduling/lifecycle.h"
 #include "coordinator/core/scheduling/map_outputs.h"
 #include "coordinator/core/scheduling/scheduler.h"
+#include "test/support/manual_clock.h"
 
 namespace mr::coordinator::test {
 

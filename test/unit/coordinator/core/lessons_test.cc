@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::coordinator {

@@ -8,6 +8,7 @@
 
 #include "common/base/strings.h"
 #include "common/io/env.h"
+#include "test/support/owner_keys.h"
 
 namespace mr::coordinator {
 namespace {
@@ -29,7 +30,7 @@ class PeerLinksTest : public testing::Test {
   }
   Member Start(const Group& group, uint64_t node, const net::KeyPair& key) const {
     // As in a coordinator, whose clients may connect to its other ports.
-    const auto clients = net::KeyTable::OfOwner({client_.public_key});
+    const auto clients = net::OwnerKeyTable({client_.public_key});
     Member member{std::make_unique<net::NetContext>(net::Security{key, "", clients}), nullptr};
     auto links = PeerLinks::Open(*member.context, group, {node}, GroupId{}, DiskId{});
     EXPECT_TRUE(links.has_value()) << links.error().text;

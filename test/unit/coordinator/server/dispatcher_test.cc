@@ -8,6 +8,7 @@
 
 #include "common/wire/codec.h"
 #include "test/support/log_lines.h"
+#include "test/support/manual_clock.h"
 #include "test/support/memory_env.h"
 #include "test/unit/coordinator/support/memory_group.h"
 

@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
 #include "common/wire/request_size.h"
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/script.h"
 #include "test/unit/coordinator/support/watched_store.h"
 

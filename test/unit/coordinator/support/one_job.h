@@ -8,6 +8,7 @@
 #include "coordinator/core/live/job_run.h"
 #include "coordinator/core/live/worker_table.h"
 #include "coordinator/core/state/state.h"
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::coordinator::test {

@@ -56,6 +56,7 @@
 
 #include "common/base/clock.h"
 #include "coordinator/core/coordinator_core.h"
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/invariants.h"
 #include "test/unit/coordinator/support/session_numbers.h"
 

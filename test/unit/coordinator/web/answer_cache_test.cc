@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/strings.h"
+#include "test/support/manual_clock.h"
 
 namespace mr::coordinator {
 namespace {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/wire/codec.h"
+#include "test/support/manual_clock.h"
 
 namespace mr::coordinator {
 namespace {

@@ -1,4 +1,5 @@
 #include "coordinator/web/web_time.h"
+#include "test/support/manual_clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,5 @@
 #include "worker/userjob/stage_clock.h"
+#include "test/support/manual_clock.h"
 
 #include <gtest/gtest.h>
 

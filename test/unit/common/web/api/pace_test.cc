@@ -1,4 +1,5 @@
 #include "common/web/api/pace.h"
+#include "test/support/manual_clock.h"
 
 #include <gtest/gtest.h>
 

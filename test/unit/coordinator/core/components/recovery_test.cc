@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/one_job.h"
 
 namespace mr::coordinator {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "test/support/manual_clock.h"
 #include "test/unit/coordinator/support/one_job.h"
 
 namespace mr::coordinator {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "test/support/manual_clock.h"
 #include "worker/agent/core/agent_core.h"
 
 namespace mr::worker {

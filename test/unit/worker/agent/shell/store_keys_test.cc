@@ -1,4 +1,5 @@
 #include "worker/agent/shell/store_keys.h"
+#include "test/support/manual_clock.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>
