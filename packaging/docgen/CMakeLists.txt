@@ -9,7 +9,7 @@ if(BUILD_TESTING)
   add_subdirectory(reference EXCLUDE_FROM_ALL)
 endif()
 add_executable(mr-docgen main.cc mdoc.cc command_pages.cc daemon_completions.cc daemon_pages.cc other_pages.cc)
-mr_optimise(mr-docgen -O1)
+mr_optimise(mr-docgen mr-docgen)
 target_link_libraries(mr-docgen PRIVATE mr_flags mr_docgen)
 set_target_properties(mr-docgen PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 

@@ -11,41 +11,50 @@ if(MR_LINK_DATABASE)
   file(CREATE_LINK ${CMAKE_BINARY_DIR}/compile_commands.json ${CMAKE_SOURCE_DIR}/compile_commands.json SYMBOLIC)
 endif()
 
-# mr_unit(NAME OPTIMISATION LIBRARY…): these libraries are compiled as the one library mr_unit_NAME, in a
-# release with this optimisation. Every other target is a unit by itself, and has -O1.
-function(mr_unit NAME OPTIMISATION)
-  foreach(LIBRARY IN LISTS ARGN)
-    set(MR_OPTIMISATION_OF_${LIBRARY} ${OPTIMISATION} PARENT_SCOPE)
-    if(MR_UNITY)
-      set(MR_UNIT_OF_${LIBRARY} mr_unit_${NAME} PARENT_SCOPE)
-    endif()
+# mr_unit(NAME PART…): the parts are compiled as the one library mr_unit_NAME. A part is a library, or the
+# name of an earlier unit. Every other target is a unit by itself.
+function(mr_unit NAME)
+  set(ALL "")
+  foreach(PART IN LISTS ARGN)
+    list(APPEND ALL ${PART} ${MR_PARTS_OF_${PART}})
   endforeach()
+  set(MR_PARTS_OF_${NAME} ${ALL} PARENT_SCOPE)
+  if(MR_UNITY)
+    foreach(LIBRARY IN LISTS ALL)
+      set(MR_UNIT_OF_${LIBRARY} mr_unit_${NAME} PARENT_SCOPE)
+    endforeach()
+  endif()
 endfunction()
 
 # A program links a unit whole, with its shared libraries. So mrtask's units must not contain ZeroMQ.
-mr_unit(base -O2 mr_common_base mr_common_io mr_common_socket)
-mr_unit(wire -O1 mr_common_wire)
-mr_unit(codec -O2 mr_common_codec)
-mr_unit(json -O1 mr_common_json mr_common_options mr_common_charts mr_common_api mr_common_page)
-mr_unit(store -O1 mr_common_store mr_common_output)
-mr_unit(core -O2 mr_coordinator_state mr_coordinator_live mr_coordinator_components mr_coordinator_views
+mr_unit(base mr_common_base mr_common_io mr_common_socket)
+mr_unit(json mr_common_json mr_common_options mr_common_charts mr_common_api mr_common_page)
+mr_unit(store mr_common_store mr_common_output)
+mr_unit(daemon mr_common_daemon mr_common_http)
+mr_unit(core mr_coordinator_state mr_coordinator_live mr_coordinator_components mr_coordinator_views
   mr_coordinator_scheduling mr_coordinator_requests mr_coordinator_core)
-mr_unit(raft -O2 mr_coordinator_raft mr_coordinator_raft_core mr_coordinator_replica)
-mr_unit(server -O1 mr_coordinator_web mr_coordinator_server mr_coordinator_options)
-# Every record crosses these. As one unit they are optimised together, as a linker would do it. Builds
-# with sanitizers need only a part of them.
-if(NOT MR_SANITIZE)
-  mr_unit(data_path -O3 mr_worker_userjob mr_worker_run mr_worker_input mr_worker_output mr_worker_map
-    mr_worker_shuffle mr_worker_reduce)
+mr_unit(raft mr_coordinator_raft mr_coordinator_raft_core mr_coordinator_replica)
+mr_unit(server mr_coordinator_web mr_coordinator_server mr_coordinator_options)
+# Every record crosses these. As one unit they are optimised together, as a linker would do it.
+set(MR_DATA_PATH mr_worker_userjob mr_worker_run mr_worker_input mr_worker_output mr_worker_map mr_worker_shuffle
+  mr_worker_reduce)
+if(NOT MR_SANITIZE)  # such builds need only a part of them
+  mr_unit(data_path ${MR_DATA_PATH})
 endif()
-mr_unit(process -O1 mr_worker_sandbox mr_worker_plugin mr_worker_process mr_worker_diagnosis)
-mr_unit(task -O1 mr_worker_attempt mr_worker_tools)
-mr_unit(agent -O1 mr_worker_agent_spawn mr_worker_agent_shell mr_worker_web mr_worker_options)
-mr_unit(request -O1 mr_submit_errors mr_submit_settings mr_submit_config mr_submit_local mr_submit_history
+mr_unit(process mr_worker_sandbox mr_worker_plugin mr_worker_process mr_worker_diagnosis)
+mr_unit(task mr_worker_attempt mr_worker_tools)
+mr_unit(shell mr_worker_agent_spawn mr_worker_agent_shell mr_worker_web mr_worker_options)
+mr_unit(request mr_submit_errors mr_submit_settings mr_submit_config mr_submit_local mr_submit_history
   mr_submit_inputs mr_submit_plugin mr_submit_streaming mr_submit_request)
-mr_unit(views -O1 mr_submit_views mr_submit_gen mr_submit_project mr_submit_client mr_submit_watch mr_submit_replay
+mr_unit(views mr_submit_views mr_submit_gen mr_submit_project mr_submit_client mr_submit_watch mr_submit_replay
   mr_submit_verify mr_submit_doctor)
-mr_unit(daemon -O1 mr_common_daemon mr_common_http)
+# A release is built once and not edited, so still larger units pay off.
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  mr_unit(common json store daemon mr_common_gzip)
+  mr_unit(coordinator core raft server)
+  mr_unit(agent shell mr_worker_agent_core)
+  mr_unit(submit request views mr_submit)
+endif()
 
 # Keeps SOURCE out of the unit of LIBRARY. PROPERTY VALUE… are further properties of the source.
 function(mr_compile_alone LIBRARY SOURCE)

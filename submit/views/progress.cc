@@ -58,7 +58,7 @@ std::string PhaseLine(std::string_view name, double fraction, const std::string&
   return CutToWidth(line.substr(0, end + 1), options.width);
 }
 
-std::string Counts(const wire::PhaseProgress& phase) {
+std::string TaskCounts(const wire::PhaseProgress& phase) {
   return StrCat(phase.done, "/", phase.total);
 }
 
@@ -118,7 +118,7 @@ std::string Bar(double fraction, size_t width, const Style& style) {
 std::vector<std::string> RenderFrame(const wire::JobView& job, const ProgressMeter& meter,
                                      const FrameOptions& options) {
   std::vector<std::string> lines = {HeadLine(job, options)};
-  lines.push_back(PhaseLine("map", PhaseFraction(job.map), Counts(job.map), job.map,
+  lines.push_back(PhaseLine("map", PhaseFraction(job.map), TaskCounts(job.map), job.map,
                             meter.pace().map_bps, options));
   if (job.reduce.total > 0) {
     wire::PhaseProgress shuffle;
@@ -126,7 +126,7 @@ std::vector<std::string> RenderFrame(const wire::JobView& job, const ProgressMet
         job.shuffle.bytes_total == 0 ? "" : FormatSize(job.shuffle.bytes_total);
     lines.push_back(PhaseLine("shuffle", ShuffleFraction(job), bytes, shuffle,
                               meter.pace().shuffle_bps, options));
-    lines.push_back(PhaseLine("reduce", PhaseFraction(job.reduce), Counts(job.reduce), job.reduce,
+    lines.push_back(PhaseLine("reduce", PhaseFraction(job.reduce), TaskCounts(job.reduce), job.reduce,
                               meter.pace().reduce_bps, options));
   }
   lines.push_back(FootLine(job, meter, options));
@@ -151,7 +151,7 @@ std::string ProgressLine(const wire::JobView& job, const ProgressMeter& meter,
     return StrCat(line, " waiting: ", job.reason.empty() ? "queued" : ReasonOf(job));
   }
   if (job.state == wire::JobState::kPaused) return StrCat(line, " paused: ", ReasonOf(job));
-  line += StrCat(" map ", Percent(PhaseFraction(job.map)), "% (", Counts(job.map), ")");
+  line += StrCat(" map ", Percent(PhaseFraction(job.map)), "% (", TaskCounts(job.map), ")");
   if (job.reduce.total > 0) {
     line += StrCat(" shuffle ", Percent(ShuffleFraction(job)), "% reduce ",
                    Percent(PhaseFraction(job.reduce)), "%");

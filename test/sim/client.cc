@@ -5,9 +5,9 @@
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/state/describe.h"
 #include "test/sim/cluster.h"
 #include "test/sim/plugins.h"
+#include "test/unit/coordinator/support/brief.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::sim {

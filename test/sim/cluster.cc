@@ -5,10 +5,10 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/state/describe.h"
 #include "test/sim/coordinator_group.h"
 #include "test/sim/coordinator_node.h"
 #include "test/sim/plugins.h"
+#include "test/unit/coordinator/support/brief.h"
 
 namespace mr::sim {
 namespace {

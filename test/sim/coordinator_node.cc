@@ -5,8 +5,8 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/state/describe.h"
 #include "test/sim/plugins.h"
+#include "test/unit/coordinator/support/brief.h"
 
 namespace mr::sim {
 namespace {

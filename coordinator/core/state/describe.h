@@ -1,4 +1,4 @@
-// One short line per record and reply, for scenario files and the debug log. wire::Describe prints
+// One short line per record and job, for scenario files and the debug log. wire::Describe prints
 // every field; these functions print only what a reader needs to follow a conversation.
 #pragma once
 
@@ -8,10 +8,7 @@
 
 namespace mr::coordinator {
 
-std::string Brief(const wire::Record& record);      // "MapCompleted j1-m0.0 by w1@1"
-std::string Brief(const wire::ResponseBody& body);  // "assigned j1-m0.0 /a[0,100)"
-std::string Brief(const wire::JobView& job);        // "j1 running: map 1/2 (1 running) reduce 0/1"
-std::string Brief(const wire::TaskView& task);  // "j1-m0 completed: .0 aborted w1 (worker w1 was
-                                                // lost), .1 completed w2"
+std::string Brief(const wire::Record& record);  // "MapCompleted j1-m0.0 by w1@1"
+std::string Brief(const wire::JobView& job);    // "j1 running: map 1/2 (1 running) reduce 0/1"
 
 }  // namespace mr::coordinator

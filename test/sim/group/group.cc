@@ -3,7 +3,7 @@
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
-#include "coordinator/core/state/describe.h"
+#include "test/unit/coordinator/support/brief.h"
 
 namespace mr::sim {
 

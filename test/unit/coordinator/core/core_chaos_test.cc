@@ -8,8 +8,8 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
-#include "coordinator/core/state/describe.h"
 #include "test/support/manual_clock.h"
+#include "test/unit/coordinator/support/brief.h"
 #include "test/unit/coordinator/support/script.h"
 
 namespace mr::coordinator {

@@ -1,8 +1,8 @@
 #include "test/unit/coordinator/support/invariants.h"
 
 #include "common/base/strings.h"
-#include "coordinator/core/state/describe.h"
 #include "coordinator/core/state/split_planner.h"
+#include "test/unit/coordinator/support/brief.h"
 
 namespace mr::coordinator::test {
 

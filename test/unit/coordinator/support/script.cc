@@ -8,7 +8,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/contract.h"
-#include "coordinator/core/state/describe.h"
+#include "test/unit/coordinator/support/brief.h"
 #include "test/unit/coordinator/support/cause_names.h"
 
 namespace mr::coordinator::test {
