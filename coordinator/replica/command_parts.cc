@@ -10,13 +10,13 @@
 namespace mr::coordinator {
 namespace {
 
-constexpr int kLevel = -3;  // others wait meanwhile, so speed counts more than size
+constexpr int kCommandLevel = -3;  // others wait meanwhile, so speed counts more than size
 constexpr uint64_t kMaxCommandBytes = uint64_t{4} << 30;
 
 std::string Compress(const std::string& command) {
   std::string packed(ZSTD_compressBound(command.size()), '\0');
   const size_t size =
-      ZSTD_compress(packed.data(), packed.size(), command.data(), command.size(), kLevel);
+      ZSTD_compress(packed.data(), packed.size(), command.data(), command.size(), kCommandLevel);
   CHECK(!ZSTD_isError(size)) << ZSTD_getErrorName(size);
   packed.resize(size);
   return packed;

@@ -23,7 +23,7 @@ constexpr size_t kHeaderBytes = 72;
 constexpr size_t kCrcOffset = 68;
 
 // Part of the format: the number of a kind never changes.
-enum class Kind : uint8_t {
+enum class MessageKind : uint8_t {
   kVoteRequest = 1,
   kVoteResponse = 2,
   kAppendRequest = 3,
@@ -179,10 +179,10 @@ static_assert(std::is_same_v<std::variant_alternative_t<2, decltype(raft::Messag
 static_assert(
     std::is_same_v<std::variant_alternative_t<8, decltype(raft::Message::body)>, raft::TimeoutNow>);
 
-Kind KindOf(const PeerBody& body) {
+MessageKind KindOf(const PeerBody& body) {
   if (const auto* message = std::get_if<raft::Message>(&body))
-    return static_cast<Kind>(message->body.index() + 1);
-  return static_cast<Kind>(static_cast<size_t>(Kind::kHello) + body.index() - 1);
+    return static_cast<MessageKind>(message->body.index() + 1);
+  return static_cast<MessageKind>(static_cast<size_t>(MessageKind::kHello) + body.index() - 1);
 }
 
 template <size_t... I>
@@ -193,17 +193,17 @@ bool TakeRaftBody(Reader& reader, size_t index, raft::Message& message, std::ind
           ...);
 }
 
-std::optional<PeerBody> TakePeerBody(Reader& reader, Kind kind, raft::Message envelope) {
+std::optional<PeerBody> TakePeerBody(Reader& reader, MessageKind kind, raft::Message envelope) {
   switch (kind) {
-    case Kind::kHello:
+    case MessageKind::kHello:
       return TakeBody<PeerHello>(reader);
-    case Kind::kPluginOffer:
+    case MessageKind::kPluginOffer:
       return TakeBody<PluginOffer>(reader);
-    case Kind::kPluginAsk:
+    case MessageKind::kPluginAsk:
       return TakeBody<PluginAsk>(reader);
-    case Kind::kPluginPart:
+    case MessageKind::kPluginPart:
       return TakeBody<PluginPart>(reader);
-    case Kind::kDiskSilence:
+    case MessageKind::kDiskSilence:
       return TakeBody<DiskSilence>(reader);
     default: {
       constexpr size_t kCount = std::variant_size_v<decltype(raft::Message::body)>;
@@ -264,7 +264,7 @@ Result<PeerMessage> DecodePeerMessage(std::string_view bytes) {
     return Fail(ErrorCode::kUnsupported,
                 StrCat("this member uses version ", kVersion, ", the message has version ", version,
                        ": install the same version everywhere"));
-  const auto kind = static_cast<Kind>(reader.Take<uint8_t>());
+  const auto kind = static_cast<MessageKind>(reader.Take<uint8_t>());
   PeerMessage message;
   message.minor = reader.Take<uint8_t>();
   message.group = reader.Take<GroupId>();

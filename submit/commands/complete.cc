@@ -15,12 +15,12 @@ namespace {
 using Candidates = std::vector<std::string>;
 
 // for the coordinator: a user is waiting after pressing Tab
-constexpr const char* kPatience = "100ms";
-constexpr std::string_view kPluginEnding = ".so";
+constexpr const char* kCompletionTimeout = "100ms";
+constexpr std::string_view kPluginSuffix = ".so";
 
 Result<std::unique_ptr<Cluster>> Reach(const Invocation& invocation) {
   Settings settings = invocation.settings;
-  settings.Replace("connect-timeout", Setting{{kPatience}, ""});
+  settings.Replace("connect-timeout", Setting{{kCompletionTimeout}, ""});
   return Cluster::Connect(settings);
 }
 
@@ -55,8 +55,8 @@ Result<Candidates> Plugins(const Invocation& invocation) {
     const auto names = invocation.env.ListDirectory(folder);
     if (!names) continue;
     for (const std::string& name : *names) {
-      if (name.ends_with(kPluginEnding))
-        words.push_back(name.substr(0, name.size() - kPluginEnding.size()));
+      if (name.ends_with(kPluginSuffix))
+        words.push_back(name.substr(0, name.size() - kPluginSuffix.size()));
     }
   }
   return words;
@@ -99,7 +99,7 @@ Result<Candidates> Params(const Invocation& invocation) {
   MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
   Candidates words;
   for (const std::string& folder : PluginFolders(programs)) {
-    const std::string path = JoinPath(folder, StrCat(plugin, kPluginEnding));
+    const std::string path = JoinPath(folder, StrCat(plugin, kPluginSuffix));
     if (!invocation.env.Exists(path)) continue;
     MR_ASSIGN_OR_RETURN(const PluginCopy copy, PluginCopy::Read(invocation.env, path));
     MR_ASSIGN_OR_RETURN(const PluginInfo info, DescribePlugin(copy));

@@ -18,7 +18,7 @@ std::vector<std::string> OptionsWithValue() {
   return names;
 }
 
-std::string Names(const std::vector<Option>& options) {
+std::string CompletionNames(const std::vector<Option>& options) {
   std::string names;
   for (const Option& option : options) names += StrCat(names.empty() ? "" : " ", "--", option.name);
   return names;
@@ -92,10 +92,10 @@ std::string BashScript(const std::vector<CommandSpec>& commands) {
     names += StrCat(names.empty() ? "" : " ", command.name, command.aliases.empty() ? "" : " ",
                     Join(command.aliases, " "));
     // Aliases are replaced by their command first, so that each option has one branch.
-    cases +=
-        StrCat("    ", pattern, ") command=", command.name, " options=\"", Names(command.options),
-               "\" arguments=\"", KindOfArguments(command), "\" fixed=\"",
-               WordsOfArguments(command), "\" paths=", TakesPaths(command) ? "1" : "", " ;;\n");
+    cases += StrCat("    ", pattern, ") command=", command.name, " options=\"",
+                    CompletionNames(command.options), "\" arguments=\"", KindOfArguments(command),
+                    "\" fixed=\"", WordsOfArguments(command),
+                    "\" paths=", TakesPaths(command) ? "1" : "", " ;;\n");
     values += BashValues(command.name, command.options);
   }
   return StrCat(R"(# bash completion for mrsubmit; load it with: source <(mrsubmit completion bash)
@@ -124,7 +124,7 @@ _mrsubmit() {
                 values, BashValues("*", GlobalOptions()), R"(    *) ;;
   esac
   if [[ -z $value && $word == -* ]]; then words="$options )",
-                Names(GlobalOptions()), R"("
+                CompletionNames(GlobalOptions()), R"("
   elif [[ -z $value && -z $command ]]; then words=")",
                 names, R"("
   elif [[ -z $value ]]; then words=$fixed kind=$arguments files=$paths; fi

@@ -10,7 +10,7 @@
 namespace mr::submit {
 namespace {
 
-constexpr Duration kPause = std::chrono::milliseconds(200);
+constexpr Duration kDrainPause = std::chrono::milliseconds(200);
 // A restarted coordinator knows that the name is drained, but not yet the worker itself.
 constexpr Duration kReturns = std::chrono::seconds(10);
 
@@ -41,7 +41,7 @@ Result<wire::WorkerView> WaitUntilDrained(Cluster& cluster, const Console& conso
     if (deadline && clock.Read().mono >= *deadline) {
       return Fail(ErrorCode::kTimeout, StrCat("gave up waiting (--timeout): ", Sentence(worker)));
     }
-    events.Wait(kPause);
+    events.Wait(kDrainPause);
     for (const Event& event : events.Take()) {
       if (event.kind == EventKind::kSuspend)
         events.SuspendSelf();

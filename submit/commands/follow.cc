@@ -6,7 +6,7 @@
 namespace mr::submit {
 namespace {
 
-constexpr Duration kInterval = std::chrono::milliseconds(500);
+constexpr Duration kFollowInterval = std::chrono::milliseconds(500);
 
 // The exit code if a signal asks the command to end.
 std::optional<int> ExitCodeAfterSignal(EventSource& events) {
@@ -28,7 +28,7 @@ int Follow(Invocation& invocation, const Cluster& cluster, EventSource& events,
   const SystemClock clock;
   Outage outage(*patience);
   while (true) {
-    events.Wait(kInterval);
+    events.Wait(kFollowInterval);
     if (const std::optional<int> code = ExitCodeAfterSignal(events)) return *code;
     const Result<bool> more = show_more();
     if (!more) {

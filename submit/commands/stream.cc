@@ -9,13 +9,13 @@
 namespace mr::submit {
 namespace {
 
-constexpr Duration kLookupTime = std::chrono::seconds(5);
+constexpr Duration kCommandLookupTime = std::chrono::seconds(5);
 
 // Whether a shell here knows the program, the builtin or the keyword. True if that cannot be found
 // out.
 bool IsKnownHere(const std::string& program) {
   const Result<CapturedRun> run =
-      RunCaptured({"/bin/sh", "-c", "command -v \"$1\"", "sh", program}, kLookupTime);
+      RunCaptured({"/bin/sh", "-c", "command -v \"$1\"", "sh", program}, kCommandLookupTime);
   return !run || run->exit_code == 0;
 }
 

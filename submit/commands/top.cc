@@ -14,11 +14,11 @@ namespace mr::submit {
 namespace {
 
 constexpr uint32_t kJobsMax = 200;  // of each state
-constexpr uint32_t kTasksMax = 200;
+constexpr uint32_t kTopTasksMax = 200;
 constexpr int64_t kIntervalMinMs = 100;
 constexpr Duration kSilence = std::chrono::seconds(2);  // then the screen says that it is old
 
-struct Options {
+struct TopOptions {
   Duration interval{};
   uint64_t count = 0;  // how many times; 0: until the user ends it
 };
@@ -48,7 +48,7 @@ Result<Picture> Look(Cluster& cluster, int interrupt_fd) {
 Result<std::string> TasksText(Cluster& cluster, JobId job, int interrupt_fd) {
   wire::ListTasksRequest request;
   request.job = job;
-  request.limit = kTasksMax;
+  request.limit = kTopTasksMax;
   request.without_counters = true;
   request.state = wire::TaskState::kRunning;
   MR_ASSIGN_OR_RETURN(wire::ListTasksResponse answer,
@@ -100,7 +100,7 @@ bool OnEvents(EventSource& events, TopScreen& screen, FullScreen& terminal) {
 }
 
 Status RunOnScreen(Cluster& cluster, const Console& console, EventSource& events, TopScreen& screen,
-                   const Options& options) {
+                   const TopOptions& options) {
   FullScreen terminal(console);
   events.SetDeparture({kSilence, "", std::nullopt, std::string(FullScreen::kLeave)});
   events.WatchKeys();
@@ -129,7 +129,7 @@ Status RunOnScreen(Cluster& cluster, const Console& console, EventSource& events
 }
 
 Status RunAsTables(Cluster& cluster, const Console& console, EventSource& events, TopScreen& screen,
-                   const Options& options) {
+                   const TopOptions& options) {
   for (uint64_t shown = 1;; ++shown) {
     MR_ASSIGN_OR_RETURN(Picture picture, Look(cluster, -1));
     const Now now = SystemClock().Read();
@@ -162,7 +162,8 @@ int TopCommand(Invocation& invocation) {
   if (!interval_ms) return UsageStop(invocation, interval_ms.error().text);
   const Result<uint64_t> count = NumberOption(invocation, "count");
   if (!count) return UsageStop(invocation, count.error().text);
-  const Options options{std::chrono::milliseconds(std::max(*interval_ms, kIntervalMinMs)), *count};
+  const TopOptions options{std::chrono::milliseconds(std::max(*interval_ms, kIntervalMinMs)),
+                           *count};
 
   EventSource events(console);
   const Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(invocation.settings);

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kDefaults = "defaults";
 constexpr std::string_view kCluster = "cluster";
 
-const Option* Named(const std::vector<Option>& options, std::string_view name) {
+const Option* NamedKey(const std::vector<Option>& options, std::string_view name) {
   const auto row = std::ranges::find(options, name, &Option::name);
   return row == options.end() ? nullptr : &*row;
 }
@@ -29,7 +29,7 @@ std::optional<ConfigKey> Find(const std::string& name) {
   const size_t dot = name.rfind('.');
   const std::string table = dot == name.npos ? "" : name.substr(0, dot);
   const std::string key = dot == name.npos ? name : name.substr(dot + 1);
-  const Option* global = Named(GlobalOptions(), key);
+  const Option* global = NamedKey(GlobalOptions(), key);
   if (table.empty() && global != nullptr) return ConfigKey{key, {key}, global};
   if (table.empty() || table == kDefaults) {
     const Option* option = OptionOfRun(key);
@@ -38,7 +38,7 @@ std::optional<ConfigKey> Find(const std::string& name) {
   for (const KeyTable& own : KeyTables()) {
     const bool below = own.for_each && table.starts_with(StrCat(own.name, ".")) &&
                        table.size() > own.name.size() + 1;
-    const Option* option = below || table == own.name ? Named(own.keys, key) : nullptr;
+    const Option* option = below || table == own.name ? NamedKey(own.keys, key) : nullptr;
     if (option == nullptr) continue;
     if (!below) return ConfigKey{name, {table, key}, option};
     return ConfigKey{name, {std::string(own.name), table.substr(own.name.size() + 1), key}, option};

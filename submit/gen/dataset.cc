@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kDigitsMin = 5;
 
-std::string Padded(uint64_t number, size_t digits) {
+std::string PaddedNumber(uint64_t number, size_t digits) {
   const std::string text = StrCat(number);
   return std::string(digits - std::min(digits, text.size()), '0') + text;
 }
@@ -44,7 +44,7 @@ std::vector<DataFile> CutIntoFiles(const Dataset& data, uint64_t parts, Sizes si
     const std::vector<uint64_t> at =
         Boundaries(data.tables[table].units, parts, sizes, RandomOf(seed, ~table));
     for (uint64_t i = 0; i < parts; ++i)
-      files.push_back({prefix + Padded(i, digits), table, at[i], at[i + 1]});
+      files.push_back({prefix + PaddedNumber(i, digits), table, at[i], at[i + 1]});
   }
   return files;
 }

@@ -16,7 +16,7 @@ inline constexpr size_t kRowBytes = 64;
 template <class... Columns>
 void AppendRow(std::string& out, Random& random, const Columns&... columns) {
   const size_t end = out.size() + kRowBytes;
-  ((strings_internal::Append(out, columns), out.push_back('\t')), ...);
+  ((out.append(strings_internal::Piece(columns).text()), out.push_back('\t')), ...);
   uint64_t letters = random.Next();
   for (; out.size() + 1 < end; letters = letters >> 4 | letters << 60)
     out.push_back(static_cast<char>('a' + letters % 16));

@@ -8,7 +8,7 @@ namespace mr::submit {
 namespace {
 
 constexpr uint32_t kHotKey = 0;
-enum SkewCount : size_t { kRows, kHotRows, kSum, kSkewCounts };
+enum SkewCount : size_t { kSkewRows, kHotRows, kSum, kSkewCounts };
 
 }  // namespace
 
@@ -25,17 +25,17 @@ Dataset SkewData(const DataRequest& request) {
     }
     const uint64_t number = random.Below(1000);
     AppendRow(out, random, words->Text(key), number);
-    ++counts[kRows];
+    ++counts[kSkewRows];
     counts[kHotRows] += key == kHotKey ? 1 : 0;
     counts[kSum] += number;
   };
   const auto answers = [words](const Counts& counts) -> Json {
-    return {{"records", counts[kRows]},
+    return {{"records", counts[kSkewRows]},
             {"sum", counts[kSum]},
             {"key", words->Text(kHotKey)},
             {"records_of_key", counts[kHotRows]},
             {"share_of_key",
-             static_cast<double>(counts[kHotRows]) / static_cast<double>(counts[kRows])}};
+             static_cast<double>(counts[kHotRows]) / static_cast<double>(counts[kSkewRows])}};
   };
   return {{{"", request.size_bytes / kRowBytes, append}}, kSkewCounts, answers};
 }

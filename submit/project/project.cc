@@ -85,7 +85,7 @@ std::string Replaced(std::string text, std::string_view from, std::string_view t
   return text;
 }
 
-std::string Named(std::string_view text, std::string_view name) {
+std::string WithProjectName(std::string_view text, std::string_view name) {
   return Replaced(Replaced(std::string(text), kType, TypeName(name)), kName, name);
 }
 
@@ -117,8 +117,8 @@ std::vector<ProjectFile> MakeProject(const ProjectTemplate& from, std::string_vi
       std::string text = Replaced(std::string(file.text), "my_summary", from.summary);
       text =
           Replaced(Replaced(std::move(text), "my_run", RunArguments(from)), "my_input", from.input);
-      files.push_back(
-          {Named(StrCat(target, file.path.substr(folder.size())), name), Named(text, name)});
+      files.push_back({WithProjectName(StrCat(target, file.path.substr(folder.size())), name),
+                       WithProjectName(text, name)});
     }
   }
   return files;
@@ -150,7 +150,7 @@ std::vector<std::string> NextCommands(const ProjectTemplate& from, std::string_v
   const bool usual = prefix == "/usr" || prefix == "/usr/local";
   return {StrCat("cmake -B build", usual ? "" : StrCat(" -DCMAKE_PREFIX_PATH=", ShellWord(prefix))),
           "cmake --build build", "ctest --test-dir build --output-on-failure",
-          StrCat(ShellWord(program), " run --local ", Named(RunArguments(from), name))};
+          StrCat(ShellWord(program), " run --local ", WithProjectName(RunArguments(from), name))};
 }
 
 }  // namespace mr::submit

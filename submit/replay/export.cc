@@ -26,7 +26,7 @@ constexpr char kScript[] =
 
 // ---- which bytes of an input the task needs
 
-struct Range {
+struct InputRange {
   uint64_t begin = 0;
   uint64_t end = 0;
 };
@@ -63,13 +63,14 @@ std::optional<uint64_t> EndOfLastRecord(const wire::CapsuleOrder& order, const w
   return std::min(end, split.file.size_bytes);  // the file may be shorter now
 }
 
-Result<Range> NeededBytes(Env& env, const wire::CapsuleOrder& order, const wire::Split& split) {
+Result<InputRange> NeededBytes(Env& env, const wire::CapsuleOrder& order,
+                               const wire::Split& split) {
   const wire::JobConfig& config = order.assignment.config;
-  if (!IsCut(split, config)) return Range{0, split.file.size_bytes};
+  if (!IsCut(split, config)) return InputRange{0, split.file.size_bytes};
   const uint64_t end = EndOfLastRecord(order, split).value_or(split.end);
-  if (!IsText(config.input_format)) return Range{split.begin, end};
+  if (!IsText(config.input_format)) return InputRange{split.begin, end};
   // Whether a line begins at the split's first byte depends on the byte before it.
-  Range range{split.begin - std::min<uint64_t>(split.begin, 1), end};
+  InputRange range{split.begin - std::min<uint64_t>(split.begin, 1), end};
   if (end == 0) return range;
   MR_ASSIGN_OR_RETURN(range.end, EndOfLine(env, split.file.path, end - 1));
   return range;
@@ -112,7 +113,7 @@ class Exporter {
 
  private:
   // Copies a part of a file to `name` in the capsule.
-  Status Copy(const std::string& from, const std::string& name, const Range& range) {
+  Status Copy(const std::string& from, const std::string& name, const InputRange& range) {
     bytes_ += range.end - range.begin;
     if (bytes_ > bytes_max_) {
       return Fail(ErrorCode::kNoSpace, StrCat("this task reads more than ", FormatSize(bytes_max_),
@@ -133,7 +134,7 @@ class Exporter {
     if (map == nullptr) return {};
     for (size_t i = 0; i < map->splits.size(); ++i) {
       wire::Split& split = map->splits[i];
-      MR_ASSIGN_OR_RETURN(const Range range, NeededBytes(env_, capsule_.order, split));
+      MR_ASSIGN_OR_RETURN(const InputRange range, NeededBytes(env_, capsule_.order, split));
       const std::string name = StrCat("input/", i, "/", BaseName(split.file.path));
       MR_RETURN_IF_ERROR(Copy(split.file.path, name, range));
       const bool last = order_.end && order_.end->input_path == split.file.path;

@@ -16,7 +16,7 @@ bool Reads(const wire::Assignment& assignment, const std::string& path) {
 }
 
 // Where the attempt failed. None: the place does not decide where a replay can end.
-std::optional<wire::RecordPosition> PlaceOf(const wire::CapsuleOrder& order) {
+std::optional<wire::RecordPosition> RangePlace(const wire::CapsuleOrder& order) {
   const std::optional<wire::Failure>& failure = order.failure;
   if (!failure || !failure->at_record || failure->cause == wire::FailureCause::kMemory)
     return std::nullopt;
@@ -35,7 +35,7 @@ Status SetRange(const RangeChoice& choice, wire::CapsuleOrder& order) {
     order.alone = false;
     return {};
   }
-  const std::optional<wire::RecordPosition> place = order.end ? order.end : PlaceOf(order);
+  const std::optional<wire::RecordPosition> place = order.end ? order.end : RangePlace(order);
   order.end = place;
   if (!choice.record) return {};
   wire::RecordPosition& end = order.end.emplace();

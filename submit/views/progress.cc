@@ -126,8 +126,8 @@ std::vector<std::string> RenderFrame(const wire::JobView& job, const ProgressMet
         job.shuffle.bytes_total == 0 ? "" : FormatSize(job.shuffle.bytes_total);
     lines.push_back(PhaseLine("shuffle", ShuffleFraction(job), bytes, shuffle,
                               meter.pace().shuffle_bps, options));
-    lines.push_back(PhaseLine("reduce", PhaseFraction(job.reduce), TaskCounts(job.reduce), job.reduce,
-                              meter.pace().reduce_bps, options));
+    lines.push_back(PhaseLine("reduce", PhaseFraction(job.reduce), TaskCounts(job.reduce),
+                              job.reduce, meter.pace().reduce_bps, options));
   }
   lines.push_back(FootLine(job, meter, options));
   if (!job.warnings.empty()) {

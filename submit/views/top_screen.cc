@@ -32,7 +32,7 @@ struct Cell {
   bool right = false;  // align right, for numbers
 };
 
-std::string Row(std::span<const Cell> cells) {
+std::string ScreenRow(std::span<const Cell> cells) {
   std::string line;
   for (const Cell& cell : cells) {
     const std::string text = CutToWidth(cell.text, cell.width);
@@ -65,14 +65,14 @@ std::string JobRow(const JobLayout& layout, std::array<std::string, 8> texts) {
                         {bar, layout.bar},
                         {percent, kPercentWidth, true},
                         {left, kTimeWidth, true}};
-  return Row(cells);
+  return ScreenRow(cells);
 }
 
 std::string WorkerRow(std::array<std::string, 6> texts) {
   auto& [name, state, busy, rate, failed, note] = texts;
   const Cell cells[] = {{"", 1},         {name, 20},        {state, 11}, {busy, 9, true},
                         {rate, 9, true}, {failed, 7, true}, {note, 100}};
-  return Row(cells);
+  return ScreenRow(cells);
 }
 
 }  // namespace
