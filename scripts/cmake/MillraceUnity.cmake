@@ -114,7 +114,10 @@ function(mr_precompile NAME)
     <functional> <future> <mutex> <set> <span> <thread> <nlohmann/json.hpp> <common/wire/codec.h> ${ARGN})
 endfunction()
 mr_precompile(mr_engine_headers)
-mr_precompile(mr_test_headers <fstream> <gmock/gmock.h>)
+if(BUILD_TESTING)
+  mr_precompile(mr_test_headers <fstream> <gmock/gmock.h>)
+  target_link_libraries(mr_test_headers PRIVATE GTest::gmock)
+endif()
 
 # Gives precompiled headers to a target that uses the engine. The SDK has some of the engine's names, and
 # mutants are compiled with other definitions, so neither gets them. Nor does a file that is compiled alone.
