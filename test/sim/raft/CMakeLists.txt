@@ -1,7 +1,7 @@
 # The consensus core in virtual time. test/mutants links the same objects with mutated cores.
 mr_room(mr_test_raft SOURCES checker.cc member.cc world.cc world_run.cc DEPS mr_coordinator_raft mr_test_linearizability)
 add_library(mr_test_raft_lab OBJECT lab.cc)
-target_link_libraries(mr_test_raft_lab PRIVATE mr_flags mr_test_raft GTest::gtest)
+target_link_libraries(mr_test_raft_lab PRIVATE mr_flags mr_test_raft mr_gtest)
 add_library(mr_test_raft_main OBJECT main.cc)
 target_link_libraries(mr_test_raft_main PRIVATE mr_flags mr_test_raft CLI11::CLI11)
 

@@ -375,7 +375,7 @@ TEST(Client, Leaderless_IsFalseIfTheLeaderIsOnlySlow) {
 // One request of each kind.
 template <size_t... I>
 std::vector<wire::RequestBody> EveryKind(std::index_sequence<I...>) {
-  return {wire::RequestBody(std::in_place_index<I>)...};
+  return {std::variant_alternative_t<I, wire::RequestBody>{}...};
 }
 
 TEST(Client, Lesson03_DroppedReplyIsAskedForAgainWithTheSameId) {

@@ -17,7 +17,7 @@ using wire::EventKind;
 
 const TaskId kTask{JobId{1}, Phase::kMap, 0};
 
-wire::JobEvent Event(EventKind kind, uint64_t count) {
+wire::JobEvent EventOf(EventKind kind, uint64_t count) {
   return {.seq = {1, count}, .unix_ms = 100, .kind = kind};
 }
 
@@ -33,7 +33,7 @@ std::vector<wire::JobEvent> Ask(test::CoreParts& parts, JobId job, wire::EventNu
 
 TEST(EventLog, After_ReturnsTheRestInPages) {
   EventLog log;
-  for (uint64_t i = 1; i <= 5; ++i) log.Add(Event(EventKind::kAttemptStarted, i));
+  for (uint64_t i = 1; i <= 5; ++i) log.Add(EventOf(EventKind::kAttemptStarted, i));
   const std::vector<wire::JobEvent> first = log.After({}, 3);
   ASSERT_EQ(first.size(), 3u);
   EXPECT_EQ(log.After(first.back().seq, 3).size(), 2u);
@@ -42,10 +42,10 @@ TEST(EventLog, After_ReturnsTheRestInPages) {
 
 TEST(EventLog, Full_DropsRoutineFirstAndFailuresNever) {
   EventLog log(8);
-  log.Add(Event(EventKind::kSubmitted, 1));
-  log.Add(Event(EventKind::kAttemptStarted, 2));
-  log.Add(Event(EventKind::kAttemptFailed, 3));
-  for (int i = 0; i < 8; ++i) log.Add(Event(EventKind::kAttemptStarted, 4 + i));
+  log.Add(EventOf(EventKind::kSubmitted, 1));
+  log.Add(EventOf(EventKind::kAttemptStarted, 2));
+  log.Add(EventOf(EventKind::kAttemptFailed, 3));
+  for (int i = 0; i < 8; ++i) log.Add(EventOf(EventKind::kAttemptStarted, 4 + i));
   std::vector<wire::JobEvent> events = log.After({});
   ASSERT_EQ(events.size(), 8u);
   EXPECT_EQ(events[0].kind, EventKind::kSubmitted);
@@ -53,7 +53,7 @@ TEST(EventLog, Full_DropsRoutineFirstAndFailuresNever) {
   EXPECT_EQ(events[1].left_out, 1u);
   EXPECT_EQ(events[2].left_out, 2u);
 
-  for (int i = 0; i < 100; ++i) log.Add(Event(EventKind::kAttemptFailed, 20 + i));
+  for (int i = 0; i < 100; ++i) log.Add(EventOf(EventKind::kAttemptFailed, 20 + i));
   events = log.After({});
   EXPECT_EQ(events.size(), 101u) << "only failures are left";
   EXPECT_EQ(events[0].left_out + events[1].left_out, 10u);
