@@ -73,7 +73,7 @@ std::vector<std::string> Seeds() {
   box.frame_count = 2;
   std::strcpy(box.frame_text[0], "/cache/a.so+0x1234 _ZN3Job3mapEv");
   std::strcpy(box.frame_text[1], "0x7fff0000");
-  return {messages, std::string(1, '\1') + std::string(reinterpret_cast<char*>(&box), sizeof box)};
+  return {messages, std::string(1, '\1').append(reinterpret_cast<char*>(&box), sizeof box)};
 }
 
 }  // namespace mr::fuzz

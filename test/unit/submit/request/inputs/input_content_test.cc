@@ -21,9 +21,9 @@ wire::InputFile AutoFile(const std::string& path) {
 }
 
 // The compression that JudgeInputs determines for one file.
-Result<Compression> Judge(const std::string& path,
-                          wire::InputFormat format = wire::InputFormat::kLines,
-                          InputCompression given = std::nullopt) {
+Result<Compression> JudgeFile(const std::string& path,
+                              wire::InputFormat format = wire::InputFormat::kLines,
+                              InputCompression given = std::nullopt) {
   wire::JobSpec spec;
   spec.config.input_format = format;
   spec.inputs = {AutoFile(path)};
@@ -33,24 +33,24 @@ Result<Compression> Judge(const std::string& path,
 
 TEST(JudgeInputs, Lines_BytesDecide) {
   TemporaryTree tree;
-  EXPECT_EQ(*Judge(tree.Write("a.txt", "text")), Compression::kNone);
-  EXPECT_EQ(*Judge(tree.Write("a.log", kGzipHead)), Compression::kGzip);
-  EXPECT_EQ(*Judge(tree.Write("b.GZ", kGzipHead)), Compression::kGzip);
-  EXPECT_EQ(*Judge(tree.Write("c", "\x28\xb5\x2f\xfd")), Compression::kZstd);
-  EXPECT_EQ(*Judge(tree.Write("empty", "")), Compression::kNone);
-  EXPECT_EQ(*Judge(tree.Write("d.bz2", "BZh91AY&SY")), Compression::kBzip2);
-  EXPECT_EQ(*Judge(tree.Write("e", std::string("\xfd"
-                                               "7zXZ\0",
-                                               6))),
+  EXPECT_EQ(*JudgeFile(tree.Write("a.txt", "text")), Compression::kNone);
+  EXPECT_EQ(*JudgeFile(tree.Write("a.log", kGzipHead)), Compression::kGzip);
+  EXPECT_EQ(*JudgeFile(tree.Write("b.GZ", kGzipHead)), Compression::kGzip);
+  EXPECT_EQ(*JudgeFile(tree.Write("c", "\x28\xb5\x2f\xfd")), Compression::kZstd);
+  EXPECT_EQ(*JudgeFile(tree.Write("empty", "")), Compression::kNone);
+  EXPECT_EQ(*JudgeFile(tree.Write("d.bz2", "BZh91AY&SY")), Compression::kBzip2);
+  EXPECT_EQ(*JudgeFile(tree.Write("e", std::string("\xfd"
+                                                   "7zXZ\0",
+                                                   6))),
             Compression::kXz);
-  EXPECT_EQ(*Judge(tree.Write("f.log.LZ4.12", "\x04\x22\x4d\x18")), Compression::kLz4);
-  EXPECT_EQ(*Judge(tree.Write("g.gz", kBgzfHead)), Compression::kBgzf);
-  const auto old = Judge(tree.Write("d.Z", "\x1f\x9d\x90"));
+  EXPECT_EQ(*JudgeFile(tree.Write("f.log.LZ4.12", "\x04\x22\x4d\x18")), Compression::kLz4);
+  EXPECT_EQ(*JudgeFile(tree.Write("g.gz", kBgzfHead)), Compression::kBgzf);
+  const auto old = JudgeFile(tree.Write("d.Z", "\x1f\x9d\x90"));
   EXPECT_EQ(old.error().code, ErrorCode::kInvalidArgument);
   EXPECT_THAT(old.error().text, HasSubstr("d.Z looks like compress (.Z)"));
-  EXPECT_THAT(Judge(tree.Write("parquet", std::string("PAR1\x01\0\0\0PAR1", 12))).error().text,
+  EXPECT_THAT(JudgeFile(tree.Write("parquet", std::string("PAR1\x01\0\0\0PAR1", 12))).error().text,
               HasSubstr("Parquet"));
-  EXPECT_THAT(Judge(tree.Write("empty.gz", "")).error().text, HasSubstr("empty.gz is empty"));
+  EXPECT_THAT(JudgeFile(tree.Write("empty.gz", "")).error().text, HasSubstr("empty.gz is empty"));
 }
 
 TEST(JudgeInputs, LooksLike_IsForPrograms) {
@@ -71,25 +71,25 @@ TEST(JudgeInputs, Given_TheUserInsists) {
   TemporaryTree tree;
   const std::string path = tree.Write("d.bz2", "BZh91AY&SY");
   for (const Compression given : {Compression::kNone, Compression::kGzip, Compression::kZstd})
-    EXPECT_EQ(*Judge(path, wire::InputFormat::kBlocks, given), given);
+    EXPECT_EQ(*JudgeFile(path, wire::InputFormat::kBlocks, given), given);
 }
 
 TEST(JudgeInputs, OtherFormats_NamesDecide) {
   TemporaryTree tree;
   for (const auto format : {wire::InputFormat::kWhole, wire::InputFormat::kFixed}) {
-    EXPECT_EQ(*Judge(tree.Write("a.log", kGzipHead), format), Compression::kNone);
-    EXPECT_EQ(*Judge(tree.Write("a.gz", kGzipHead), format), Compression::kGzip);
-    EXPECT_EQ(*Judge(tree.Write("a.parquet", "PAR1PAR1"), format), Compression::kNone);
+    EXPECT_EQ(*JudgeFile(tree.Write("a.log", kGzipHead), format), Compression::kNone);
+    EXPECT_EQ(*JudgeFile(tree.Write("a.gz", kGzipHead), format), Compression::kGzip);
+    EXPECT_EQ(*JudgeFile(tree.Write("a.parquet", "PAR1PAR1"), format), Compression::kNone);
   }
 }
 
 // Files that the kernel generates report a size of 0 (/proc) or 4096 bytes (/sys).
 TEST(JudgeInputs, SizesThatLie_AreRefusedInEveryFormat) {
   for (const auto format : {wire::InputFormat::kLines, wire::InputFormat::kWhole})
-    EXPECT_THAT(Judge("/proc/version", format).error().text,
+    EXPECT_THAT(JudgeFile("/proc/version", format).error().text,
                 HasSubstr("does not contain the 0 bytes"));
   if (PosixEnv().Exists("/sys/kernel/mm/transparent_hugepage/enabled")) {
-    EXPECT_THAT(Judge("/sys/kernel/mm/transparent_hugepage/enabled").error().text,
+    EXPECT_THAT(JudgeFile("/sys/kernel/mm/transparent_hugepage/enabled").error().text,
                 HasSubstr("4096 bytes"));
   }
 }
