@@ -56,10 +56,11 @@ mr_mutant_program(mutant_sim mr_test_sim mr_sim_mutants)
 # The simulation of the consensus core.
 mr_mutant_program(mutant_raft_sim mr_test_raft_main)
 # Unit tests and scenarios.
-mr_mutant_program(mutant_cases mr_test_raft_cases mr_test_raft_lab scenario_coordinator simulation_group unit_common_base
+mr_mutant_program(mutant_cases mr_test_raft_cases mr_test_raft_lab scenario_coordinator unit_common_base
   unit_common_io unit_common_net unit_common_socket unit_common_wire unit_coordinator_core unit_coordinator_log_storage
   unit_coordinator_replica unit_coordinator_server unit_coordinator_web unit_submit unit_worker_agent_core unit_worker_input
-  unit_worker_output unit_worker_shuffle)
+  unit_worker_output unit_worker_shuffle
+  simulation_group)  # last, because its members change the protocol version of the process
 
 # Writes the copies. Unchanged copies are not rewritten, so they are not recompiled.
 file(GLOB PATCHES ${CMAKE_CURRENT_SOURCE_DIR}/*.patch)

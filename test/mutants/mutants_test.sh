@@ -24,14 +24,14 @@ fail() {
   failed=yes
 }
 
-# cases FILTER [SECONDS] and hunt SIMULATION SEEDS succeed if they detect nothing. They print to
+# cases FILTER [SECONDS] and hunt SIMULATION SEEDS [OPTION…] succeed if they detect nothing. They print to
 # $scratch/out.
 cases() {
   timeout "${2:-60}" "$programs/mutant_cases" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1
 }
 hunt() {
   local -n command=$1
-  timeout 60 "${command[@]}" "$2" >"$scratch/out" 2>&1 || (($? == 124))  # too slow: it found nothing
+  timeout 300 "${command[@]}" "${@:2}" >"$scratch/out" 2>&1 || (($? == 124))  # too slow: it found nothing
 }
 
 # killer PATTERN…: prints the first match of any of the patterns in the output.
@@ -50,7 +50,7 @@ while read -r simulation; do
 done < <(awk '$3 != "-" { print $3 }' "$scratch/table" | sort -u)
 
 printf '%-28s %-60s %s\n' mistake 'test or scenario' simulation
-while read -r MR_MUTANT filter simulation; do
+while read -r MR_MUTANT filter simulation known_seed; do
   export MR_MUTANT
   case=- found=-
   if [[ $filter != - ]]; then
@@ -59,7 +59,8 @@ while read -r MR_MUTANT filter simulation; do
   fi
   if [[ $simulation != - ]]; then
     found=SURVIVED seeds=${simulation}_seeds
-    hunt "$simulation" "${!seeds}" ||
+    # shellcheck disable=SC2015  # either hunt may find it
+    { [[ -z $known_seed ]] || hunt "$simulation" 1 --first "$known_seed"; } && hunt "$simulation" "${!seeds}" ||
       found="$(killer 'seed [0-9]+'): $(killer '^  [^ ].*' '^seed .*' 'Check failed: .*')"
   fi
   [[ $case != SURVIVED ]] || fail "$MR_MUTANT survives $filter"
