@@ -2,7 +2,8 @@
 //
 // With std::variant, each source file that copies, moves or destroys a message compiles that code
 // for every alternative. Here these operations are only declared. One source file compiles them,
-// with MR_COMPILE_VARIANT of compiled_variant_members.h. Comparisons, std::get and std::visit work as usual.
+// with MR_COMPILE_VARIANT of compiled_variant_members.h. Comparisons, std::get and std::visit work
+// as usual.
 #pragma once
 
 #include <concepts>

@@ -1,4 +1,5 @@
-// The members of CompiledVariant. Only the source file that compiles them for a type includes this header.
+// The members of CompiledVariant. Only the source file that compiles them for a type includes this
+// header.
 #pragma once
 
 #include <memory>

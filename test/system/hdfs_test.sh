@@ -2,7 +2,7 @@
 # Jobs that read from and write to a real HDFS: one name node and one data node on loopback. Their
 # jars (65 MB) are fetched once, with Maven. MR_TEST_HDFS=hdfs://HOST:PORT uses a running HDFS
 # instead.
-hdfs=${MR_TEST_HDFS:-}
+hdfs=${MR_TEST_HDFS:-} full=${MR_FULL:-}
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -167,6 +167,7 @@ case_errors() {
 }
 
 if [[ -z $hdfs ]]; then
+  [[ -n $full ]] || skip 'runs with scripts/test --full'
   command -v mvn >/dev/null || skip 'there is no mvn, which gets HDFS; scripts/setup --full installs it'
   fetch_jars || skip "HDFS cannot be fetched; see $jars/log"
   hdfs_dir=$(mktemp -d "$original_tmpdir/mr-hdfs.XXXXXX")

@@ -1,5 +1,5 @@
-// Plugin authors test their jobs with the SDK's own implementation of the input formats. These tests
-// check that it finds the same records as the engine's readers.
+// Plugin authors test their jobs with the SDK's own implementation of the input formats. These
+// tests check that it finds the same records as the engine's readers.
 #include <gtest/gtest.h>
 
 #include <mr/test/records.hpp>
