@@ -130,15 +130,16 @@ TEST_F(HttpClientTest, Do_ClosedConnection_OnceIsOnce) {
 }
 
 TEST_F(HttpClientTest, Do_Silence_EndsTheRequest) {
-  std::atomic<bool> done = false;
-  Serve([&](const SeenRequest&) {
-    while (!done) std::this_thread::yield();
+  // Shared, because the server's thread outlives this function.
+  const auto done = std::make_shared<std::atomic<bool>>(false);
+  Serve([done](const SeenRequest&) {
+    while (!*done) std::this_thread::yield();
     return "";
   });
   HttpRequest request = To("/");
   request.quiet_ms = 1000;
   EXPECT_EQ(client_->Do(request).error().code, ErrorCode::kUnavailable);
-  done = true;
+  *done = true;
 }
 
 TEST_F(HttpClientTest, Do_Errors_NameTheServerButNotTheQuery) {
