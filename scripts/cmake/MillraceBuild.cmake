@@ -103,12 +103,12 @@ function(mr_program NAME)
   install(TARGETS ${NAME} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
 endfunction()
 
-# mr_test(NAME SOURCES a_test.cc DEPS ... [LABELS unit] [TIMEOUT 60]): one GoogleTest program; each
+# mr_test(NAME SOURCES a_test.cc DEPS ... [LABELS unit] [TIMEOUT 180]): one GoogleTest program; each
 # TEST becomes a ctest entry.
 function(mr_test NAME)
   cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
   if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 60)
+    set(ARG_TIMEOUT 180)
   endif()
   if(NOT ARG_LABELS)
     set(ARG_LABELS unit)

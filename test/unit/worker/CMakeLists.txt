@@ -33,6 +33,7 @@ mr_compile_alone(unit_worker_map map/csv_job.cc)
 mr_test(unit_worker_map_memory
   SOURCES map/map_memory_test.cc
   DEPS mr_worker_map mr_worker_reduce mr_test_c_jobs)
+mr_compile_alone(unit_worker_map_memory map/map_memory_test.cc COMPILE_OPTIONS -O1)  # it makes much data
 mr_test(unit_worker_reduce
   SOURCES reduce/reduce_attempt_test.cc reduce/reduce_memory_test.cc
   DEPS mr_worker_reduce mr_worker_map mr_worker_shuffle mr_test_c_jobs)
