@@ -46,7 +46,12 @@ class Scanner {
     const uint64_t sequence = tail.header.sequence;
     Position acknowledged;
     if (watermark) acknowledged = watermark->synced;
-    for (uint64_t at = tail.offset; at + kRecordHeaderBytes <= bytes.size(); at += 8) {
+    // Most of a segment is still zeros, and no record begins with one.
+    static constexpr char kZeros[512] = {};
+    std::string_view rest = bytes.substr(tail.offset);
+    while (rest.ends_with({kZeros, sizeof kZeros})) rest.remove_suffix(sizeof kZeros);
+    tail.written_until = tail.offset + (rest.find_last_not_of('\0') + 1);
+    for (uint64_t at = tail.offset; at < tail.written_until; at += 8) {
       const auto later = DecodeRecord(bytes.substr(at), tail.header.salt);
       if (later) acknowledged = std::max(acknowledged, later->header.synced);
     }
@@ -58,9 +63,6 @@ class Scanner {
       return Damaged(tail.offset,
                      StrCat("acknowledged data up to byte ", acknowledged.offset, " is damaged"));
     }
-    tail.written_until = bytes.size();
-    while (tail.written_until > tail.offset && bytes[tail.written_until - 1] == 0)
-      --tail.written_until;
     return {};
   }
 
