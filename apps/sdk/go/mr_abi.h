@@ -1,21 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0
- * A plugin that includes this file may have any licence. */
-
-/*
- * The interface between Millrace and a plugin. It is plain C, so that any compiler and any C++
- * standard library can build a plugin. No C++ type, exception or allocation crosses it. Plugin
- * authors include <mr/mr.hpp>, which is built on this header. Millrace's own programs never include
- * <mr/mr.hpp>.
- *
- * Compatibility: the MAJOR versions must be equal, and a plugin's MINOR must not exceed the host's.
- * Structs grow only at the end. Each struct that crosses starts with its own size, and a reader
- * uses no field beyond `size`.
- *
- * A plugin that can do without a new field looks at the host's `size`, instead of asking for a
- * newer MINOR: an older host then accepts it, too.
- *
- * Threads: one thread makes all calls for a job instance (the result of mr_job_def.create).
- */
+ * The declarations of common/abi/mr_abi.h, which documents them. */
 #ifndef MR_ABI_H
 #define MR_ABI_H
 #include <stddef.h>
@@ -23,296 +7,177 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
-
-#define MR_ABI_MAGIC 0x3150524du /* "MRP1" in memory */
+#define MR_ABI_MAGIC 0x3150524du
 #define MR_ABI_MAJOR 1
 #define MR_ABI_MINOR 1
 #define MR_EXPORT __attribute__((visibility("default")))
-
-/* ---- identity, readable without loading ------------------------------------------------------ */
-
-/*
- * Each plugin has one constant of this type in its ELF section ".mr_abi_tag". The constant holds no
- * pointers, so the host can read it from the file and explain a mismatch before dlopen runs any of
- * the plugin's code.
- */
 #define MR_ABI_TAG_SECTION ".mr_abi_tag"
-#define MR_FLAG_ASAN 1u           /* built with -fsanitize=address */
-#define MR_FLAG_TSAN 2u           /* built with -fsanitize=thread */
-#define MR_FLAG_DEBUG_STL 4u      /* _GLIBCXX_DEBUG */
-#define MR_FLAG_OLD_STRING_ABI 8u /* _GLIBCXX_USE_CXX11_ABI=0 */
-#define MR_FLAG_OPTIMIZED 16u     /* __OPTIMIZE__ */
+#define MR_FLAG_ASAN 1u
+#define MR_FLAG_TSAN 2u
+#define MR_FLAG_DEBUG_STL 4u
+#define MR_FLAG_OLD_STRING_ABI 8u
+#define MR_FLAG_OPTIMIZED 16u
 typedef struct mr_abi_tag {
   uint32_t magic;
   uint16_t abi_major, abi_minor;
-  uint32_t size;         /* sizeof(mr_abi_tag) */
-  uint32_t job_def_size; /* sizeof(mr_job_def) */
-  uint32_t task_size;    /* sizeof(mr_task) */
-  uint32_t flags;        /* MR_FLAG_* */
-  char sdk_version[16];  /* "0.1.0" */
-  char compiler[64];     /* __VERSION__ */
-  char stdlib[32];       /* "libstdc++ 20220819" or "libc++ 14000" */
+  uint32_t size;
+  uint32_t job_def_size;
+  uint32_t task_size;
+  uint32_t flags;
+  char sdk_version[16];
+  char compiler[64];
+  char stdlib[32];
 } mr_abi_tag;
-
-/* ---- data ------------------------------------------------------------------------------------ */
-
 typedef struct mr_bytes {
   const char* data;
   size_t size;
 } mr_bytes;
-
-/*
- * Since 1.1: an emitted record whose key is a piece of the records that map() got. The host reads
- * the key there, so it needs no frame.
- */
 typedef struct mr_input_key {
-  uint32_t offset; /* of the key's first byte, from mr_records.records[0].data */
-  uint32_t size;   /* bytes of the key */
-  uint64_t value;  /* the value's bytes as a big-endian number */
+  uint32_t offset;
+  uint32_t size;
+  uint64_t value;
 } mr_input_key;
-
-/*
- * Emitted records are frames, back to back, without padding:
- *   uint32 key_size, uint32 value_size (native order, unaligned), key bytes, value bytes.
- * The plugin writes a whole frame at `cursor` and advances it. If fewer than 8 + key + value bytes
- * are left, it first calls more(need): the host consumes the frames written so far and makes room
- * for at least `need` bytes, growing the window if necessary. more() returns 0 on success; on any
- * other value, return MR_STOP.
- * In a sink for output (reduce, map-only), bytes are not framed; they go to the output unchanged.
- */
 typedef struct mr_sink {
   uint32_t size;
   char *cursor, *end;
   int (*more)(struct mr_sink*, size_t need);
-  /* Returns the sink of a named extra output (out.to("errors")), or NULL after fail(). The sink is
-   * valid for the life of the job instance. This member is NULL for maps that emit. */
   struct mr_sink* (*named)(struct mr_sink*, mr_bytes name);
-  uint32_t format; /* MR_OUTPUT_*: of key and value, in a sink for output */
-  uint32_t
-      replaced; /* number of U+FFFD that the plugin wrote in place of bytes that are not UTF-8 */
-  /*
-   * Since 1.1: a second window, for records without a frame, or NULL. The host offers it for some
-   * calls of map(), if the job has a `fold`. The plugin writes a record at `key_cursor` and
-   * advances it. At `key_end`, it first calls more(0). Frames and these records may be consumed in
-   * another order than they were emitted.
-   */
+  uint32_t format;
+  uint32_t replaced;
   mr_input_key *key_cursor, *key_end;
 } mr_sink;
-#define MR_OUTPUT_TSV 0u        /* key TAB value NEWLINE */
-#define MR_OUTPUT_JSON_LINES 1u /* {"key":…,"value":…} NEWLINE */
-
-/*
- * The attempt's current position, in memory shared with the worker, which can still read it after
- * this process has died. The host writes the batch fields. Before each record, the SDK sets
- * record_data, record_size and record_no with three plain stores. The record's file is input_name;
- * its offset there is batch_offset + (record_data - batch_data).
- */
+#define MR_OUTPUT_TSV 0u
+#define MR_OUTPUT_JSON_LINES 1u
 typedef struct mr_where {
   uint32_t size;
-  uint32_t phase;          /* MR_PHASE_*: the user function that runs now */
-  const char* batch_data;  /* first byte of the current batch (address in the task's memory) */
-  uint64_t batch_offset;   /* its offset in the (decompressed) input file */
-  const char* record_data; /* current record; NULL = none */
+  uint32_t phase;
+  const char* batch_data;
+  uint64_t batch_offset;
+  const char* record_data;
   uint64_t record_size;
-  uint64_t record_no; /* within this attempt's split, from 0 */
+  uint64_t record_no;
 } mr_where;
-#define MR_PHASE_NONE 0u   /* host code */
-#define MR_PHASE_CREATE 1u /* constructor and setup() */
+#define MR_PHASE_NONE 0u
+#define MR_PHASE_CREATE 1u
 #define MR_PHASE_MAP 2u
 #define MR_PHASE_COMBINE 3u
 #define MR_PHASE_REDUCE 4u
-#define MR_PHASE_FINISH 5u /* finish() and destructor */
+#define MR_PHASE_FINISH 5u
 #define MR_PHASE_PARTITION 6u
-
-/*
- * An input file that the plugin reads itself, wherever it wants: input_format "file". Compressed
- * files are not decompressed. Valid until map() returns, and only for the thread that called it.
- * While it works on the file, the plugin writes mr_where.batch_offset (the place in the file) and
- * record_no, so that a failure names them.
- */
 typedef struct mr_file {
-  uint32_t size; /* of this struct */
+  uint32_t size;
   uint32_t reserved;
   void* host;
-  uint64_t total;      /* bytes of the file */
-  uint64_t begin, end; /* the part that this call is responsible for: [0, total) unless the job has
-                          MR_JOB_SPLITS_FILES */
-  /* Reads `count` bytes, or fewer only at the end of the file. 0 = done; <0: return MR_STOP. */
+  uint64_t total;
+  uint64_t begin, end;
   int (*read_at)(void* host, uint64_t offset, void* to, size_t count, size_t* got);
-  void (*will_need)(void* host, uint64_t offset, uint64_t count); /* a hint */
+  void (*will_need)(void* host, uint64_t offset, uint64_t count);
 } mr_file;
-
-/* A batch of input records. All come from one file, in order, and lie in one contiguous buffer,
- * which is valid until the call returns. */
 typedef struct mr_records {
   uint32_t size;
   uint32_t count;
   const mr_bytes* records;
-  uint64_t first_no;     /* number of records[0] within the split */
-  uint64_t first_offset; /* offset of records[0] within the file (decompressed) */
-  mr_bytes input_name;   /* path as the user gave it, made absolute */
-  mr_bytes input_tag;    /* -I TAG=PATH, or empty */
-  /* Since 1.1, for jobs with MR_JOB_HEAD_ROW: the first row of the file, and its offset there. The
-   * row is also a record of the split that it begins in. */
+  uint64_t first_no;
+  uint64_t first_offset;
+  mr_bytes input_name;
+  mr_bytes input_tag;
   mr_bytes head;
   uint64_t head_offset;
-  const mr_file* file; /* since 1.1, for input_format "file": instead of records; else NULL */
+  const mr_file* file;
 } mr_records;
-
-/*
- * The records of one group, in key order. They are pulled one at a time, in a single pass. next()
- * returns 1 and fills key and value (valid until the next call); 0 at the end; <0: stop and return
- * MR_STOP. The plugin may stop early: the host skips the rest.
- */
 typedef struct mr_group {
   uint32_t size;
   void* host;
   int (*next)(void* host, mr_bytes* key, mr_bytes* value);
 } mr_group;
-
-/* ---- what the host provides ------------------------------------------------------------------ */
-
 #define MR_UNSET ((size_t)-1)
 #define MR_LOG_DEBUG 0
 #define MR_LOG_INFO 1
 #define MR_LOG_WARNING 2
 #define MR_LOG_ERROR 3
-
-/* How a call failed. The engine's next step depends on it. */
-#define MR_FAIL_EXCEPTION 0  /* counts as a failed attempt */
-#define MR_FAIL_BAD_RECORD 1 /* mr::BadRecord: this record is the cause; it may be skipped */
-#define MR_FAIL_FATAL 2      /* mr::Fatal: fail the job now, no further attempt */
-#define MR_FAIL_MEMORY 3     /* std::bad_alloc */
-
+#define MR_FAIL_EXCEPTION 0
+#define MR_FAIL_BAD_RECORD 1
+#define MR_FAIL_FATAL 2
+#define MR_FAIL_MEMORY 3
 typedef struct mr_task {
   uint32_t size;
   void* host;
-  mr_where* where;          /* never NULL */
-  uint32_t phase;           /* MR_PHASE_MAP or MR_PHASE_REDUCE: what this attempt runs */
-  uint32_t task_index;      /* map or reduce task number */
-  uint32_t attempt;         /* attempt number */
-  uint32_t partition_count; /* reduce tasks of the job; 0 = map only */
-  uint64_t seed;            /* from job and task; the same in every attempt */
-  mr_bytes job_id;          /* "j42" */
+  mr_where* where;
+  uint32_t phase;
+  uint32_t task_index;
+  uint32_t attempt;
+  uint32_t partition_count;
+  uint64_t seed;
+  mr_bytes job_id;
   mr_bytes job_name;
-  mr_bytes worker_name; /* stable identity of the worker that runs this attempt */
-  mr_bytes job_dir;     /* directory shared by all tasks of the job, or empty if none was given */
-  mr_bytes scratch_dir; /* private to this attempt, removed after it */
-  /* A parameter's text, from -P or the declared default; .size == MR_UNSET if there is neither. */
+  mr_bytes worker_name;
+  mr_bytes job_dir;
+  mr_bytes scratch_dir;
   mr_bytes (*param)(void* host, mr_bytes name);
-  /* Path of a side file (-f NAME=PATH); .size == MR_UNSET if it was not given. */
   mr_bytes (*side_path)(void* host, mr_bytes name);
-  /* The cell of a counter; the plugin adds to it with plain stores. The same name returns the same
-   * cell, which is valid for the life of the instance. NULL if there are too many names (fail() has
-   * been called). */
   int64_t* (*counter)(void* host, mr_bytes group, mr_bytes name);
   void (*log)(void* host, int level, mr_bytes message);
-  void (*status)(void* host, mr_bytes message); /* also counts as progress */
-  /* The SDK's catch blocks call this once, before they return MR_FAILED. */
+  void (*status)(void* host, mr_bytes message);
   void (*fail)(void* host, int kind, mr_bytes type, mr_bytes what);
 } mr_task;
-
-/* ---- what the plugin provides ---------------------------------------------------------------- */
-
 #define MR_OK 0
-#define MR_FAILED 1 /* fail() was called */
-#define MR_STOP 2   /* the host asked to stop */
-
+#define MR_FAILED 1
+#define MR_STOP 2
 typedef struct mr_param_def {
   uint32_t size;
-  /* type: string, bool, bytes, duration; int, uint, float, each optionally with a width (int8,
-   * uint32, float32); "list:TYPE", comma-separated; "enum:A|B", one of these texts. If a host does
-   * not know a type, it accepts any text for it. */
   const char *name, *type;
-  const char* default_text; /* NULL = required */
+  const char* default_text;
   const char* help;
 } mr_param_def;
-
-/* A side file that the job reads (-f NAME=PATH). If a job declares any, the host refuses a job that
- * lacks a required one, or gets one with another name. */
 #define MR_SIDE_FILE_OPTIONAL 1u
 typedef struct mr_side_file_def {
   uint32_t size;
-  uint32_t flags; /* MR_SIDE_FILE_* */
+  uint32_t flags;
   const char *name, *help;
 } mr_side_file_def;
-
-/* Folds that the host may compute itself, on fixed-width values in the SDK's order-preserving
- * encoding. */
 #define MR_FOLD_NONE 0u
-#define MR_FOLD_SUM 1u /* values stay separate records if their sum overflows the width */
+#define MR_FOLD_SUM 1u
 #define MR_FOLD_MIN 2u
 #define MR_FOLD_MAX 3u
-#define MR_FOLD_DEDUP 4u /* keep one record per distinct key */
-
-#define MR_PARTITION_HASH 0u  /* hash of the group bytes, or partition() if set */
-#define MR_PARTITION_RANGE 1u /* total order: boundaries are sampled from the input */
-
+#define MR_FOLD_DEDUP 4u
+#define MR_PARTITION_HASH 0u
+#define MR_PARTITION_RANGE 1u
 #define MR_JOB_MAP_ONLY 1u
-/* reduce() only writes key and value of each record of its group, in order, so the host may do that
- * itself. A host that does not know the flag calls reduce(). */
 #define MR_JOB_IDENTITY_REDUCE 2u
-#define MR_JOB_HEAD_ROW 4u /* map() needs mr_records.head */
-/* With input_format "file": map() can process a part of a file, from mr_file.begin to end. */
+#define MR_JOB_HEAD_ROW 4u
 #define MR_JOB_SPLITS_FILES 8u
-
 typedef struct mr_job_def {
   uint32_t size;
-  uint32_t flags; /* MR_JOB_* */
+  uint32_t flags;
   const char *name, *help;
-  const char *key_type, *value_type; /* for display: "string", "uint64", "tuple<string,string>" */
-  /* "lines", "blocks", "whole", "fixed:N", "csv"; since 1.1: "stanzas", "file", and
-   * "delimited:SEP", where SEP may contain \0 \t \n \r \\ and \xHH */
+  const char *key_type, *value_type;
   const char* input_format;
-  const char* output_format; /* "tsv", "raw" */
+  const char* output_format;
   uint32_t param_count;
-  uint32_t fold; /* the MR_FOLD_* equivalent to `combine`; MR_FOLD_NONE = only combine() knows */
-  uint32_t fold_width;     /* bytes of a value, for a native fold */
-  uint32_t fold_value;     /* MR_VALUE_*: encoding of those bytes */
-  uint32_t partition_kind; /* MR_PARTITION_* */
+  uint32_t fold;
+  uint32_t fold_width;
+  uint32_t fold_value;
+  uint32_t partition_kind;
   uint32_t reserved;
-  const mr_param_def* params; /* param_count of them */
-  /* Creates an instance for one attempt: runs the constructor and setup(). NULL after fail(). */
+  const mr_param_def* params;
   void* (*create)(const mr_task*);
   void (*destroy)(void*);
-  /* One call per batch of records. `sink` takes frames. It takes output bytes for MR_JOB_MAP_ONLY,
-   * and if mr_task.partition_count is 0 (a job with a reduce that runs without it: the SDK writes
-   * text). */
   int (*map)(void*, const mr_records*, mr_sink* sink);
-  /* One group in, frames out; NULL = none. The host may run it zero or more times over the same
-   * data. */
   int (*combine)(void*, mr_group*, mr_sink* sink);
-  /* One group in, output bytes out; NULL = map only. */
   int (*reduce)(void*, mr_group*, mr_sink* sink);
-  /* Called after the last record of the attempt; sink as for map or reduce. NULL = nothing to
-   * do. */
   int (*finish)(void*, mr_sink* sink);
-  /* Length of the prefix of `key` that identifies its group; NULL = the whole key. Pure. */
   size_t (*group_size)(mr_bytes key);
-  /* Partition of a key, in [0, count); NULL = XXH3-64 of the group bytes, scaled to count.
-   * UINT32_MAX after fail(). */
   uint32_t (*partition)(void*, mr_bytes key, uint32_t count);
-  /*
-   * Names of the rules that shape map outputs. Another build of the plugin can reuse finished maps
-   * only if these names are equal. "custom": the plugin's own code decides, so only the same build
-   * is known to agree. NULL: the rule that the fields above select, or "custom" if they point to a
-   * function.
-   */
-  const char* value_encoding; /* NULL = value_type */
-  const char* group_name;     /* of group_size: "first 1" */
-  const char* partition_name; /* of partition: "first 1" */
-  const char* combine_name;   /* of combine: "mr::Top<3>" */
-  /* The rest exists since 1.1.
-   * For `mrsubmit test`: decodes a record and encodes it again, and compares its key with `lower`,
-   * a key whose bytes are not larger. MR_FAILED after fail() if anything changes; NULL = not
-   * known. */
+  const char* value_encoding;
+  const char* group_name;
+  const char* partition_name;
+  const char* combine_name;
   int (*check)(void*, mr_bytes lower, mr_bytes key, mr_bytes value);
-  const mr_side_file_def* side_files; /* side_file_count of them */
+  const mr_side_file_def* side_files;
   uint32_t side_file_count;
 } mr_job_def;
-#define MR_VALUE_UNSIGNED 0u /* big endian */
-#define MR_VALUE_SIGNED 1u   /* big endian, sign bit flipped */
-
+#define MR_VALUE_UNSIGNED 0u
+#define MR_VALUE_SIGNED 1u
 typedef struct mr_plugin {
   uint32_t size;
   uint32_t magic;
@@ -320,11 +185,8 @@ typedef struct mr_plugin {
   uint32_t job_count;
   const mr_job_def* const* jobs;
 } mr_plugin;
-
-/* The only symbol that a plugin exports. */
 #define MR_PLUGIN_ENTRY "mr_plugin_entry"
 typedef const mr_plugin* (*mr_plugin_entry_fn)(void);
-
 #ifdef __cplusplus
 }
 #endif

@@ -20,9 +20,12 @@ needs() {
   printf '%s\n' "$1" "$version" | sort -VC || exit 77
 }
 
+# Prints a C header without comments, one word on each line.
+declarations() { cc -fpreprocessed -dD -E -P -w -x c "$1" | tr -s '[:space:]' '\n'; }
+
 test_go_header() {
-  if [[ -L $sdk/go/mr_abi.h ]] || ! cmp "$source_dir/common/abi/mr_abi.h" "$sdk/go/mr_abi.h"; then
-    fail 'the Go module needs a copy of the ABI header: cp common/abi/mr_abi.h apps/sdk/go/'
+  if [[ -L $sdk/go/mr_abi.h ]] || ! diff <(declarations "$source_dir/common/abi/mr_abi.h") <(declarations "$sdk/go/mr_abi.h"); then
+    fail 'apps/sdk/go/mr_abi.h must be a regular file with the declarations of common/abi/mr_abi.h'
   fi
 }
 
