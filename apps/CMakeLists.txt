@@ -3,17 +3,31 @@ include(CMakePackageConfigHelpers)
 add_subdirectory(sdk ${CMAKE_BINARY_DIR}/sdk)
 target_include_directories(mr_sdk INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
-# A plugin of this tree: target plugin_NAME, file plugins/NAME.so.
+# The many plugins of the tests share one precompiled header.
+if(BUILD_TESTING)
+  mr_add_plugin(mr_sdk_headers ${CMAKE_BINARY_DIR}/unity/empty.cc)
+  target_link_libraries(mr_sdk_headers PRIVATE mr_flags)
+  target_compile_options(mr_sdk_headers PRIVATE -Wshadow)
+  target_precompile_headers(mr_sdk_headers PRIVATE <mr/mr.hpp>)
+  set_target_properties(mr_sdk_headers PROPERTIES DEFINE_SYMBOL "")
+endif()
+
+# mr_tree_plugin(NAME SOURCE [COMPILE_OPTION…]): a plugin of this tree: target plugin_NAME, file
+# plugins/NAME.so.
 function(mr_tree_plugin NAME SOURCE)
   mr_add_plugin(plugin_${NAME} ${SOURCE} OUTPUT_NAME ${NAME})
   set_target_properties(plugin_${NAME} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${MR_PLUGIN_DIR})
   target_link_libraries(plugin_${NAME} PRIVATE mr_flags)
-  target_compile_options(plugin_${NAME} PRIVATE -Wshadow)
-  # ccache shares object files between clones. Not these: their debug information must name this
-  # directory, where `mrsubmit replay --gdb` looks for the sources.
-  set(LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
-  list(REMOVE_ITEM LAUNCHER CCACHE_NOHASHDIR=1)
-  set_target_properties(plugin_${NAME} PROPERTIES CXX_COMPILER_LAUNCHER "${LAUNCHER}")
+  target_compile_options(plugin_${NAME} PRIVATE -Wshadow ${ARGN})
+  if("-g" IN_LIST ARGN)
+    # ccache shares object files between clones. Not these: their debug information must name this
+    # directory, where `mrsubmit replay --gdb` looks for the sources.
+    set(LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
+    list(REMOVE_ITEM LAUNCHER CCACHE_NOHASHDIR=1)
+    set_target_properties(plugin_${NAME} PROPERTIES CXX_COMPILER_LAUNCHER "${LAUNCHER}")
+  elseif(BUILD_TESTING AND NOT ARGN)
+    target_precompile_headers(plugin_${NAME} REUSE_FROM mr_sdk_headers)
+  endif()
 endfunction()
 
 # Programs look for plugins in lib/millrace beside their bin, also where other libraries are elsewhere.

@@ -36,16 +36,12 @@ mr_tree_plugin(several_outputs plugins/several_outputs.cc)
 # A job that reports where its tasks run.
 mr_tree_plugin(surroundings plugins/surroundings.cc)
 # A job that crashes, with and without debug information.
-mr_tree_plugin(segv_lines ${CMAKE_SOURCE_DIR}/apps/testing/segv.cc)
-target_compile_options(plugin_segv_lines PRIVATE -g)
-mr_tree_plugin(segv_bare ${CMAKE_SOURCE_DIR}/apps/testing/segv.cc)
-target_compile_options(plugin_segv_bare PRIVATE -g0)
+mr_tree_plugin(segv_lines ${CMAKE_SOURCE_DIR}/apps/testing/segv.cc -g)
+mr_tree_plugin(segv_bare ${CMAKE_SOURCE_DIR}/apps/testing/segv.cc -g0)
 # A job that fails in any way in each phase, with debug information.
-mr_tree_plugin(failing plugins/failing.cc)
-target_compile_options(plugin_failing PRIVATE -g)
+mr_tree_plugin(failing plugins/failing.cc -g)
 # A job that throws, with debug information.
-mr_tree_plugin(throw_lines ${CMAKE_SOURCE_DIR}/apps/testing/throw.cc)
-target_compile_options(plugin_throw_lines PRIVATE -g)
+mr_tree_plugin(throw_lines ${CMAKE_SOURCE_DIR}/apps/testing/throw.cc -g)
 # A job that repeats its input as keys, counters, log lines and errors.
 mr_tree_plugin(echoing plugins/echoing.cc)
 # A job that kills its worker.
@@ -85,9 +81,8 @@ target_compile_definitions(plugin_never_loads PRIVATE NEVER_LOADS)
 # Jobs that break the laws, also with AddressSanitizer, which cannot be combined with others.
 mr_tree_plugin(unlawful plugins/unlawful.cc)
 if(NOT MR_SANITIZE OR MR_SANITIZE MATCHES "address")
-  mr_tree_plugin(unlawful_asan plugins/unlawful.cc)
   # the compiler warns of more in instrumented code
-  target_compile_options(plugin_unlawful_asan PRIVATE -O1 -g -fsanitize=address -Wno-error)
+  mr_tree_plugin(unlawful_asan plugins/unlawful.cc -O1 -g -fsanitize=address -Wno-error)
   target_link_options(plugin_unlawful_asan PRIVATE -fsanitize=address)
 endif()
 # A job that uses columns by name, a declared side file, lists and JSON.

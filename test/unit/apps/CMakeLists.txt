@@ -34,6 +34,20 @@ mr_test(unit_streaming
 # Mistakes of plugin authors: the compiler's first error must be the text in the source's first
 # line.
 find_program(MR_CLANGXX NAMES clang++)
+set(SUITES compile_fail)
+set(COMPILERS ${CMAKE_CXX_COMPILER})
+if(MR_CLANGXX)
+  list(APPEND SUITES compile_fail_clang)
+  list(APPEND COMPILERS ${MR_CLANGXX})
+endif()
+set(SDK_INCLUDES -I${CMAKE_SOURCE_DIR}/apps/sdk/include -I${CMAKE_BINARY_DIR}/sdk)
+# Parsing the SDK would take most of each case's time, so it is precompiled once.
+foreach(SUITE COMPILER IN ZIP_LISTS SUITES COMPILERS)
+  file(CONFIGURE OUTPUT ${SUITE}.h CONTENT "#include <mr/mr.hpp>\n")
+  add_test(NAME ${SUITE}.precompile
+    COMMAND ${COMPILER} -std=c++20 ${SDK_INCLUDES} -x c++-header ${SUITE}.h -o ${SUITE}.h.gch)
+  set_tests_properties(${SUITE}.precompile PROPERTIES LABELS unit TIMEOUT 120 FIXTURES_SETUP ${SUITE})
+endforeach()
 foreach(SOURCE
     compile_fail/combine_emits_fraction.cc
     compile_fail/combine_type.cc
@@ -63,16 +77,11 @@ foreach(SOURCE
     compile_fail/unknown_value_part.cc
     )
   get_filename_component(CASE ${SOURCE} NAME_WE)
-  add_test(NAME compile_fail.${CASE} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compile_fail/first_error.sh
-    ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE} ${CMAKE_SOURCE_DIR}/apps/sdk/include
-    ${CMAKE_BINARY_DIR}/sdk)
-  set_tests_properties(compile_fail.${CASE} PROPERTIES LABELS unit TIMEOUT 120)
-  if(MR_CLANGXX)
-    add_test(NAME compile_fail_clang.${CASE} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compile_fail/first_error.sh
-      ${MR_CLANGXX} ${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE} ${CMAKE_SOURCE_DIR}/apps/sdk/include
-      ${CMAKE_BINARY_DIR}/sdk)
-    set_tests_properties(compile_fail_clang.${CASE} PROPERTIES LABELS unit TIMEOUT 120)
-  endif()
+  foreach(SUITE COMPILER IN ZIP_LISTS SUITES COMPILERS)
+    add_test(NAME ${SUITE}.${CASE} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compile_fail/first_error.sh ${COMPILER}
+      ${CMAKE_CURRENT_SOURCE_DIR}/${SOURCE} ${CMAKE_CURRENT_BINARY_DIR}/${SUITE}.h ${SDK_INCLUDES})
+    set_tests_properties(${SUITE}.${CASE} PROPERTIES LABELS unit TIMEOUT 120 FIXTURES_REQUIRED ${SUITE})
+  endforeach()
 endforeach()
 
 # The examples in the guide must compile as they stand.

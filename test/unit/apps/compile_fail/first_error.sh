@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# first_error.sh COMPILER SOURCE INCLUDE_DIR…: compiles a source that the compiler must refuse. The
+# first_error.sh COMPILER SOURCE HEADER OPTION…: compiles a source that the compiler must refuse. The
 # first line of output with "error" must contain the text after "// expect: " in the source's first
-# line. The second line may name more "// options: ".
+# line. The second line may name more "// options: ". HEADER is the precompiled <mr/mr.hpp>.
 set -euo pipefail
-compiler=$1 source=$2
-shift 2
+compiler=$1 source=$2 header=$3
+shift 3
 expected=$(sed -n '1s|^// expect: ||p' "$source")
 [[ -n $expected ]] || { echo "$source: the first line must be // expect: TEXT"; exit 1; }
 read -ra options < <(sed -n '2s|^// options: ||p' "$source") || true
-if output=$("$compiler" -std=c++20 "${options[@]}" -fsyntax-only "${@/#/-I}" "$source" 2>&1); then
+if ((${#options[@]} == 0)) && grep -qx '#include <mr/mr.hpp>' "$source"; then options=(-include "$header"); fi
+if output=$("$compiler" -std=c++20 "${options[@]}" -fsyntax-only "$@" "$source" 2>&1); then
   echo "$source: compiles, but must be refused: $expected"
   exit 1
 fi
