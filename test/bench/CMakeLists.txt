@@ -73,7 +73,9 @@ if(BUILD_TESTING)
 
   # Checks that every row runs, and that Millrace and the peers agree. Needs no network and judges
   # no speed.
-  add_test(NAME bench.quick COMMAND ${CMAKE_SOURCE_DIR}/scripts/bench --quick --runs 1 --build ${CMAKE_BINARY_DIR}
+  set(QUICK ${CMAKE_SOURCE_DIR}/scripts/bench --quick --runs 1 --build ${CMAKE_BINARY_DIR}
     --cache ${CMAKE_BINARY_DIR}/bench-cache --json ${CMAKE_BINARY_DIR}/bench-quick.json)
-  set_tests_properties(bench.quick PROPERTIES TIMEOUT 600 COST 600 LABELS bench PROCESSORS 2)
+  add_test(NAME bench.main_rows COMMAND ${QUICK} sort tiny_job)
+  add_test(NAME bench.all_rows COMMAND ${QUICK})
+  set_tests_properties(bench.main_rows bench.all_rows PROPERTIES TIMEOUT 600 COST 600 LABELS bench RESOURCE_LOCK bench)
 endif()

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# mutants_test.sh PROGRAMS NAME: enables the mutants of NAME.patch one at a time, and checks that
+# mutants_test.sh CASES NAME: enables the mutants of NAME.patch one at a time, and checks that
 # the tests and simulations named in mutants.txt detect them. Prints a table of the mutants and what
-# detected them. Fails if a mutant survives. PROGRAMS is build/dev/test.
+# detected them. Fails if a mutant survives. CASES is the GoogleTest program, such as
+# build/dev/test/mutant_cases; the simulators are beside it.
 set -euo pipefail
 
-(($# == 2)) || { echo "usage: ${0##*/} PROGRAMS NAME" >&2; exit 2; }
+(($# == 2)) || { echo "usage: ${0##*/} CASES NAME" >&2; exit 2; }
 here=$(dirname "${BASH_SOURCE[0]}")
-programs=$1 patch=$here/$2.patch
+cases_program=$1 programs=${1%/*} patch=$here/$2.patch
 # shellcheck disable=SC2034  # used by name
 cluster=("$programs/mutant_sim" --failures 1 --no-shrink --seeds) cluster_seeds=500
 # shellcheck disable=SC2034
@@ -27,7 +28,7 @@ fail() {
 # cases FILTER [SECONDS] and hunt SIMULATION SEEDS [OPTION…] succeed if they detect nothing. They print to
 # $scratch/out.
 cases() {
-  timeout "${2:-60}" "$programs/mutant_cases" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1
+  timeout "${2:-60}" "$cases_program" --gtest_brief=1 --gtest_filter="$1" >"$scratch/out" 2>&1
 }
 hunt() {
   local -n command=$1

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# The Debian packages: made from the build at hand, installed in a bare Debian 12, used, upgraded and
-# purged. Also checks that an installation can be moved. With MR_FULL, an author builds plugins there.
+# The Debian packages: made from the build at hand, checked, unpacked and used. Also checks that an
+# installation can be moved. With MR_FULL, they are installed in a bare Debian 12, used, upgraded and
+# purged, and an author builds plugins there.
 full=${MR_FULL:-}
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -103,11 +104,21 @@ upgrades() {
   systemd_heard 'stop mrworker.service' daemon-reload daemon-reload 'start --no-block mrworker.service'
 }
 
-update_lists() { as root apt-get -q update >apt.txt 2>&1 || skip "apt cannot reach a mirror: $(tail -1 apt.txt)"; }
+needs_full() { [[ -n $full ]] || skip 'runs with scripts/test --full'; }
+
+# The cases share one system.
+needs_system() {
+  needs_full
+  ((EUID == 0)) || skip 'only root can set up a Debian system'
+  command -v debootstrap >/dev/null || skip 'there is no debootstrap'
+  unshare --mount --pid --fork mount -t proc proc /proc 2>/dev/null || skip 'file systems cannot be mounted here'
+  [[ -d $system ]] || make_system || skip "no Debian system can be set up: $(tail -n 3 "$shared/log")"
+  as root apt-get -q update >apt.txt 2>&1 || skip "apt cannot reach a mirror: $(tail -1 apt.txt)"
+}
 
 case_from_installation_to_purge() {
   local package=("$packages"/millrace_*.deb)
-  update_lists
+  needs_system
   expect 0 apt satisfy "$(dpkg-deb -f "${package[0]}" Depends)"
   pretend_systemd
   all_files >before.txt
@@ -133,8 +144,7 @@ case_from_installation_to_purge() {
 
 # An author has nothing of Millrace but the packages.
 case_plugins() {
-  [[ -n $full ]] || skip 'runs with scripts/test --full'
-  update_lists
+  needs_system
   mkdir -m 777 "$system/tmp/bob"
   cp "$packages"/*.deb "$system/tmp/bob/"
   expect 0 as root sh -c 'apt-get install -y -q --no-install-recommends /tmp/bob/*.deb g++ cmake make pkg-config'
@@ -161,8 +171,15 @@ END
   expect 0 apt purge millrace millrace-dev python3-millrace
 }
 
+case_unpacked() {
+  dpkg-deb -x "$packages"/millrace_*.deb root
+  expect 0 root/usr/bin/mrsubmit run --local wordcount "$text" -o out
+  same <(wordcount_oracle "$text") <(sorted_parts out)
+}
+
 case_same_bytes() {
   local package
+  needs_full
   "$source_dir/scripts/package" --fast --build "$build_dir" --out again >package.txt
   for package in "$packages"/*.deb; do
     cmp "$package" "again/${package##*/}" || fail "the same build gave another ${package##*/}"
@@ -177,12 +194,9 @@ case_moved_installation() {
   same <(wordcount_oracle "$text") <(sorted_parts out)
 }
 
-((EUID == 0)) || skip 'only root can set up a Debian system'
-for program in debootstrap lintian; do command -v $program >/dev/null || skip "there is no $program"; done
-unshare --mount --pid --fork mount -t proc proc /proc 2>/dev/null || skip 'file systems cannot be mounted here'
+command -v lintian >/dev/null || skip 'there is no lintian'
 shared=$(mktemp -d "$original_tmpdir/mr-deb.XXXXXX")
 trap 'rm -rf "$shared"' EXIT
 system=$shared/system packages=$shared/packages
 "$source_dir/scripts/package" --fast --build "$build_dir" --out "$packages"
-make_system || skip "no Debian system can be set up: $(tail -n 3 "$shared/log")"
 run_cases

@@ -14,6 +14,8 @@ set_target_properties(raft_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINAR
 add_test(NAME raft_simulation_pinned COMMAND raft_sim --seeds 300 --events 3000 --seconds 20)
 set_tests_properties(raft_simulation_pinned PROPERTIES LABELS scenario TIMEOUT 600 COST 600)
 if(NOT MR_SANITIZE)
-  add_test(NAME raft_simulation_fresh COMMAND raft_sim --seeds 100000 --fresh --seconds 40 --processes 2)
-  set_tests_properties(raft_simulation_fresh PROPERTIES LABELS scenario TIMEOUT 600 COST 600 PROCESSORS 2)
+  add_test(NAME raft_simulation_fresh COMMAND raft_sim --seeds 100000 --fresh --seconds 5 --processes 2)
+  add_test(NAME raft_simulation_fresh_long COMMAND raft_sim --seeds 100000 --fresh --seconds 40 --processes 2)
+  set_tests_properties(raft_simulation_fresh raft_simulation_fresh_long
+    PROPERTIES LABELS scenario TIMEOUT 600 COST 600 PROCESSORS 2)
 endif()

@@ -24,6 +24,13 @@ case_skipped_tests_are_not_passed() {
   same <(tail -1 out.txt) <(echo '3 passed, 0 failed, 2 skipped')
 }
 
+case_disabled_tests_count_as_skipped() {
+  project 0 0 1 77
+  echo 'set_tests_properties(t3 PROPERTIES DISABLED ON)' >>CMakeLists.txt
+  expect 0 scripts/test --quick
+  same <(tail -1 out.txt) <(echo '2 passed, 0 failed, 2 skipped')
+}
+
 case_a_failure_fails() {
   project 0 1 77
   expect 1 scripts/test --quick

@@ -1,0 +1,23 @@
+# Slow variants of other tests. ctest reads this file, and disables them unless MR_FULL is set.
+# slow(QUICK TEST…): QUICK is a test of the same kind that always runs.
+function(slow QUICK)
+  if("$ENV{MR_FULL}" STREQUAL "")
+    set_tests_properties(${ARGN} PROPERTIES DISABLED ON)
+  endif()
+endfunction()
+
+slow(simulation simulation_long)
+slow(simulation_members simulation_members_long)
+slow(raft_simulation_fresh raft_simulation_fresh_long)
+slow(bench.main_rows bench.all_rows)
+slow(system_new_wordcount
+  system_new_chain system_new_csv system_new_empty system_new_join system_new_sort)
+slow(system_mrjob_guide
+  system_mrjob_most_used_word system_mrjob_next_word_stats system_mrjob_word_freq_count)
+slow(PageTest.Looks_FitEveryWidthAndAreReadable PageTest.Looks_FitEveryWidthAndAreReadableInTheDark)
+slow(Budgets/MapMemoryTest.Attempt_StaysWithinTheBudgetWithTenTimesTheInput/Fold8MiB
+  Budgets/MapMemoryTest.Attempt_StaysWithinTheBudgetWithTenTimesTheInput/Fold16MiB
+  Budgets/MapMemoryTest.Attempt_StaysWithinTheBudgetWithTenTimesTheInput/Buffer16MiB)
+slow(mutants_raft_core
+  mutants_build mutants_common mutants_coordinator_core mutants_coordinator_server mutants_raft_group
+  mutants_raft_log mutants_store mutants_submit mutants_worker)
