@@ -16,6 +16,7 @@
 namespace mr {
 namespace {
 
+constexpr uint64_t kClaimVersion = 1;
 constexpr int kClaimTries = 10;  // other claims may appear and vanish between two tries
 constexpr size_t kNonceDigits = 16;
 constexpr std::string_view kLockSuffix = ".lock";
@@ -38,7 +39,7 @@ std::string LockPath(const std::string& directory, uint64_t nonce) {
 }
 
 std::string Format(const Claimant& claimant) {
-  return DumpJson({{"v", 1},
+  return DumpJson({{"v", kClaimVersion},
                    {"job", claimant.job},
                    {"user", claimant.user},
                    {"host", claimant.host},
@@ -50,11 +51,18 @@ std::string Format(const Claimant& claimant) {
 }
 
 // If a power loss has truncated the text, only the nonce is known, because it is in the name.
-Claimant Parse(uint64_t nonce, const std::string& text) {
+Result<std::optional<Claimant>> Parse(const std::string& out, uint64_t nonce,
+                                      const std::string& text) {
   Claimant claimant;
   claimant.nonce = nonce;
   const Json json = ParseJson(text);
   if (!json.is_object()) return claimant;
+  if (const auto v = json.find("v"); v != json.end() && v->is_number() && *v > kClaimVersion) {
+    return Fail(ErrorCode::kUnsupported,
+                StrCat(out, " is claimed by a job of a newer Millrace: the claim has version ",
+                       DumpJson(*v), ", and this program reads up to version ", kClaimVersion,
+                       ". Choose another output directory, or upgrade Millrace on this machine"));
+  }
   try {
     claimant.job = json.value("job", "");
     claimant.user = json.value("user", "");
@@ -76,7 +84,7 @@ Result<std::optional<Claimant>> HolderInStore(ObjectStore& store, const std::str
   if (!text && text.error().code == ErrorCode::kNotFound) return std::nullopt;
   if (!text) return Fail(text.error());
   const std::string line = text->substr(0, text->find('\n'));
-  return Parse(ParseNonceName(line).value_or(0), text->substr(line.size()));
+  return Parse(out, ParseNonceName(line).value_or(0), text->substr(line.size()));
 }
 
 Result<Claim> ClaimInStore(Env& env, ObjectStore& store, const std::string& out,
@@ -176,7 +184,7 @@ Result<std::optional<Claimant>> HolderOf(Env& env, const std::string& out) {
     // released just now
     if (!text && text.error().code == ErrorCode::kNotFound) return std::nullopt;
     if (!text) return Fail(text.error());
-    return Parse(*nonce, *text);
+    return Parse(out, *nonce, *text);
   }
   return std::nullopt;
 }

@@ -44,11 +44,12 @@ struct Claim {
 // Claims `out` for the claimant. `workspace` is a directory below OUT/.millrace on the same file
 // system, and is created if missing. Replaces the claim of a local run that has ended without
 // releasing it, and claims of jobs in `ended` (nonces of jobs that are over). Errors:
-// kAlreadyExists with the holder; those of Env.
+// kAlreadyExists with the holder; those of HolderOf.
 Result<Claim> ClaimOutput(Env& env, const std::string& out, const Claimant& claimant,
                           const std::string& workspace, std::span<const uint64_t> ended = {});
 
-// nullopt: the directory is free.
+// nullopt: the directory is free. Errors: kUnsupported if a newer version wrote the claim, which
+// is then never replaced or removed; those of Env.
 Result<std::optional<Claimant>> HolderOf(Env& env, const std::string& out);
 
 // Whether the holder is a local run on this machine that has ended. `boot_id`: this machine's.

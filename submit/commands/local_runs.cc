@@ -57,7 +57,9 @@ Result<LocalHistory> HistoryOf(const Invocation& invocation) {
   HistoryLimits limits;
   MR_ASSIGN_OR_RETURN(limits.runs, NumberOf(invocation.settings, LocalKeys()[0]));
   MR_ASSIGN_OR_RETURN(limits.bytes, NumberOf(invocation.settings, LocalKeys()[1]));
-  return LocalHistory(PrivateEnv(), JoinPath(state, "mr/local"), limits);
+  LocalHistory history(PrivateEnv(), JoinPath(state, "mr/local"), limits);
+  MR_RETURN_IF_ERROR(history.CheckVersion());
+  return history;
 }
 
 Result<KnownPlugins> KnownPluginsOf(const Invocation& invocation) {

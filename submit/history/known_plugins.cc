@@ -28,6 +28,7 @@ std::string KnownPlugins::PathOf(const std::string& sha256) const {
 
 std::optional<std::string> KnownPlugins::Find(const std::string& sha256,
                                               std::string_view describer) const {
+  if (!CheckMarkVersion(env_, directory_, kKnownMark)) return std::nullopt;
   const auto text = ReadWholeFile(env_, PathOf(sha256), kBytesMax);
   const std::string head = StrCat(describer, "\n");
   if (!text || !text->starts_with(head)) return std::nullopt;

@@ -87,6 +87,10 @@ Result<uint64_t> LocalHistory::ReadNext() const {
   return runs.empty() ? next : std::max(next, runs.front().value - JobId::kLocal + 1);
 }
 
+Status LocalHistory::CheckVersion() const {
+  return CheckMarkVersion(env_, directory_, kHistoryMark);
+}
+
 Result<JobId> LocalHistory::TakeIds(uint32_t count) const {
   MR_RETURN_IF_ERROR(
       ClaimDirectory(env_, directory_, kHistoryMark, ProgramVersion(), Keep::kWhileRunning));

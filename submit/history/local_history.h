@@ -38,6 +38,9 @@ class LocalHistory {
   LocalHistory(Env& env, std::string directory, HistoryLimits limits = {})
       : env_(env), directory_(std::move(directory)), limits_(limits) {}
 
+  // Call this first. Errors: kUnsupported if a newer version has written the history; those of Env.
+  Status CheckVersion() const;
+
   // ---- for `run`
 
   // Returns the first of `count` consecutive new ids, without nonce. Creates the directory. Errors:

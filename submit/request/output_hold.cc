@@ -28,7 +28,7 @@ Claimant ClaimantOfThisRun(uint64_t nonce) {
 }
 
 tl::unexpected<Error> Unusable(const std::string& output_dir, const Error& error) {
-  if (error.code == ErrorCode::kAlreadyExists)
+  if (error.code == ErrorCode::kAlreadyExists || error.code == ErrorCode::kUnsupported)
     return Refuse(kCodeOutputExists, error.code, error.text);
   return Refuse(kCodeOutputExists, error.code,
                 StrCat("cannot write the output to ", output_dir, ": ", error.text));
@@ -67,6 +67,8 @@ Status CheckNotHeld(Env& env, const std::string& output_dir,
   }
   for (const std::string& directory : directories) {
     const auto holder = HolderOf(env, directory);
+    if (!holder && holder.error().code == ErrorCode::kUnsupported)
+      return Unusable(directory, holder.error());
     if (!holder || !*holder || HasEnded(env, directory, **holder, CurrentBootId())) continue;
     if (!(*holder)->local && is_over(JobOf(**holder))) continue;
     return Refuse(kCodeOutputExists, ErrorCode::kAlreadyExists, TakenText(directory, **holder));

@@ -78,5 +78,28 @@ TEST(ClaimDirectory, Durable_SurvivesAPowerLossWithEveryDirectoryAboveIt) {
   EXPECT_TRUE(CarriesMark(env, "/srv/mr/state", kStateMark));
 }
 
+TEST(ClaimDirectory, WithANewerMark_IsRefusedAndStaysAsItIs) {
+  for (const char* text : {R"({"v":2,"program":"mrworker"})", R"({"version": "1", "v": 10})",
+                           R"({"v":99999999999999999999})"}) {
+    MemoryEnv env;
+    env.Write("/scratch/MR-SCRATCH", text);
+    const auto before = env.Tree("/");
+    const Status refused = ClaimScratch(env, "/scratch");
+    ASSERT_FALSE(refused.has_value()) << text;
+    EXPECT_EQ(refused.error().code, ErrorCode::kUnsupported);
+    EXPECT_THAT(refused.error().text, HasSubstr("reads up to version 1. Upgrade mrworker"));
+    EXPECT_EQ(env.Tree("/"), before);
+  }
+}
+
+TEST(ClaimDirectory, WithATruncatedMark_IsAccepted) {
+  const std::string text = R"({"v":1,"program":"mrworker","version":"9.0"})";
+  for (size_t size = 0; size <= text.size(); ++size) {
+    MemoryEnv env;
+    env.Write("/scratch/MR-SCRATCH", text.substr(0, size));
+    EXPECT_TRUE(ClaimScratch(env, "/scratch").has_value()) << size;
+  }
+}
+
 }  // namespace
 }  // namespace mr::test

@@ -126,5 +126,17 @@ TEST(Claim, TwoAtOnce_OneHasIt) {
   }
 }
 
+TEST(Claim, OfANewerVersion_IsRefusedAndStays) {
+  MemoryEnv env;
+  env.Write("/out/.millrace/claim/0000000000000007", R"({"v":2,"local":true,"boot_id":"boot"})");
+  const auto before = env.Tree("/");
+  const std::vector<uint64_t> ended{7};
+  const auto refused = ClaimOutput(env, "/out", LocalRun(1), "/out/.millrace/work", ended);
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_EQ(refused.error().code, ErrorCode::kUnsupported);
+  EXPECT_THAT(refused.error().text, HasSubstr("newer Millrace: the claim has version 2"));
+  EXPECT_EQ(env.Tree("/"), before);
+}
+
 }  // namespace
 }  // namespace mr::test
