@@ -79,6 +79,25 @@ Result<std::unique_ptr<LogStorage>> LogStorage::Open(Env& env, const std::string
   return storage;
 }
 
+Result<StoredLog> LogStorage::Read(Env& env, const std::string& directory) {
+  LogStorage storage(env, directory, {});
+  if (!env.Exists(storage.Path("META")))
+    return Fail(ErrorCode::kNotFound, StrCat(directory, " holds no member's state"));
+  Recovered found;
+  std::optional<Watermark> watermark;
+  MR_ASSIGN_OR_RETURN(ScannedLog log, storage.Scan(found, watermark));
+  if (const uint64_t torn = log.tail.written_until - log.tail.offset; torn > 0) {
+    found.warnings.push_back(StrCat(directory, ": ignored the last ", torn,
+                                    " bytes of the log, an unacknowledged write that was cut off"));
+  }
+  // If the log lacks the entry of the snapshot, later entries belong to another history.
+  const bool continues = found.snapshot.index.value == 0 || storage.Has(found.snapshot);
+  for (Entry& entry : log.entries) {
+    if (continues && entry.index > found.snapshot.index) found.entries.push_back(std::move(entry));
+  }
+  return StoredLog{storage.identity_, std::move(found)};
+}
+
 // ---- a new directory ----------------------------------------------------------------------------
 
 // A file survives a power loss only if every directory above it does. All of them are synced,
@@ -132,7 +151,8 @@ Status LogStorage::CheckNothingIsLost() {
 
 // ---- start --------------------------------------------------------------------------------------
 
-Status LogStorage::Recover(Recovered& recovered) {
+// Reads and checks the files, and changes none. Fills in all of `recovered` but its entries.
+Result<ScannedLog> LogStorage::Scan(Recovered& recovered, std::optional<Watermark>& watermark) {
   MR_ASSIGN_OR_RETURN(const std::string meta, ReadWholeFile(env_, Path("META")));
   MR_ASSIGN_OR_RETURN(identity_, DecodeMeta(meta, Path("META")));
   if (!env_.Exists(Path("hardstate"))) {
@@ -146,13 +166,26 @@ Status LogStorage::Recover(Recovered& recovered) {
   recovered.hard_state = stored.state;
   hard_state_writes_ = stored.writes;
 
-  std::optional<Watermark> watermark;
   if (env_.Exists(Path("wm"))) {
     MR_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(env_, Path("wm")));
     watermark = DecodeWatermark(bytes);
   }
   MR_ASSIGN_OR_RETURN(ScannedLog log, ScanLog(env_, Path("log"), identity_, watermark));
   MR_RETURN_IF_ERROR(RecoverSnapshot(log, recovered));
+  segments_ = log.segments;
+  last_index_ = log.base_index;
+  last_term_ = log.base_term;
+  terms_ = {{log.base_index, log.base_term}};
+  for (const Entry& entry : log.entries) {
+    NoteEntry(entry.index, entry.term);
+    if (entry.index > recovered.snapshot.index) log_bytes_ += RecordBytes(entry.payload.size());
+  }
+  return log;
+}
+
+Status LogStorage::Recover(Recovered& recovered) {
+  std::optional<Watermark> watermark;
+  MR_ASSIGN_OR_RETURN(ScannedLog log, Scan(recovered, watermark));
   // Everything acknowledged is there, so files may be changed from here on.
   for (const std::string& directory : {directory_, Path("log"), Path("snap")})
     MR_RETURN_IF_ERROR(Sweep(directory));
@@ -202,14 +235,6 @@ Status LogStorage::RecoverSnapshot(const ScannedLog& log, Recovered& recovered) 
 }
 
 Status LogStorage::RecoverTail(const ScannedLog& log, Recovered& recovered) {
-  segments_ = log.segments;
-  last_index_ = log.base_index;
-  last_term_ = log.base_term;
-  terms_ = {{log.base_index, log.base_term}};
-  for (const Entry& entry : log.entries) {
-    NoteEntry(entry.index, entry.term);
-    if (entry.index > recovered.snapshot.index) log_bytes_ += RecordBytes(entry.payload.size());
-  }
   const LogTail& tail = log.tail;
   MR_RETURN_IF_ERROR(OpenSegment(tail.header, tail.offset, tail.file_bytes));
   chain_ = tail.chain;

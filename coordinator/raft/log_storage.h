@@ -48,8 +48,16 @@ struct Recovered {
   std::vector<std::string> warnings;  // to be logged
 };
 
+struct StoredLog {
+  Identity identity;
+  Recovered contents;
+};
+
 class LogStorage {
  public:
+  // Returns what Open would recover, but changes no file and takes no lock. Errors: as Open, and
+  // kNotFound if the directory has no member.
+  static Result<StoredLog> Read(Env& env, const std::string& directory);
   // Creates the directory if it is missing or empty; otherwise reads and checks all of it. Errors:
   // kUnavailable if another process has it (names its pid), kDataLoss, kUnsupported, kNoSpace, kIo.
   static Result<std::unique_ptr<LogStorage>> Open(Env& env, const std::string& directory,
@@ -88,6 +96,7 @@ class LogStorage {
   Status Bootstrap();
   Status CheckNothingIsLost();
   Status Recover(Recovered& recovered);
+  Result<ScannedLog> Scan(Recovered& recovered, std::optional<Watermark>& watermark);
   Status RecoverSnapshot(const ScannedLog& log, Recovered& recovered);
   Status RecoverTail(const ScannedLog& log, Recovered& recovered);
   Status Sweep(const std::string& directory);
