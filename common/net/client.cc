@@ -4,6 +4,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/net/old_peer.h"
 #include "common/net/zmq_socket.h"
 #include "common/socket/endpoint.h"
 #include "common/wire/codec.h"
@@ -115,6 +116,7 @@ std::optional<Result<wire::ResponseBody>> Client::TakeAnswer(uint64_t request_id
   while (std::optional<std::string> bytes = channel_->Receive()) {
     Result<wire::Response> response = wire::Decode<wire::Response>(*bytes);
     if (!response) {
+      if (auto old = OldCoordinatorError(*bytes, endpoint())) return Fail(std::move(*old));
       return Fail(response.error().code == ErrorCode::kUnsupported ? ErrorCode::kUnsupported
                                                                    : ErrorCode::kInternal,
                   StrCat("cannot read the answer from ", endpoint(), ": ", response.error().text,

@@ -92,13 +92,34 @@ bool PeerLinks::Send(raft::NodeId to, PeerBody body) {
   const auto peer = peers_.find(to);
   if (peer == peers_.end()) return false;
   net::DataChannel& channel = *peer->second[static_cast<size_t>(LaneOf(body))];
+  const bool is_hello = std::holds_alternative<PeerHello>(body);
   const std::string message = EncodePeerMessage({id_, disk_, self_, to, std::move(body)});
   const MutexLock lock(sending_);
+  // An old member would store today's entries and then exit.
+  const auto known = is_old_.find(to);
+  if (known != is_old_.end() && known->second && !is_hello) return false;
   return channel.Send(message).has_value();
 }
 
 void PeerLinks::Broadcast(const PeerBody& body) {
   for (const auto& [node, peer] : peers_) (void)Send(node, body);
+}
+
+bool PeerLinks::HasSameLayout(const PeerMessage& message) {
+  // Old members never send this, and a member that does may be unable to send a hello.
+  if (std::holds_alternative<DiskSilence>(message.body)) return true;
+  const MutexLock lock(sending_);
+  if (std::holds_alternative<PeerHello>(message.body)) {
+    const bool was_old = std::exchange(is_old_[message.from], message.is_old_hello);
+    if (message.is_old_hello && !was_old) {
+      LOG(ERROR) << "member " << message.from.value
+                 << " is from an older release, whose log entries this member cannot read, so it "
+                    "is ignored: upgrade mrcoordinator on member "
+                 << message.from.value << "; it keeps its state";
+    }
+  }
+  const auto known = is_old_.find(message.from);
+  return known != is_old_.end() && !known->second;
 }
 
 std::optional<PeerMessage> PeerLinks::Receive() {
@@ -113,8 +134,10 @@ std::optional<PeerMessage> PeerLinks::Receive() {
       why = StrCat("it is from ", message->from.value, " to ", message->to.value);
     } else if (incoming->principal.name != keys_.at(message->from)) {
       why = StrCat("its sender does not have the key of member ", message->from.value);
-    } else {
+    } else if (HasSameLayout(*message)) {
       return std::move(*message);
+    } else {
+      continue;
     }
     ++dropped_;
     if (const auto more = log_pace_.Next(""))

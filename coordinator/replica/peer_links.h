@@ -3,6 +3,9 @@
 // of a snapshot. Sending never blocks: a message that cannot be sent immediately is dropped, and
 // Raft retries it.
 //
+// A member that writes records of layout 1 claims the same protocol, and only its hello reveals it.
+// Its entries must never enter the log, so a member is heard only after a hello of today's kind.
+//
 // One thread receives; any thread may send.
 #pragma once
 
@@ -70,6 +73,7 @@ class PeerLinks final : public PeerTransport {
   using Peer = std::array<std::unique_ptr<net::DataChannel>, 3>;  // by PeerLane
   PeerLinks(raft::NodeId self, const GroupId& id, const DiskId& disk)
       : self_(self), id_(id), disk_(disk) {}
+  bool HasSameLayout(const PeerMessage& message);
 
   const raft::NodeId self_;
   const GroupId id_;
@@ -77,6 +81,8 @@ class PeerLinks final : public PeerTransport {
   std::unique_ptr<net::DataServer> server_;
   Mutex sending_;
   std::map<raft::NodeId, Peer> peers_;  // their channels are used with `sending_` held
+  // Whether a member's latest hello was an old one; no entry before its first hello.
+  std::map<raft::NodeId, bool> is_old_ MR_GUARDED_BY(sending_);
   // The public keys of all members, by which they are recognized. Empty texts without encryption.
   std::map<raft::NodeId, std::string> keys_;
   std::atomic<uint64_t> dropped_{0};

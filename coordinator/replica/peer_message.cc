@@ -21,6 +21,8 @@ constexpr uint32_t kMagic = 0x4d505252;  // "RRPM"
 constexpr uint16_t kVersion = 1;
 constexpr size_t kHeaderBytes = 72;
 constexpr size_t kCrcOffset = 68;
+// The length of the endpoint, and the count of workers with its term.
+constexpr size_t kOldHelloFixedBytes = 4 + 8 + 4;
 
 // Part of the format: the number of a kind never changes.
 enum class MessageKind : uint8_t {
@@ -283,6 +285,8 @@ Result<PeerMessage> DecodePeerMessage(std::string_view bytes) {
   if (!body) return Bad(StrCat("unknown message kind ", static_cast<int>(kind)));
   if (!reader.ok())
     return Bad(StrCat("a message of kind ", static_cast<int>(kind), " is truncated"));
+  if (const auto* hello = std::get_if<PeerHello>(&*body))
+    message.is_old_hello = length == kOldHelloFixedBytes + hello->client_endpoint.size();
   message.body = std::move(*body);
   return message;
 }

@@ -66,6 +66,8 @@ struct PeerMessage {
   raft::NodeId to;
   PeerBody body;
   uint8_t minor = static_cast<uint8_t>(wire::OwnMinor());  // the sender's protocol version
+  // Set by decoding a hello that ends before `http`: its sender writes records of layout 1.
+  bool is_old_hello = false;
 };
 
 std::string EncodePeerMessage(const PeerMessage& message);

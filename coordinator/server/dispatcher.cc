@@ -5,6 +5,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/net/old_peer.h"
 #include "coordinator/core/requests/permit.h"
 #include "coordinator/server/keys.h"
 #include "coordinator/server/read_request.h"
@@ -114,11 +115,15 @@ void Dispatcher::HandleRequest(const Incoming& incoming) {
   Result<wire::Request> request = ReadRequest(incoming.bytes, incoming.principal);
   if (!request) {
     ++malformed_;
-    const Error& why = request.error();
+    const auto old = net::RefuseOldRequest(incoming.bytes);
+    const Error why =
+        old ? Error{ErrorCode::kUnsupported, StrCat("it is from an older release; upgrade ",
+                                                    old->program, " on that machine")}
+            : request.error();
     if (const auto more = log_pace_.Next(incoming.address))
       LOG(WARNING) << "refused a request from " << Printable(incoming.address, 64) << ": "
                    << why.text << *more;
-    return Refuse(token, 0, why);
+    return old ? parts_.send(token, old->response) : Refuse(token, 0, why);
   }
   const std::string_view kind =
       std::visit([](const auto& body) { return MrName(body); }, request->body);

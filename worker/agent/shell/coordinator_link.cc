@@ -6,6 +6,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/net/name_problem.h"
+#include "common/net/old_peer.h"
 #include "common/socket/endpoint.h"
 #include "common/wire/codec.h"
 #include "worker/agent/shell/poll_keys.h"
@@ -112,6 +113,16 @@ void CoordinatorLink::ReadReplies(Channel channel) {
     answered_ = true;
     refused_since_.reset();
     auto response = wire::Decode<wire::Response>(*bytes);
+    if (const auto old = net::OldCoordinatorError(*bytes, endpoint())) {
+      if (several()) {  // other members may have been upgraded
+        LOG_EVERY_N(ERROR, 100) << old->text;
+        return OnNotLeader({});
+      }
+      // It could not read the request's id either.
+      Feed(Replied{channel, sent_request_[static_cast<size_t>(channel)], 0,
+                   wire::ErrorResponse{old->code, old->text}});
+      continue;
+    }
     if (!response) {
       LOG(WARNING) << "unreadable answer from the coordinator: " << response.error().text;
       continue;
