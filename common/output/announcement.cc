@@ -3,12 +3,54 @@
 #include <charconv>
 
 #include "common/base/strings.h"
+#include "common/output/checksum.h"
 #include "common/output/names.h"
 
 namespace mr {
 namespace {
 
 constexpr size_t kWordsPerLine = 6;
+constexpr size_t kWordsPerOldLine = 4;
+
+// An older release announced files without inode and time, and its jobs continue after an upgrade.
+// The file in OUT is the announced one if it has those bytes, has left the attempt's directory, and
+// is not newer than the announcement. With --overwrite (old/) and during cleanup, an earlier output
+// could pass this test too, so nothing is proved.
+Status FindPublished(Env& env, const std::string& attempt_directory, AnnouncedFile& announced) {
+  const std::string job = ParentPath(attempt_directory);
+  const wire::OutputFile& file = announced.file;
+  if (job.ends_with(".gone") || env.Exists(JoinPath(job, kOldDirectory)) ||
+      env.Exists(JoinPath(attempt_directory, file.name)))
+    return {};
+  const std::string path = JoinPath(ParentPath(ParentPath(job)), file.name);
+  const auto stat = env.Stat(path);
+  if (!stat) return stat.error().code == ErrorCode::kNotFound ? Status() : Fail(stat.error());
+  MR_ASSIGN_OR_RETURN(const FileStat list, env.Stat(JoinPath(attempt_directory, kAnnouncedFile)));
+  if (!stat->is_regular || stat->size_bytes != file.size_bytes || stat->mtime_ns > list.mtime_ns)
+    return {};
+  MR_ASSIGN_OR_RETURN(const wire::OutputFile found, SumOf(env, path));
+  if (found.checksum != file.checksum) return {};
+  announced.inode = stat->inode;
+  announced.mtime_ns = stat->mtime_ns;
+  return {};
+}
+
+Status AddOldLines(Env& env, const std::string& attempt_directory, std::string_view text,
+                   std::vector<AnnouncedFile>& files) {
+  for (size_t end; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
+    const std::vector<std::string_view> words = Split(text.substr(0, end), ' ');
+    AnnouncedFile each;
+    const bool whole =
+        words.size() == kWordsPerOldLine && ParseWhole(words[0], each.file.size_bytes) &&
+        ParseWhole(words[1], each.file.record_count) && ParseWhole(words[2], each.file.checksum) &&
+        words[3].find('/') == std::string_view::npos;
+    if (!whole) continue;
+    each.file.name = words[3];
+    MR_RETURN_IF_ERROR(FindPublished(env, attempt_directory, each));
+    files.push_back(std::move(each));
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -52,6 +94,7 @@ Result<std::vector<AnnouncedFile>> ReadAnnouncements(Env& env, const std::string
       return Fail(text.error());
     }
     for (AnnouncedFile& file : ParseAnnouncement(*text)) all.push_back(std::move(file));
+    MR_RETURN_IF_ERROR(AddOldLines(env, JoinPath(job_directory, name), *text, all));
   }
   return all;
 }
