@@ -1,5 +1,6 @@
 add_subdirectory(core)
 add_subdirectory(raft)
 add_subdirectory(replica)
+add_subdirectory(migration)
 add_subdirectory(web)
 add_subdirectory(server)

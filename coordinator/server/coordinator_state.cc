@@ -45,6 +45,14 @@ Status CoordinatorState::Load(std::string_view bytes) {
   return {};
 }
 
+State CoordinatorState::ForCore() {
+  State state = alone_ ? std::move(state_) : state_;
+  if (hides_job_keys_) {
+    for (auto& [id, job] : state.jobs) job.job_key = {};
+  }
+  return state;
+}
+
 std::string DescribeRefused(const RefusedEntries& refused) {
   if (refused.count == 0) return "";
   return StrCat(

@@ -40,7 +40,10 @@ class CoordinatorState final : public StateMachine {
   Status Load(std::string_view bytes) override;
 
   // The state for a new core. Call LentTo next.
-  State ForCore() { return alone_ ? std::move(state_) : state_; }
+  State ForCore();
+  // For a coordinator without encryption: ForCore leaves out the keys of jobs, with which tasks
+  // would try to encrypt their connections. Migrated jobs have a key in any case.
+  void HideJobKeys() { hides_job_keys_ = true; }
   void LentTo(const CoordinatorCore* core) { core_ = alone_ ? core : nullptr; }
   // The committed state. For a standalone coordinator that leads, its core's state.
   const State& state() const { return core_ == nullptr ? state_ : core_->state(); }
@@ -50,6 +53,7 @@ class CoordinatorState final : public StateMachine {
 
  private:
   const bool alone_;
+  bool hides_job_keys_ = false;
   State state_;
   const CoordinatorCore* core_ = nullptr;
   RefusedEntries refused_;

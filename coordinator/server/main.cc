@@ -33,6 +33,7 @@
 #include "coordinator/server/server.h"
 #include "coordinator/server/server_options.h"
 #include "coordinator/server/state_restore.h"
+#include "coordinator/server/stored_state.h"
 #include "coordinator/server/trail_json.h"
 
 namespace mr::coordinator {
@@ -55,9 +56,10 @@ class StateDirectory {
       MR_ASSIGN_OR_RETURN(directory->path_, CreateTemporaryDirectory(prefix));
     } else {
       MR_ASSIGN_OR_RETURN(directory->path_, AbsolutePath(wanted));
-      MR_RETURN_IF_ERROR(ClaimDirectory(env, directory->path_, kStateMark, ProgramVersion(), keep));
     }
-    MR_ASSIGN_OR_RETURN(directory->lock_, env.Lock(JoinPath(directory->path_, "lock")));
+    MR_ASSIGN_OR_RETURN(directory->lock_, wanted.empty()
+                                              ? env.Lock(JoinPath(directory->path_, "lock"))
+                                              : LockState(env, directory->path_, keep));
     MR_RETURN_IF_ERROR(CheckNoHalfRestore(env, directory->path_));
     return directory;
   }
@@ -209,18 +211,19 @@ Status Serve(const ServerOptions& options, DaemonCommandLine& command_line,
   const Keep keep = options.keep_nothing ? Keep::kWhileRunning : Keep::kDurable;
   MR_ASSIGN_OR_RETURN(const auto state,
                       OfOption("--state-dir", StateDirectory::Open(env, options.state_dir, keep)));
-  if (options.auth == "auto" && !UsesKeyFile(options)) {
-    MR_ASSIGN_OR_RETURN(keys, options.peers.empty()
-                                  ? ServerKeys::ReadOrMake(state->path())
-                                  : ServerKeys::ReadOrMake(*ParseGroup(options.peers)));
-  }
-  const bool durably = !state->temporary() && !options.keep_nothing;
   if (options.keep_nothing && env.Exists(JoinPath(state->path(), kMemberDirectory))) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat(state->path(),
                        " holds saved jobs, which --volatile would neither continue nor keep. Omit "
                        "--volatile, or give another --state-dir"));
   }
+  MR_RETURN_IF_ERROR(PrepareState(env, state->path()));
+  if (options.auth == "auto" && !UsesKeyFile(options)) {
+    MR_ASSIGN_OR_RETURN(keys, options.peers.empty()
+                                  ? ServerKeys::ReadOrMake(state->path())
+                                  : ServerKeys::ReadOrMake(*ParseGroup(options.peers)));
+  }
+  const bool durably = !state->temporary() && !options.keep_nothing;
   MR_ASSIGN_OR_RETURN(BlobStore blobs,
                       BlobStore::Open(env, JoinPath(state->path(), "plugins"), durably));
   for (const std::string& sha256 : blobs.damaged()) {
@@ -231,6 +234,7 @@ Status Serve(const ServerOptions& options, DaemonCommandLine& command_line,
   const uint64_t last_job =
       options.first_job.empty() ? 0 : ParseJobId(options.first_job)->value - 1;
   CoordinatorState machine(/*alone=*/options.peers.empty(), last_job);
+  if (!keys.security().own) machine.HideJobKeys();
   std::unique_ptr<Replica> alone;
   if (options.peers.empty()) {
     MR_ASSIGN_OR_RETURN(alone,

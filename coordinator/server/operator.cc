@@ -12,21 +12,26 @@
 #include "common/io/marked_directory.h"
 #include "common/io/own_file.h"
 #include "common/io/private_files.h"
-#include "common/options/version.h"
+#include "coordinator/migration/convert.h"
+#include "coordinator/migration/state_directory.h"
 #include "coordinator/raft/log_format.h"
 #include "coordinator/replica/command_parts.h"
 #include "coordinator/replica/disk_book.h"
 #include "coordinator/replica/group.h"
-#include "coordinator/replica/member_store.h"
 #include "coordinator/server/coordinator_state.h"
 #include "coordinator/server/member.h"
 #include "coordinator/server/state_restore.h"
+#include "coordinator/server/stored_state.h"
 
 namespace mr::coordinator {
 namespace {
 
 constexpr std::array<std::string_view, 4> kCommands{"bootstrap", "inspect", "export", "restore"};
 constexpr uint64_t kMaxExportBytes = uint64_t{8} << 30;
+// Two releases worded this line of `inspect` differently, and scripts may look for either.
+constexpr char kNoMembers[] =
+    "none: a standalone coordinator\n"
+    "members     none: a coordinator alone";
 
 struct OperatorOptions {
   std::string state_dir;
@@ -48,17 +53,15 @@ enum class Missing : uint8_t { kIsMade, kIsAnError };
 
 Result<Stopped> LockStopped(Env& env, const std::string& state_dir, Missing missing) {
   MR_ASSIGN_OR_RETURN(const std::string root, AbsolutePath(state_dir));
-  const bool has_state =
-      CarriesMark(env, root, kStateMark) && env.Exists(JoinPath(root, kMemberDirectory));
-  if (missing == Missing::kIsAnError && !has_state) {
-    return Fail(ErrorCode::kNotFound,
-                StrCat("there is no coordinator state in ", root,
-                       ": give the --state-dir that mrcoordinator was started with"));
-  }
-  if (missing == Missing::kIsMade)
-    MR_RETURN_IF_ERROR(ClaimDirectory(env, root, kStateMark, ProgramVersion(), Keep::kDurable));
+  const Error no_state{ErrorCode::kNotFound,
+                       StrCat("there is no coordinator state in ", root,
+                              ": give the --state-dir that mrcoordinator was started with")};
+  const bool is_ours = CarriesMark(env, root, kStateMark) || migration::IsUnmarkedState(env, root);
+  if (missing == Missing::kIsAnError && !is_ours) return Fail(no_state);
+  if (missing == Missing::kIsAnError) MR_RETURN_IF_ERROR(CheckMarkVersion(env, root, kStateMark));
   Stopped stopped{root, JoinPath(root, kMemberDirectory), nullptr};
-  auto lock = env.Lock(JoinPath(root, "lock"));
+  auto lock = missing == Missing::kIsMade ? LockState(env, root, Keep::kDurable)
+                                          : env.Lock(JoinPath(root, "lock"));
   if (!lock && lock.error().code == ErrorCode::kUnavailable) {
     return Fail(
         ErrorCode::kUnavailable,
@@ -68,6 +71,9 @@ Result<Stopped> LockStopped(Env& env, const std::string& state_dir, Missing miss
   }
   if (!lock) return Fail(lock.error());
   stopped.lock = std::move(*lock);
+  if (missing == Missing::kIsMade) return stopped;
+  MR_RETURN_IF_ERROR(migration::ResumeMigration(env, root));
+  if (!env.Exists(stopped.directory)) return Fail(no_state);
   return stopped;
 }
 
@@ -81,32 +87,28 @@ struct Contents {
 };
 
 // Reads everything in the log, committed or not. Of the surviving members, the one with the newest
-// entry has everything that was committed.
+// entry has everything that was committed. Changes no file: an older log is converted in memory.
 Result<Contents> Read(Env& env, const Stopped& stopped) {
-  raft::StorageOptions storage;
-  storage.create = false;
-  MR_ASSIGN_OR_RETURN(DiskStore::Opened opened, DiskStore::Open(env, stopped.directory, storage));
-  for (const std::string& warning : opened.warnings)
+  MR_ASSIGN_OR_RETURN(raft::StoredLog stored, raft::LogStorage::Read(env, stopped.directory));
+  if (migration::HasOldRecords(stored.contents)) {
+    MR_ASSIGN_OR_RETURN(stored, migration::ConvertStoredLog(stopped.root, std::move(stored)));
+  }
+  const raft::Recovered& log = stored.contents;
+  for (const std::string& warning : log.warnings)
     PrintError(StrCat("mrcoordinator: ", warning, "\n"));
-  Contents contents{opened.store->identity(),
-                    opened.restored.hard_state,
-                    opened.restored.snapshot.meta,
-                    "",
-                    {},
-                    {}};
+  Contents contents{stored.identity, log.hard_state, log.snapshot, "", {}, {}};
   CoordinatorState machine(/*alone=*/false);
   CommandParts parts;
-  if (opened.restored.snapshot.data) {
-    MR_ASSIGN_OR_RETURN(const ReplicaSnapshot snapshot,
-                        DecodeReplicaSnapshot(*opened.restored.snapshot.data));
+  if (log.snapshot.index.value > 0) {
+    MR_ASSIGN_OR_RETURN(const ReplicaSnapshot snapshot, DecodeReplicaSnapshot(log.snapshot_bytes));
     contents.members = snapshot.members;
     MR_RETURN_IF_ERROR(machine.Load(snapshot.state));
   }
-  for (const raft::EntryPtr& entry : opened.restored.entries) {
-    if (entry->kind == raft::EntryKind::kMembers) contents.members = entry->payload;
-    const raft::Entry* command = parts.Add(*entry);
+  for (const raft::Entry& entry : log.entries) {
+    if (entry.kind == raft::EntryKind::kMembers) contents.members = entry.payload;
+    const raft::Entry* command = parts.Add(entry);
     if (command != nullptr) MR_RETURN_IF_ERROR(machine.Apply(*command));
-    contents.last = {entry->index, entry->term};
+    contents.last = {entry.index, entry.term};
   }
   contents.state = machine.ForCore();
   contents.refused = machine.refused();
@@ -131,6 +133,7 @@ Status Bootstrap(Env& env, const OperatorOptions& options) {
       const Stopped stopped,
       OfOption("--state-dir", LockStopped(env, options.state_dir, Missing::kIsMade)));
   const bool begun = env.Exists(JoinPath(stopped.directory, "META"));
+  if (!begun) MR_RETURN_IF_ERROR(migration::MarkState(env, stopped.root));
   MR_RETURN_IF_ERROR(env.CreateDirectories(stopped.directory));
   if (!begun) MR_RETURN_IF_ERROR(DiskBook::Create(env, stopped.directory));
   raft::StorageOptions storage;
@@ -165,15 +168,15 @@ Status Inspect(Env& env, const OperatorOptions& options) {
   const auto active =
       std::count_if(contents.state.jobs.begin(), contents.state.jobs.end(),
                     [](const auto& job) { return job.second.stage != JobStage::kEnded; });
-  Print(StrCat(
-      "directory   ", stopped.directory, "\ngroup       ", HexOf(contents.identity.cluster),
-      "\nnode        ", contents.identity.node.value, "\nmembers     ",
-      contents.members.empty() ? "none: a standalone coordinator" : contents.members,
-      "\nprotocol    ", wire::ProtocolText(contents.state.minor), "\nterm        ",
-      contents.hard_state.term.value, "\nlast entry  term ", contents.last.term.value, ", index ",
-      contents.last.index.value, "\njobs        ", active, " active, ",
-      contents.state.jobs.size() - static_cast<size_t>(active), " ended\nplugins     ",
-      contents.state.plugins.size(), "\nrefused     ", contents.refused.count, " log entries\n"));
+  Print(StrCat("directory   ", stopped.directory, "\ngroup       ",
+               HexOf(contents.identity.cluster), "\nnode        ", contents.identity.node.value,
+               "\nmembers     ", contents.members.empty() ? kNoMembers : contents.members,
+               "\nprotocol    ", wire::ProtocolText(contents.state.minor), "\nterm        ",
+               contents.hard_state.term.value, "\nlast entry  term ", contents.last.term.value,
+               ", index ", contents.last.index.value, "\njobs        ", active, " active, ",
+               contents.state.jobs.size() - static_cast<size_t>(active), " ended\nplugins     ",
+               contents.state.plugins.size(), "\nrefused     ", contents.refused.count,
+               " log entries\n"));
   return {};
 }
 
@@ -222,15 +225,23 @@ Status Restore(Env& env, const OperatorOptions& options) {
   MR_ASSIGN_OR_RETURN(const raft::DecodedSnapshot exported,
                       raft::DecodeSnapshot(bytes, *from, options.file));
   MR_ASSIGN_OR_RETURN(const ReplicaSnapshot snapshot, DecodeReplicaSnapshot(exported.payload));
+  const Result<std::string> decoded = migration::ConvertState(snapshot.state);
+  if (!decoded) {
+    return Fail(ErrorCode::kDataLoss,
+                StrCat("the state in ", options.file, " cannot be read: ", decoded.error().text,
+                       ". If a newer version wrote it, restore it with that version; otherwise "
+                       "export the state again. Nothing was changed"));
+  }
   MR_ASSIGN_OR_RETURN(
       const Stopped stopped,
       OfOption("--state-dir", LockStopped(env, options.state_dir, Missing::kIsMade)));
   MR_RETURN_IF_ERROR(CheckMayReplace(env, stopped.directory, options.replace));
+  MR_RETURN_IF_ERROR(migration::MarkState(env, stopped.root));
   // A new id: a member of the old group that is still running cannot join the new one.
   const std::string lineage =
       StrCat(HexOf(from->cluster), "@", exported.meta.index.value, "/", exported.meta.term.value);
   const std::string members = group.alone() ? std::string() : ToString(group);
-  RestoredState state{{}, exported.meta, EncodeReplicaSnapshot(members, snapshot.state)};
+  RestoredState state{{}, exported.meta, EncodeReplicaSnapshot(members, *decoded)};
   if (!group.alone()) state.storage.node = {options.node};
   state.storage.cluster = GroupIdOf(options.cluster, group, lineage);
   MR_ASSIGN_OR_RETURN(const std::string aside,
