@@ -105,6 +105,10 @@ add_executable(append_entry helpers/append_entry.cc)
 set_target_properties(append_entry PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 target_link_libraries(append_entry PRIVATE mr_flags mr_coordinator_raft mr_common_wire mr_common_io)
 
+add_executable(old_release helpers/old_release.cc)
+set_target_properties(old_release PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+target_link_libraries(old_release PRIVATE mr_flags mr_coordinator_replica mr_test_old_layout)
+
 add_executable(pose_as_member helpers/pose_as_member.cc)
 set_target_properties(pose_as_member PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 target_link_libraries(pose_as_member PRIVATE mr_flags mr_coordinator_replica mr_common_net)
@@ -187,6 +191,7 @@ mr_system_test(readme_test.sh 300)
 set_tests_properties(system_readme_commands PROPERTIES TIMEOUT 3600 COST 3600 PROCESSORS 2)  # builds a release
 mr_system_test(replay_test.sh 120)
 mr_system_test(report_test.sh 120)
+mr_system_test(migration_test.sh 120)
 mr_system_test(restart_test.sh 180)
 mr_system_test(s3_test.sh 120 s3)
 mr_system_test(s3_versitygw_test.sh 300 s3)

@@ -31,6 +31,7 @@ mr_test(unit_coordinator_web
   SOURCES web/activity_test.cc web/answer_cache_test.cc web/core_client_test.cc web/health_test.cc web/http_server_test.cc web/job_mirrors_test.cc
     web/leader_test.cc web/metrics_test.cc web/page_pace_test.cc web/web_time_test.cc
   DEPS mr_coordinator_web PkgConfig::HTTPLIB nlohmann_json::nlohmann_json)
+add_subdirectory(migration)
 add_subdirectory(raft)
 mr_test(unit_coordinator_log_storage
   SOURCES raft/log_storage_test.cc

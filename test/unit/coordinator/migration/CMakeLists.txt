@@ -1,0 +1,5 @@
+mr_room(mr_test_old_layout SOURCES old_layout.cc DEPS mr_common_io mr_common_wire mr_coordinator_raft PRIVATE msgpackc-cxx)
+target_include_directories(mr_test_old_layout PRIVATE ${CMAKE_BINARY_DIR}/generated)
+mr_test(unit_coordinator_migration
+  SOURCES convert_test.cc old_announcement_test.cc old_peer_test.cc old_records_test.cc state_directory_test.cc
+  DEPS mr_coordinator_server mr_test_memory_group mr_test_old_layout mr_test_support mr_worker_output)
