@@ -96,6 +96,7 @@ case_members_migrate_independently() {
   printf 'to be\n' >in.txt
   start_group 3
   expect 0 mr run --detach "$plugins/wordcount.so" in.txt -o out1
+  wait_for 20 'member 3 has the first job' grep -rqa /out1 state-3/coord/log
   kill_member 3
   expect 0 mr run --detach "$plugins/wordcount.so" in.txt -o out2
   stop_cluster

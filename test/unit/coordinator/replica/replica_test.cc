@@ -528,6 +528,7 @@ TEST_F(ReplicaGroup, FarTerm_IsNotBelieved) {
   const auto second =
       PeerLinks::Open(context_, group_, {2}, GroupIdOf("", group_, ""), (*disk)->own());
   ASSERT_TRUE(second.has_value()) << second.error().text;
+  ASSERT_TRUE(Run([&] { return (*second)->Send({1}, PeerHello{}); }));
   const raft::Term near{1 + (uint64_t{1} << 32)}, far{near.value + 1};
   for (const raft::Term term : {far, near}) {
     ASSERT_TRUE(Run([&] {
