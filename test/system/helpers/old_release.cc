@@ -47,7 +47,8 @@ void SpoilExport(const std::string& path) {
   net::NetContext context;
   const auto server = net::RequestServer::Bind(context, {endpoint}).value();
   for (;;) {
-    while (const auto request = server->Receive()) (void)server->Reply(request->token, refusal);
+    const auto request = server->Receive();
+    if (request.has_value()) (void)server->Reply(request.value().token, refusal);
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
 }

@@ -117,7 +117,7 @@ TEST(ConvertLog, ReleasedLog_KeepsHistoryPausedJobsAndJobsInFlight) {
   EXPECT_GT(events.front().seq, wire::EventNumber()) << "clients ask for events after 0";
   EXPECT_EQ(events.front().kind, wire::EventKind::kSubmitted);
   EXPECT_EQ(events.back().kind, wire::EventKind::kEnded);
-  EXPECT_TRUE(state.FindNumber(2)->summary.failure.has_value());
+  EXPECT_TRUE(state.FindNumber(2)->summary.failure != std::nullopt);
   EXPECT_TRUE(state.FindNumber(3)->killed);
   EXPECT_THAT(state.FindNumber(3)->reason, HasSubstr("mistake"));
   EXPECT_TRUE(state.FindNumber(4)->paused());
@@ -217,7 +217,7 @@ TEST(ConvertLog, OtherKindsOfRecords_HaveTheirEffects) {
   const JobEntry& found = state.At(job.job);  // with the nonce of its output directory
   EXPECT_TRUE(found.maps[0].output_lost && !found.maps[0].completion);
   EXPECT_TRUE(found.maps[1].given_up);
-  EXPECT_FALSE(found.reduces[0].granted.has_value());
+  EXPECT_TRUE(found.reduces[0].granted == std::nullopt);
   EXPECT_EQ(found.spec.config.plugin_name, "b.so");
   EXPECT_EQ(found.spec.config.max_running, 3u);
   EXPECT_EQ(state.plugins.size(), 1u);
