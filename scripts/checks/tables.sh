@@ -162,6 +162,7 @@ worker/agent/shell/output_memory.cc    RemoveFile,Rename,RenameNoReplace  names 
 worker/agent/shell/plugin_cache.cc     RemoveFile,Rename  names with a SHA-256 in a marked scratch directory
 worker/agent/shell/scratch_files.cc    RemoveTree,RenameNoReplace  names of jobs, attempts and plugins in a marked scratch directory
 worker/agent/shell/shared_file.cc      RemoveFile,RemoveDirectory,RenameNoReplace  a random name, for mrsubmit doctor --paths
+worker/agent/shell/unmarked_scratch.cc RemoveTree,Lock  a directory in which every entry has a name that workers use
 worker/agent/spawn/spawner_process.cc  RemoveTree,ftruncate  the temporary directory of this worker; memory
 worker/map/map_output.cc               Rename  the attempt's own file
 worker/map/map_output.h                RemoveFile  the attempt's own file

@@ -38,6 +38,7 @@
 #include "worker/agent/shell/agent.h"
 #include "worker/agent/shell/scratch.h"
 #include "worker/agent/shell/stop_signals.h"
+#include "worker/agent/shell/unmarked_scratch.h"
 #include "worker/agent/spawn/spawner.h"
 #include "worker/agent/worker_options.h"
 #include "worker/sandbox/environment.h"
@@ -98,6 +99,7 @@ Result<Scratch> OpenScratch(Env& env, const std::string& given, Spawner& spawner
     MR_ASSIGN_OR_RETURN(roots, ParseScratch(given));
   }
   for (const std::string& root : roots) {
+    MR_RETURN_IF_ERROR(AdoptUnmarkedScratch(env, root, ProgramVersion()));
     MR_RETURN_IF_ERROR(
         ClaimDirectory(env, root, kScratchMark, ProgramVersion(), Keep::kWhileRunning));
     MR_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock, env.Lock(JoinPath(root, "lock")));
