@@ -52,14 +52,16 @@ bool ParseFiles(const Json& entries, std::optional<wire::OutputFile> (*parse)(co
 }
 
 std::optional<Receipt> ReceiptOf(const Json& json) {
-  if (json.value("v", 1) > kJsonVersion) return std::nullopt;
+  const bool old = !json.contains("v");
+  if (old ? json.at("format") != 1 : json.value("v", 1) > kJsonVersion) return std::nullopt;
   Receipt receipt;
   const auto job = ParseJobId(json.at("job").get<std::string>());
-  const auto nonce = ParseAs<uint64_t>(json.at("nonce").get<std::string>(), 16);
+  const auto nonce = ParseAs<uint64_t>(json.value("nonce", old ? "0" : ""), 16);
   if (!job || !nonce) return std::nullopt;
   receipt.job = {job->value, *nonce};
   receipt.committed_at = json.value("committed_at", "");
-  const bool old = !json.contains("v");
+  receipt.submitted_at = json.value("submitted_at", "");
+  receipt.bad_records_have_sums = !old;
   const Json& files = old ? json.at("output").at("files") : json.at("files");
   const Json& bad = old ? json.at("skipped_records").at("files") : json.at("bad_records");
   if (!ParseFiles(files, ParseFile, receipt.files) ||

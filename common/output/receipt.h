@@ -15,11 +15,19 @@
 namespace mr {
 
 struct Receipt {
-  JobId job;
+  JobId job;                 // the nonce is 0 if the receipt has none
   std::string committed_at;  // "2025-11-23T09:14:10.123Z"; empty = unknown
   std::vector<wire::OutputFile> files;
   std::vector<wire::OutputFile> bad_records;  // in _bad
-  bool changed = false;  // since the job wrote it; never set for receipts without "v"
+  bool changed = false;               // since the job wrote it; never set for receipts without "v"
+  bool bad_records_have_sums = true;  // false: only their names are known (receipts without "v")
+  std::string submitted_at = {};      // in the form of committed_at
+
+  // Whether `id` may be the job that wrote the receipt. Without a nonce, only the numbers can be
+  // compared. That is enough for a report, but no proof that a file may be removed.
+  bool MayBeOf(JobId id) const {
+    return job.nonce == 0 ? job.value == id.value : job.nonce == id.nonce;
+  }
 };
 
 // nullopt: Millrace did not write this text, or a newer version did.

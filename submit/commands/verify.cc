@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
 #include "submit/verify/check_report.h"
@@ -19,7 +20,7 @@ Result<OutputCheck> CheckOutput(Invocation& invocation) {
   OutputCheck check;
   check.output = found.job ? out : argument;
   MR_ASSIGN_OR_RETURN(check.receipt, FindReceipt(invocation.env, out));
-  if (found.job && found.job->nonce != check.receipt.job.nonce && !check.receipt.changed) {
+  if (found.job && !check.receipt.MayBeOf(*found.job) && !check.receipt.changed) {
     return Fail(ErrorCode::kNotFound, StrCat("the output of ", ToString(*found.job),
                                              " is gone: ", out, " now has that of ", check.job(),
                                              ", written at ", check.receipt.committed_at));
@@ -53,7 +54,12 @@ bool IsWorthIt(const Invocation& invocation, uint64_t count, uint64_t input_byte
 Result<wire::JobView> FindWriter(Cluster& cluster, const Receipt& receipt) {
   const std::string name = ToString(receipt.job);
   MR_ASSIGN_OR_RETURN(const JobId id, FindWholeJob(cluster, name));
-  if (id.nonce == receipt.job.nonce) return cluster.Watch(id, 0, 0);
+  if (receipt.MayBeOf(id)) {
+    MR_ASSIGN_OR_RETURN(wire::JobView job, cluster.Watch(id, 0, 0));
+    // Without a nonce, the time tells apart jobs of the same number on different clusters.
+    if (receipt.job.nonce != 0 || FormatUtc(job.submitted_unix_ms) == receipt.submitted_at)
+      return job;
+  }
   return Fail(ErrorCode::kNotFound,
               StrCat("cannot run its tasks again: ", name,
                      ", which wrote this output, is too old or belongs to another cluster (-c)"));

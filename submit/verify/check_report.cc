@@ -11,12 +11,13 @@ constexpr size_t kDateChars = 10;  // of 2025-11-23T09:14:10.123Z
 
 Json FileJson(const CheckedFile& file, const std::string& job) {
   const std::string problem = ProblemOf(file, job);
+  const bool is_known = file.written && file.has_sum;
   Json json{{"name", file.name}, {"ok", problem.empty()}};
   json["size_bytes"] = file.found ? Json(file.found->size_bytes) : Json();
-  json["expected_bytes"] = file.written ? Json(file.written->size_bytes) : Json();
+  json["expected_bytes"] = is_known ? Json(file.written->size_bytes) : Json();
   json["checksum"] = file.found ? JsonBits(file.found->checksum) : Json();
-  json["expected_checksum"] = file.written ? JsonBits(file.written->checksum) : Json();
-  json["records"] = file.written ? Json(file.written->record_count) : Json();
+  json["expected_checksum"] = is_known ? JsonBits(file.written->checksum) : Json();
+  json["records"] = is_known ? Json(file.written->record_count) : Json();
   json["problem"] = problem.empty() ? Json() : Json(problem);
   return json;
 }
@@ -32,10 +33,15 @@ std::string RenderCheck(const OutputCheck& check, const Style& style) {
   std::string problems;
   uint64_t bytes = 0;
   uint64_t records = 0;
+  std::string unchecked;
   for (const CheckedFile& file : check.files) {
     const std::string problem = ProblemOf(file, check.job());
     if (!problem.empty())
       problems += StrCat(style.Red(style.bad()), " ", Printable(file.name), ": ", problem, "\n");
+    if (!file.has_sum) {
+      unchecked += StrCat("  ", Printable(file.name),
+                          " exists, but the receipt has no size or checksum to compare it with\n");
+    }
     if (file.found) bytes += file.found->size_bytes;
     if (file.written) records += file.written->record_count;
   }
@@ -44,7 +50,7 @@ std::string RenderCheck(const OutputCheck& check, const Style& style) {
   return StrCat(style.Green(style.ok()), " ", check.output, ": ",
                 FormatCounted(check.files.size(), "file"), ", ", FormatSize(bytes), ", ",
                 FormatCounted(records, "record"), " as written by ", check.job(),
-                date.empty() ? "" : " on ", date, "\n");
+                date.empty() ? "" : " on ", date, "\n", unchecked);
 }
 
 Json VerifyJson(const OutputCheck& check, const std::vector<RerunTask>& reruns) {

@@ -42,6 +42,7 @@ std::string ProblemOf(const CheckedFile& file, const std::string& job) {
   if (!file.problem.empty()) return file.problem;
   if (!file.written) return StrCat("was not written by ", job);
   if (!file.found) return "missing";
+  if (!file.has_sum) return "";
   const uint64_t size = file.found->size_bytes;
   if (size != file.written->size_bytes)
     return StrCat(Counted(size, "byte"), " instead of ", file.written->size_bytes);
@@ -75,6 +76,7 @@ Result<std::vector<CheckedFile>> CompareSizes(Env& env, const std::string& out,
   const std::map<std::string, wire::OutputFile> written = ListWritten(receipt);
   for (const auto& [name, expected] : written) {
     CheckedFile file{name, expected, std::nullopt, ""};
+    file.has_sum = receipt.bad_records_have_sums || !name.starts_with(StrCat(kBadDirectory, "/"));
     const auto stat = env.Stat(JoinPath(out, name));
     if (!stat && stat.error().code != ErrorCode::kNotFound) {
       file.problem = stat.error().text;

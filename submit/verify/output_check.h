@@ -18,6 +18,7 @@ struct CheckedFile {
   std::optional<wire::OutputFile> written;  // none: the receipt does not list it
   std::optional<wire::OutputFile> found;    // none: it is missing, or cannot be read
   std::string problem;                      // why the two cannot be compared; or empty
+  bool has_sum = true;  // false: `written` has only the name, so any content passes
   friend bool operator==(const CheckedFile&, const CheckedFile&) = default;
 };
 

@@ -65,5 +65,20 @@ TEST(Receipt, Read_TellsMissingFromUnreadable) {
   EXPECT_FALSE((*ReadReceipt(env, "/none/_SUCCESS")).has_value());
 }
 
+TEST(Receipt, Nonce_IsOptionalOnlyInTheFirstFormat) {
+  const auto without_nonce = [](const char* text) {
+    Json json = Json::parse(text);
+    json.erase("nonce");
+    return ParseReceipt(json.dump());
+  };
+  EXPECT_FALSE(without_nonce(kText).has_value());
+  const Receipt receipt = without_nonce(kOldText).value_or(Receipt{});
+  EXPECT_EQ(receipt.job, (JobId{42, 0}));
+  EXPECT_FALSE(receipt.bad_records_have_sums);
+  EXPECT_TRUE(receipt.MayBeOf({42, 7}));
+  EXPECT_FALSE(receipt.MayBeOf({43, 7}));
+  EXPECT_FALSE(ParseReceipt(kText)->MayBeOf({42, 7}));
+}
+
 }  // namespace
 }  // namespace mr::test
