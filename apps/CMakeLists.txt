@@ -72,8 +72,9 @@ install(TARGETS mr_sdk mr_test_driver EXPORT mr_targets)
 install(EXPORT mr_targets NAMESPACE mr:: FILE mrTargets.cmake DESTINATION ${MR_CMAKE_DIR} COMPONENT dev)
 configure_package_config_file(sdk/mrConfig.cmake.in ${CMAKE_CURRENT_BINARY_DIR}/mrConfig.cmake
   INSTALL_DESTINATION ${MR_CMAKE_DIR})
+# Every release builds the plugins that were written for an earlier one.
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/mrConfigVersion.cmake
-  COMPATIBILITY SameMinorVersion ARCH_INDEPENDENT)
+  COMPATIBILITY AnyNewerVersion ARCH_INDEPENDENT)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/mrConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/mrConfigVersion.cmake
   ${CMAKE_SOURCE_DIR}/scripts/cmake/MillracePlugins.cmake DESTINATION ${MR_CMAKE_DIR} COMPONENT dev)
 file(RELATIVE_PATH MR_PC_TO_PREFIX /p/${CMAKE_INSTALL_LIBDIR}/pkgconfig /p)

@@ -15,10 +15,6 @@ std::optional<size_t> CsvRowEnd::Find(std::string_view text, bool is_all) {
         break;
       case Place::kPlain:
         if (c == '\n') return at_;
-        if (c == '"') {
-          MarkDamaged(text, at_);
-          break;
-        }
         if (c == ',') place_ = Place::kFieldBegin;
         ++at_;
         break;

@@ -16,8 +16,9 @@ class CsvRowEnd {
   // file ends there. Returns nothing if the row is longer than `text`, or torn. `text` begins with
   // the row and may have grown since the last call. `is_all`: the file ends with `text`.
   //
-  // A quote where RFC 4180 allows none damages the row: it can no longer be split into fields. If
-  // the field with that quote begins and ends on the same line, the row ends with this line.
+  // In a field that does not begin with a quote, a quote is just a character. Text after a closing
+  // quote damages the row: it can no longer be split into fields. If the field with that quote
+  // begins and ends on the same line, the row ends with this line.
   std::optional<size_t> Find(std::string_view text, bool is_all);
 
   // Valid after Find() has returned nothing. True if a quoted field continues on other lines, and

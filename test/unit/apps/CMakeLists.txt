@@ -49,12 +49,9 @@ foreach(SUITE COMPILER IN ZIP_LISTS SUITES COMPILERS)
   set_tests_properties(${SUITE}.precompile PROPERTIES LABELS unit TIMEOUT 120 FIXTURES_SETUP ${SUITE})
 endforeach()
 foreach(SOURCE
-    compile_fail/combine_emits_fraction.cc
     compile_fail/combine_type.cc
     compile_fail/constructor.cc
     compile_fail/emit_by_value.cc
-    compile_fail/emit_fraction.cc
-    compile_fail/emit_sign.cc
     compile_fail/group_of_text.cc
     compile_fail/input_format.cc
     compile_fail/map_private.cc
@@ -96,6 +93,9 @@ endforeach()
 add_test(NAME sdk_install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_install_test.sh ${CMAKE_SOURCE_DIR}
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER} ${MR_CLANGXX})
 set_tests_properties(sdk_install PROPERTIES LABELS unit TIMEOUT 300 COST 300)
+add_test(NAME sdk_version COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_version_test.sh
+  ${CMAKE_BINARY_DIR}/apps/mrConfigVersion.cmake ${PROJECT_VERSION})
+set_tests_properties(sdk_version PROPERTIES LABELS unit TIMEOUT 60)
 
 # Tests the SDK without an installation: as part of a CMake project, as a Go module and as a crate.
 foreach(MODE subdirectory fetch)

@@ -43,9 +43,11 @@ TEST(Csv, Damaged_IsABadRecord) {
   EXPECT_EQ(open.what, "the closing quote of a field is missing");
   EXPECT_NE(Csv(R"("a"b,c)").find("a comma is missing after the closing quote, at 'b,c'"),
             std::string::npos);
-  EXPECT_NE(Csv(R"(x,5" pipe,"y")")
-                .find("a quote inside a field that does not begin with one, at '5\" pipe,"),
-            std::string::npos);
+}
+
+TEST(Csv, QuoteInAPlainField_IsACharacter) {
+  EXPECT_EQ(Csv(R"(x,5" pipe,"y",a""b")"), "<x><5\" pipe><y><a\"\"b\">\n");
+  EXPECT_EQ(Csv("5\",\"a\nb\"\n6\",c"), "<5\"><a\nb>\n<6\"><c>\n");
 }
 
 TEST(Csv, RowSize_OfTheTestHost) {

@@ -41,6 +41,52 @@ TEST(Emit, IntegerThatDoesNotFit_IsABadRecord) {
   EXPECT_EQ(run.failure->record, "-2");
 }
 
+// Emits the number of each line as an A.
+template <class V, class A>
+struct ConvertedFrom : mr::Job<View, V> {
+  void map(View line, mr::Emit<View, V>& emit) {
+    emit("n", static_cast<A>(std::stold(std::string(line))));
+  }
+  using Reduce = mr::Identity;
+};
+
+template <class V, class A>
+std::string EmittedFrom(const std::string& line) {
+  return mr::test::Run<ConvertedFrom<V, A>>().input("in", line).run().text();
+}
+
+TEST(Emit, WideSignedInteger_IsCheckedWhenItIsEmitted) {
+  EXPECT_EQ((EmittedFrom<uint64_t, std::ptrdiff_t>("3")), "n\t3\n");
+  EXPECT_EQ((EmittedFrom<uint64_t, std::ptrdiff_t>("-3")),
+            Refusal("-3", "0 to 18446744073709551615"));
+}
+
+TEST(Emit, FloatingPointNumber_MustBeWholeAndInRange) {
+  const auto emitted = EmittedFrom<int64_t, double>;
+  EXPECT_EQ(emitted("-7"), "n\t-7\n");
+  EXPECT_EQ(emitted("-0.0"), "n\t0\n");
+  EXPECT_EQ(emitted("-9223372036854775808"), "n\t-9223372036854775808\n");
+  for (const std::string number : {"1.5", "-0.25", "9223372036854775808", "-1e+19", "inf", "nan"}) {
+    EXPECT_EQ(emitted(number),
+              "FAILED: mr::BadRecord: emit(): " + number +
+                  " does not fit the job's type, which holds whole numbers from "
+                  "-9223372036854775808 to 9223372036854775807: round the number, or change the "
+                  "type in mr::Job<Key, Value>");
+  }
+}
+
+TEST(Emit, Number_KeepsItsValueAtTheLimits) {
+  using mr::detail::Number;
+  EXPECT_EQ(uint8_t{Number<uint8_t>(255.0F)}, 255);
+  EXPECT_THROW(Number<uint8_t>(256.0F), mr::BadRecord);
+  EXPECT_THROW(Number<uint64_t>(-1.0), mr::BadRecord);
+  EXPECT_EQ(uint64_t{Number<uint64_t>(0x1p63)}, uint64_t{1} << 63);
+  EXPECT_THROW(Number<uint64_t>(0x1p64), mr::BadRecord);
+  EXPECT_THROW(Number<int32_t>(0x1p31F), mr::BadRecord);
+  EXPECT_EQ(uint64_t{Number<uint64_t>(__int128_t{UINT64_MAX})}, UINT64_MAX);
+  EXPECT_THROW(Number<uint64_t>(__int128_t{UINT64_MAX} + 1), mr::BadRecord);
+}
+
 // The line's length as a signed and an unsigned part of the key, and as a value.
 struct Lengths
     : mr::Job<std::tuple<std::string, int8_t, mr::Desc<uint8_t>>, std::optional<int8_t>> {

@@ -15,7 +15,7 @@
 namespace mr {
 
 // The fields of one row of comma-separated values (RFC 4180): "a","b ""c""",d. A quoted field may
-// contain commas, line ends and doubled quotes.
+// contain commas, line ends and doubled quotes. In any other field, a quote is just a character.
 //   void map(const mr::CsvRow& row, Emit& emit) { emit(row[0], mr::to<double>(row[2])); }
 // With `using Input = mr::CsvHead`, the first row of each file names the columns (row["price"]) and
 // is not a record.
@@ -70,8 +70,7 @@ class CsvRow {
     // The text must not be reallocated, because fields_ has views into it. It is shorter than the
     // line.
     text_.reserve(line.size());
-    const bool quotes = line.find('"') != View::npos;
-    while (line.starts_with('"') ? Quoted(line) : Plain(line, quotes)) {
+    while (line.starts_with('"') ? Quoted(line) : Plain(line)) {
     }
   }
 
@@ -89,12 +88,8 @@ class CsvRow {
   }
 
   // Plain and Quoted remove the next field from `rest`. They return whether another one follows.
-  bool Plain(View& rest, bool quotes) {
+  bool Plain(View& rest) {
     const std::size_t n = rest.find(',');
-    if (quotes && rest.substr(0, n).find('"') != View::npos) {
-      throw BadRecord("a quote inside a field that does not begin with one, at " +
-                      detail::Quote(rest));
-    }
     fields_.push_back(rest.substr(0, n));
     if (n == View::npos) return false;
     rest.remove_prefix(n + 1);

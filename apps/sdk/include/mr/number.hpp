@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// Converts the integers that are passed to emit() to the job's types, without changing their value.
+// Converts numbers that are passed to emit() to the job's integer types, keeping their value.
 #pragma once
 
+#include <charconv>
 #include <limits>
 #include <string>
 
@@ -11,38 +12,50 @@
 
 namespace mr::detail {
 
+// With -std=c++20, std::is_arithmetic does not include the integers of 128 bits.
+template <class A>
+concept Arithmetic =
+    std::is_arithmetic_v<A> || std::is_same_v<A, __int128_t> || std::is_same_v<A, __uint128_t>;
+
 // Whether a T can hold every A.
 template <class T, class A>
 inline constexpr bool kHoldsAll =
+    std::numeric_limits<A>::is_integer &&
     std::numeric_limits<A>::digits <= std::numeric_limits<T>::digits &&
-    (std::is_signed_v<T> || std::is_unsigned_v<A>);
+    (std::is_signed_v<T> || !std::numeric_limits<A>::is_signed);
 
 template <class T, class A>
 [[noreturn, gnu::cold, gnu::noinline]] void DoesNotFit(A number) {
+  // std::to_chars accepts neither bool and wide characters nor 128 bits.
+  using Shown = std::conditional_t<(sizeof(A) > 8), long double, decltype(+number)>;
+  char text[64];
+  char* const end = std::to_chars(text, text + sizeof text, static_cast<Shown>(number)).ptr;
+  constexpr bool kIsInteger = std::numeric_limits<A>::is_integer;
   throw BadRecord(
-      "emit(): " + std::to_string(number) + " does not fit the job's type, which holds " +
-      std::to_string(std::numeric_limits<T>::min()) + " to " +
-      std::to_string(std::numeric_limits<T>::max()) + ": change it in mr::Job<Key, Value>");
+      "emit(): " + std::string(text, end) + " does not fit the job's type, which holds " +
+      (kIsInteger ? "" : "whole numbers from ") + std::to_string(std::numeric_limits<T>::min()) +
+      " to " + std::to_string(std::numeric_limits<T>::max()) +
+      (kIsInteger ? ": change it" : ": round the number, or change the type") +
+      " in mr::Job<Key, Value>");
 }
 
 // The argument type of emit() for an integer T. The check is free for constants, and costs at most
-// one comparison for other numbers.
+// one comparison for other integers.
 template <Integer T>
 class Number {
  public:
   constexpr Number() = default;
-  template <class A>
-    requires std::is_arithmetic_v<A>
-  constexpr Number(A number) : number_(static_cast<T>(number)) {
-    static_assert(!std::is_floating_point_v<A>,
-                  "emit(): the job's type is an integer, so this number would lose its fraction; "
-                  "convert it yourself with static_cast, or use double in mr::Job<Key, Value>");
-    // An int may become unsigned, because the 1 in emit(word, 1) is an int.
-    static_assert(std::is_unsigned_v<A> || std::is_signed_v<T> || sizeof(A) <= sizeof(int),
-                  "emit(): the job's type is unsigned, so a negative number would become a huge "
-                  "one; convert it yourself with static_cast, or use int64_t in "
-                  "mr::Job<Key, Value>");
-    if constexpr (!kHoldsAll<T, A> && !std::is_floating_point_v<A>) {
+  template <Arithmetic A>
+  constexpr Number(A number) {
+    if constexpr (!std::numeric_limits<A>::is_integer) {
+      // The conversion is undefined outside these bounds. Both are exact in A, and NaN fails both.
+      constexpr A kMin = static_cast<A>(std::numeric_limits<T>::min());
+      constexpr A kEnd = static_cast<A>(std::numeric_limits<T>::max() / 2 + 1) * 2;
+      if (!(number >= kMin && number < kEnd)) [[unlikely]]
+        DoesNotFit<T>(number);
+    }
+    number_ = static_cast<T>(number);
+    if constexpr (!kHoldsAll<T, A>) {
       const bool same_sign = (number_ < T{}) == (number < A{});
       if (static_cast<A>(number_) != number || !same_sign) [[unlikely]]
         DoesNotFit<T>(number);
@@ -50,7 +63,7 @@ class Number {
   }
   // An enumerator, or an object that converts to a number.
   template <class A>
-    requires(!std::is_arithmetic_v<A> &&
+    requires(!Arithmetic<A> &&
              requires(const A& number) { requires std::is_arithmetic_v<decltype(+number)>; })
   constexpr Number(const A& number) : Number(+number) {}
 

@@ -111,6 +111,10 @@ TEST(CsvReader, EndsOfRows) {
   EXPECT_THAT(Rows("\xef\xbb\xbf"), ElementsAre());
 }
 
+TEST(CsvReader, QuoteInAPlainField_IsACharacter) {
+  EXPECT_THAT(Rows("5\" pipe,\"a\nb\"\n6\",c\n"), ElementsAre("5\" pipe,\"a\nb\"", "6\",c"));
+}
+
 // A damaged row ends with the line that contains the field with the stray quote. The fields before
 // it belong to the row.
 TEST(CsvReader, StrayQuotes_DamageOneRow) {

@@ -197,7 +197,7 @@ TEST_F(SkipRecordsTest, RowsOfCsvReadAsLines_FailTheJobInsteadOfLeavingPieces) {
   }
   const auto whole = Run(WriteInput(scratch_ / "in", text, 99), CsvJob());
   EXPECT_THAT(whole.error().message, testing::HasSubstr("leave out --input-format lines"));
-  const auto stray = Run(WriteInput(scratch_ / "stray", "a,5\" pipe\n", 99), CsvJob());
+  const auto stray = Run(WriteInput(scratch_ / "stray", "a,\"5\" pipe\n", 99), CsvJob());
   EXPECT_EQ(stray.error().cause, wire::FailureCause::kBadRecord) << "this may be skipped";
 }
 

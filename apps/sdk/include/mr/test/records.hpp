@@ -48,7 +48,7 @@ inline std::size_t RowSize(View text) {
       if (const View rest = text.substr(at); rest == "\r" || rest.starts_with("\r\n"))
         return at + 1;
     } else {
-      at = std::min(text.find_first_of(",\"\n", at), text.size());
+      at = std::min(text.find_first_of(",\n", at), text.size());
     }
     if (at == text.size() || text[at] == '\n') return at;
     if (text[at] != ',') return damaged(field, at);
