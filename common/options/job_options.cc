@@ -194,6 +194,8 @@ constexpr JobOption kJobOptions[] = {
       "change no files but the job's)",
       "", "basic|full"},
      {.field = &JobConfig::sandbox, .json = "sandbox", .words = kSandboxes, .maps = false}},
+    {{"isolation", 0, kValue, "HOW",
+      "deprecated, and without effect: each task has its own process", "", "process"}},
     {{"labels", 0, kPairs, "NAME=VALUE", "attach a label to the job, for people and scripts"},
      {.field = &JobConfig::labels, .json = "labels", .maps = false}},
     {{"env", 0, kPairs, "NAME[=VALUE]",

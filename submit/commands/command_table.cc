@@ -207,7 +207,9 @@ std::vector<CommandSpec> JobCommands() {
          "log|output"},
         {"raw", 0, kFlag, "",
          "print all bytes unchanged even on a terminal, including colours and other control "
-         "sequences"}},
+         "sequences"},
+        {"job-log", 0, kFlag, "",
+         "deprecated, use 'mrsubmit events': print the job's times, warnings and state"}},
        0,
        1,
        LogsCommand},

@@ -93,6 +93,29 @@ int ManyLogs(Invocation& invocation, Cluster& cluster, EventSource& events, JobI
   return kExitDone;
 }
 
+// --job-log. Scripts parse this text, so it does not follow the layout of `events`.
+int PrintJobLog(Invocation& invocation, Cluster& cluster, JobId id) {
+  const Result<wire::JobView> job = cluster.Watch(id, 0, 0);
+  if (!job) return StopWith(invocation, job.error());
+  if (invocation.console.json()) {
+    invocation.console.Out(JobJson(*job, SystemClock().Read().unix_ms) + "\n");
+    return kExitDone;
+  }
+  const std::string submitted = FormatUtc(job->submitted_unix_ms);
+  std::string text;
+  const auto add = [&](std::string time, std::string_view what) {
+    time.resize(submitted.size(), ' ');
+    text += StrCat(time, "  ", what, "\n");
+  };
+  add(submitted, StrCat("submitted by ", job->user));
+  if (job->started_unix_ms > 0) add(FormatUtc(job->started_unix_ms), "the first task began");
+  for (const std::string& warning : job->warnings) add("", warning);
+  add(job->ended_unix_ms > 0 ? FormatUtc(job->ended_unix_ms) : "now",
+      StrCat(StateName(job->state), job->reason.empty() ? "" : ": ", job->reason));
+  invocation.console.Out(text);
+  return kExitDone;
+}
+
 }  // namespace
 
 int LogsCommand(Invocation& invocation) {
@@ -117,6 +140,7 @@ int LogsCommand(Invocation& invocation) {
   if (named->task)
     return TaskLogs(invocation, **cluster, events, *named->task,
                     named->attempt ? named->attempt : attempt, *filter);
+  if (settings.Flag("job-log")) return PrintJobLog(invocation, **cluster, named->job);
   return ManyLogs(invocation, **cluster, events, named->job, std::nullopt, choice, *filter);
 }
 

@@ -43,6 +43,7 @@ constexpr Heading kJobHeadings[] = {
     {"scheduling", "priority max-running slots-per-task backup backup-factor"},
     {"performance and memory",
      "split-size max-splits splits-per-file combiner shuffle-codec task-memory memory"},
+    {"deprecated", "isolation"},
 };
 
 constexpr Heading kTestHeadings[] = {

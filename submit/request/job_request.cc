@@ -275,6 +275,7 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   options.output = settings.Get("output");
   options.params = settings.All("param");
   MR_RETURN_IF_ERROR(ReadNumbers(settings, options.config));
+  MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("isolation").option));
   options.split_given = settings.Has("split-size");
   options.combiner = settings.Get("combiner", "auto");
   options.output_format = settings.Get("output-format");

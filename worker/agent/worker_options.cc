@@ -106,6 +106,9 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
         "job's), or off",
         "basic", "off|basic|full"},
        &o.sandbox},
+      {{"isolation", 0, kValue, "HOW",
+        "deprecated, and without effect: each task has its own process", "", "process"},
+       &o.isolation},
       {{"run-as", 0, kValue, "USER",
         "if this worker runs as root: run tasks as this user, or as 'submitter', the user who has "
         "submitted the job"},

@@ -31,8 +31,9 @@ struct WorkerOptions {
   std::string key_file;
   std::map<std::string, std::string> labels;
   std::string mrtask;
-  std::string sandbox;  // off, basic or full
-  std::string run_as;   // a user, or kRunAsSubmitter; empty: as this worker
+  std::string sandbox;    // off, basic or full
+  std::string isolation;  // deprecated, and never read
+  std::string run_as;     // a user, or kRunAsSubmitter; empty: as this worker
   uint32_t run_as_min_uid = 0;
   std::string run_as_ban;
   bool allow_root_tasks = false;
