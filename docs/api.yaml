@@ -12,7 +12,8 @@ info:
     itself; `job`, `task`, `attempt` and `worker` refer to others.
 
     Later versions may add fields, so ignore those that you do not know. `additionalProperties:
-    false` only says that this file names all fields of this version.
+    false` only says that this file names all fields of this version. Fields that are marked
+    `deprecated` repeat others under their earlier names; docs/reference/json.md says what to use.
 
     A member of a replicated coordinator that is not the leader returns 307 and the leader's
     address. 503 means: try again after `Retry-After` seconds. If the coordinator has a token, send
@@ -148,7 +149,8 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
       responses:
         '200':
-          description: one page of jobs, without counters, files, warnings and stacks
+          description: one page of jobs, without files. After the first MiB of the page, jobs also
+            lack counters, warnings and stacks.
           content:
             application/json:
               schema:
@@ -317,7 +319,8 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
       responses:
         '200':
-          description: one page of tasks, without counters
+          description: one page of tasks. They have counters, up to 1 MiB in all, if the request has
+            no parameters but `limit` and `cursor`.
           content:
             application/json:
               schema:
@@ -327,6 +330,7 @@ paths:
                 properties:
                   tasks: {type: array, items: {$ref: '#/components/schemas/Task'}}
                   next_cursor: {$ref: '#/components/schemas/NextCursor'}
+                  job: {$ref: '#/components/schemas/JobId'}
                   total: {type: integer, description: tasks of the job}
                   matching: {type: integer, description: tasks on all pages}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -690,6 +694,14 @@ components:
         warnings: {type: array, items: {type: string}}
         kept_maps: {type: integer, description: completed maps that `run --resume` can take over}
         left_behind: {type: string, description: 'what was not cleaned up, and why'}
+        job: {deprecated: true, type: string}
+        submitted: {deprecated: true, type: string, format: date-time, nullable: true}
+        started: {deprecated: true, type: string, format: date-time, nullable: true}
+        ended: {deprecated: true, type: string, format: date-time, nullable: true}
+        map: {deprecated: true, allOf: [{$ref: '#/components/schemas/Progress'}]}
+        shuffle: {deprecated: true, allOf: [{$ref: '#/components/schemas/Job/properties/phases/properties/shuffle'}]}
+        reduce: {deprecated: true, allOf: [{$ref: '#/components/schemas/Progress'}]}
+        cpu_ms: {deprecated: true, type: integer}
         links:
           type: object
           description: URLs of the job's other resources and of its page
@@ -729,9 +741,10 @@ components:
         size_bytes: {type: integer}
         records: {type: integer}
         checksum: {type: string, description: 'XXH3 with 64 bits, in hexadecimal digits'}
+        bytes: {deprecated: true, type: integer}
     Counters:
       type: object
-      additionalProperties: false
+      additionalProperties: {deprecated: true, type: integer, description: a counter by its full name}
       required: [user, engine]
       properties:
         user: {type: object, additionalProperties: {type: integer}}
@@ -799,6 +812,8 @@ components:
         thrown_at: {type: array, items: {type: string}}
         log_tail: {type: string}
         replay: {type: string, description: the command that runs the task again}
+        error: {deprecated: true, type: string}
+        byte: {deprecated: true, type: integer}
 
     Task:
       type: object
@@ -811,6 +826,7 @@ components:
         input: {type: string, description: 'files with their ranges, or the partition'}
         attempts: {type: array, items: {$ref: '#/components/schemas/Attempt'}}
         counters: {$ref: '#/components/schemas/Counters'}
+        task: {deprecated: true, type: string}
     Attempt:
       type: object
       additionalProperties: false
@@ -846,6 +862,9 @@ components:
             write: {type: number}
         log: {type: string, description: address of its log}
         replay: {type: string, description: the command that runs it again}
+        attempt: {deprecated: true, type: string}
+        started: {deprecated: true, type: string, format: date-time, nullable: true}
+        ended: {deprecated: true, type: string, format: date-time, nullable: true}
 
     Worker:
       type: object
@@ -867,6 +886,12 @@ components:
         tasks_failed: {type: integer}
         scratch_free_bytes: {type: integer}
         labels: {type: object, additionalProperties: {type: string}}
+        id: {deprecated: true, type: string}
+        worker: {deprecated: true, type: string}
+        alive: {deprecated: true, type: boolean}
+        draining: {deprecated: true, type: boolean}
+        quarantined: {deprecated: true, type: boolean}
+        last_seen: {deprecated: true, type: string, format: date-time, nullable: true}
         sandbox:
           type: object
           description: the mechanisms that isolate tasks from the worker
@@ -957,6 +982,7 @@ components:
               path: {type: string}
               tag: {type: string}
               size_bytes: {type: integer}
+              bytes: {deprecated: true, type: integer}
         input_files: {type: integer, description: how many inputs there are}
         output: {type: string}
         reducers: {type: integer}
@@ -997,6 +1023,8 @@ components:
         on_failure: {type: string, nullable: true}
         overwrite: {type: boolean}
         tie_s: {type: number}
+        files: {deprecated: true, type: object, additionalProperties: {type: string}}
+        task_timeout_ms: {deprecated: true, type: integer}
         options:
           type: object
           description: of `mrsubmit describe` - the same, as options of `mrsubmit run`
@@ -1088,6 +1116,9 @@ x-mrsubmit:
         job: {$ref: '#/components/schemas/JobId'}
         phases: {$ref: '#/components/schemas/Job/properties/phases'}
         eta_s: {type: number, nullable: true}
+        map: {deprecated: true, allOf: [{$ref: '#/components/schemas/Progress'}]}
+        shuffle: {deprecated: true, allOf: [{$ref: '#/components/schemas/Job/properties/phases/properties/shuffle'}]}
+        reduce: {deprecated: true, allOf: [{$ref: '#/components/schemas/Progress'}]}
     state: &state
       type: object
       additionalProperties: false
@@ -1105,6 +1136,7 @@ x-mrsubmit:
         time: {type: string, format: date-time}
         job: {$ref: '#/components/schemas/JobId'}
         message: {type: string}
+        text: {deprecated: true, type: string}
     finding: &finding {$ref: '#/components/schemas/Finding'}
     task_failed: &task_failed
       type: object
@@ -1114,6 +1146,22 @@ x-mrsubmit:
         time: {type: string, format: date-time}
         job: {$ref: '#/components/schemas/JobId'}
         failure: {$ref: '#/components/schemas/Failure'}
+        code: {deprecated: true, type: string}
+        task: {deprecated: true, type: string}
+        attempt: {deprecated: true, type: string}
+        worker: {deprecated: true, type: string}
+        attempts_failed: {deprecated: true, type: integer}
+        same_record: {deprecated: true, type: boolean}
+        error: {deprecated: true, type: string}
+        function: {deprecated: true, type: string}
+        input: {deprecated: true, type: string}
+        line: {deprecated: true, type: integer}
+        byte: {deprecated: true, type: integer}
+        record: {deprecated: true, type: integer}
+        excerpt: {deprecated: true, type: string}
+        record_bytes: {deprecated: true, type: integer}
+        stack: {deprecated: true, type: array, items: {type: string}}
+        log_tail: {deprecated: true, type: string}
     result: &result
       type: object
       additionalProperties: false
@@ -1132,6 +1180,8 @@ x-mrsubmit:
         cpu_s: {type: number}
         peak_memory_bytes: {type: integer}
         failure: {$ref: '#/components/schemas/Failure'}
+        wall_s: {deprecated: true, type: number}
+        cpu_ms: {deprecated: true, type: integer}
     object:
       description: with `--dry-run`
       type: object
@@ -1192,6 +1242,7 @@ x-mrsubmit:
         alarms: {type: array, items: {type: string}}
         workers: {type: array, items: {$ref: '#/components/schemas/Worker'}}
         jobs: {type: array, items: {$ref: '#/components/schemas/Job'}}
+        started: {deprecated: true, type: string, format: date-time, nullable: true}
   tasks:
     object:
       type: object
@@ -1244,6 +1295,7 @@ x-mrsubmit:
         path: {type: string, description: the new file}
         size_bytes: {type: integer}
   logs:
+    object: {deprecated: true, description: with `--job-log`, allOf: [{$ref: '#/components/schemas/Job'}]}
     log:
       type: object
       additionalProperties: false
@@ -1300,6 +1352,7 @@ x-mrsubmit:
         resumed: {type: boolean}
         maps_kept: {type: integer}
         reduces_kept: {type: integer}
+        job: {deprecated: true, type: string}
   counters: {object: {$ref: '#/components/schemas/Counters'}}
   verify:
     verify:
@@ -1421,6 +1474,7 @@ x-mrsubmit:
               size_bytes: {type: integer}
               removed: {type: boolean}
               kept_because: {type: string}
+              bytes: {deprecated: true, type: integer}
         local_runs:
           type: array
           description: with `--local`
@@ -1490,7 +1544,9 @@ x-mrsubmit:
   config:
     object:
       type: object
-      additionalProperties: false
+      additionalProperties:
+        deprecated: true
+        allOf: [{$ref: '#/x-mrsubmit/config/object/properties/settings/additionalProperties'}]
       required: [settings]
       properties:
         settings:

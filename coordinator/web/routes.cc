@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/json/deprecated.h"
 #include "common/json/views.h"
 #include "common/options/version.h"
 #include "common/web/api/answers.h"
@@ -102,8 +103,11 @@ void SendJob(const Call& call) {
     const uint64_t version = job.view().version;
     if (version == known)
       return call->Answer({304, http::kPlainText, "", {{"ETag", TagOf(version)}}});
-    call->SendView(job,
-                   [&] { return api::JobAnswer(job.view(), job.pace(), call->now_unix_ms()); });
+    call->SendView(job, [&] {
+      Json answer = api::JobAnswer(job.view(), job.pace(), call->now_unix_ms());
+      AddDeprecatedFields(JsonKind::kApiJob, answer);
+      return answer;
+    });
   });
 }
 
@@ -150,9 +154,31 @@ void SendEvents(const Call& call) {
 
 // ---- tasks --------------------------------------------------------------------------------------
 
+// Whether a page lists consecutive tasks, whose counters one request to the core can fetch. The
+// mirror has no counters, because those of 100,000 tasks would take too much memory.
+bool ListsConsecutiveTasks(const api::Query& query) {
+  return std::all_of(query.begin(), query.end(), [](const auto& parameter) {
+    return parameter.first == "limit" || parameter.first == "cursor";
+  });
+}
+
 void SendTasks(const Call& call) {
   call->WithTasks([call](const JobMirror& job) {
-    call->Send(job.tasks().TasksPage(call->query, call->now_unix_ms()));
+    Result<Json> made = job.tasks().TasksPage(call->query, call->now_unix_ms());
+    if (!made) return call->Refuse(made.error());
+    const auto page = std::make_shared<Json>(std::move(*made));
+    (*page)["job"] = ToString(job.view().id);
+    const Json& rows = page->at("tasks");
+    if (rows.empty() || !ListsConsecutiveTasks(call->query)) return call->Send(*page);
+    const TaskId first = ParseTaskId(rows.front().at("id").get<std::string>()).value();
+    wire::ListTasksRequest request;
+    request.job = job.view().id;
+    request.offset = first.index + (first.phase == Phase::kMap ? 0 : job.view().map.total);
+    request.limit = static_cast<uint32_t>(rows.size());
+    call->Ask<wire::ListTasksResponse>(request, [call, page](const wire::ListTasksResponse& list) {
+      api::AddTaskCounters(list.tasks, *page);
+      call->Send(*page);
+    });
   });
 }
 

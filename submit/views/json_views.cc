@@ -2,6 +2,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
+#include "common/json/deprecated.h"
 #include "common/json/spec.h"
 #include "common/json/views.h"
 #include "common/options/job_options.h"
@@ -16,6 +17,18 @@ std::string Versioned(const Json& object) {
   Json whole{{"v", kJsonVersion}};
   whole.update(object);
   return DumpJson(whole);
+}
+
+Json WithDeprecated(JsonKind kind, Json object, const Json& extra = {}) {
+  AddDeprecatedFields(kind, object, extra);
+  return object;
+}
+
+Json WorkerListJson(const std::vector<wire::WorkerView>& workers) {
+  Json list = Json::array();
+  for (const wire::WorkerView& worker : workers)
+    list.push_back(WithDeprecated(JsonKind::kWorker, ToJson(worker), DeprecatedSourcesOf(worker)));
+  return list;
 }
 
 Json LineOf(std::string_view type, const wire::JobView& job, int64_t now_unix_ms) {
@@ -44,7 +57,7 @@ Json OptionsJson(const wire::JobSpec& spec) {
 Json SpecValue(const wire::JobSpec& spec) {
   Json value = ToJson(spec);
   value["options"] = OptionsJson(spec);
-  return value;
+  return WithDeprecated(JsonKind::kSpec, std::move(value));
 }
 
 }  // namespace
@@ -105,7 +118,7 @@ std::string ProgressJson(const wire::JobView& job, const api::Pace& pace, int64_
   Json line = LineOf("progress", job, now_unix_ms);
   line["phases"] = PhasesJson(job);
   line["eta_s"] = pace.eta_s ? Json(*pace.eta_s) : Json();
-  return DumpJson(line);
+  return DumpJson(WithDeprecated(JsonKind::kProgressLine, std::move(line)));
 }
 
 std::string StateJson(const wire::JobView& job, int64_t now_unix_ms) {
@@ -118,7 +131,7 @@ std::string StateJson(const wire::JobView& job, int64_t now_unix_ms) {
 std::string WarningJson(const wire::JobView& job, const std::string& text, int64_t now_unix_ms) {
   Json line = LineOf("warning", job, now_unix_ms);
   line["message"] = text;
-  return DumpJson(line);
+  return DumpJson(WithDeprecated(JsonKind::kWarningLine, std::move(line)));
 }
 
 std::string FindingJson(const wire::JobView& job, const wire::Finding& finding,
@@ -131,7 +144,7 @@ std::string FindingJson(const wire::JobView& job, const wire::Finding& finding,
 std::string TaskFailedJson(const wire::JobView& job, int64_t now_unix_ms) {
   Json line = LineOf("task_failed", job, now_unix_ms);
   if (job.failure) line["failure"] = ToJson(*job.failure);
-  return DumpJson(line);
+  return DumpJson(WithDeprecated(JsonKind::kTaskFailedLine, std::move(line)));
 }
 
 std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix_ms) {
@@ -142,7 +155,7 @@ std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix
                            "peak_memory_bytes", "failure"}) {
     if (whole.contains(name)) line[name] = whole[name];
   }
-  return DumpJson(line);
+  return DumpJson(WithDeprecated(JsonKind::kResultLine, std::move(line)));
 }
 
 std::string LogJson(const wire::GetLogResponse& log) {
@@ -164,16 +177,16 @@ std::string EventJson(const wire::JobEvent& event) {
 // ---- results ------------------------------------------------------------------------------------
 
 std::string JobJson(const wire::JobView& job, int64_t now_unix_ms) {
-  return Versioned(ToJson(job, now_unix_ms));
+  return Versioned(WithDeprecated(JsonKind::kJob, ToJson(job, now_unix_ms)));
 }
 std::string JobsJson(const std::vector<wire::JobView>& jobs, int64_t now_unix_ms) {
-  return Versioned({{"jobs", ListJson(jobs, now_unix_ms)}});
+  return Versioned(WithDeprecated(JsonKind::kLists, {{"jobs", ListJson(jobs, now_unix_ms)}}));
 }
 std::string TasksJson(const std::vector<wire::TaskView>& tasks) {
-  return Versioned({{"tasks", ListJson(tasks)}});
+  return Versioned(WithDeprecated(JsonKind::kLists, {{"tasks", ListJson(tasks)}}));
 }
 std::string WorkersJson(const std::vector<wire::WorkerView>& workers) {
-  return Versioned({{"workers", ListJson(workers)}});
+  return Versioned({{"workers", WorkerListJson(workers)}});
 }
 std::string ExplainJson(const wire::ExplainResponse& answer) { return Versioned(ToJson(answer)); }
 std::string CountersJson(const wire::Counters& counters) { return Versioned(ToJson(counters)); }
@@ -182,9 +195,9 @@ std::string SpecJson(const wire::JobSpec& spec) { return Versioned(SpecValue(spe
 std::string ClusterJson(const wire::ClusterResponse& cluster,
                         const std::vector<wire::JobView>& jobs, int64_t now_unix_ms) {
   Json value = ToJson(cluster);
-  value["workers"] = ListJson(cluster.workers);
+  value["workers"] = WorkerListJson(cluster.workers);
   value["jobs"] = ListJson(jobs, now_unix_ms);
-  return Versioned(value);
+  return Versioned(WithDeprecated(JsonKind::kCluster, std::move(value)));
 }
 
 std::string PlanJson(const wire::SubmitJobResponse& plan, const wire::JobSpec& spec) {
@@ -199,15 +212,15 @@ std::string SettingsJson(const Settings& settings) {
   Json value = Json::object();
   for (const auto& [name, setting] : settings.values())
     value[name] = {{"values", setting.values}, {"origin", setting.origin}};
-  return Versioned({{"settings", value}});
+  return Versioned(WithDeprecated(JsonKind::kSettings, {{"settings", value}}));
 }
 
 std::string SetJson(const std::string& id, const wire::SetJobResponse& answer) {
-  return Versioned({{"id", id},
-                    {"state", StateName(answer.state)},
-                    {"resumed", answer.resumed},
-                    {"maps_kept", answer.maps_kept},
-                    {"reduces_kept", answer.reduces_kept}});
+  return Versioned(WithDeprecated(JsonKind::kSet, {{"id", id},
+                                                   {"state", StateName(answer.state)},
+                                                   {"resumed", answer.resumed},
+                                                   {"maps_kept", answer.maps_kept},
+                                                   {"reduces_kept", answer.reduces_kept}}));
 }
 
 std::string GcJson(const wire::GcResponse& answer, const std::vector<Leftover>& leftovers,
@@ -220,14 +233,14 @@ std::string GcJson(const wire::GcResponse& answer, const std::vector<Leftover>& 
                            {"removed", kept[i].empty() && !dry_run},
                            {"kept_because", kept[i]}});
   }
-  return Versioned({{"dry_run", dry_run},
-                    {"map_outputs", answer.map_outputs},
-                    {"map_output_bytes", answer.map_output_bytes},
-                    {"plugins", answer.plugins},
-                    {"plugin_bytes", answer.plugin_bytes},
-                    {"jobs_forgotten", answer.jobs},
-                    {"workers_sweeping", answer.workers},
-                    {"directories", directories}});
+  return Versioned(WithDeprecated(JsonKind::kGc, {{"dry_run", dry_run},
+                                                  {"map_outputs", answer.map_outputs},
+                                                  {"map_output_bytes", answer.map_output_bytes},
+                                                  {"plugins", answer.plugins},
+                                                  {"plugin_bytes", answer.plugin_bytes},
+                                                  {"jobs_forgotten", answer.jobs},
+                                                  {"workers_sweeping", answer.workers},
+                                                  {"directories", directories}}));
 }
 
 std::string LocalGcJson(const std::vector<std::pair<JobId, uint64_t>>& removed, bool dry_run) {

@@ -87,7 +87,8 @@ class Comparison {
     static const std::set<std::string> known = {"nullable",    "allOf",    "oneOf",
                                                 "type",        "format",   "enum",
                                                 "items",       "required", "additionalProperties",
-                                                "description", "example",  "properties"};
+                                                "description", "example",  "properties",
+                                                "deprecated"};
     for (const auto& [keyword, _] : schema.items())
       if (!known.contains(keyword))
         Report(place, StrCat("the check does not know the keyword ", keyword));

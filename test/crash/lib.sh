@@ -82,7 +82,8 @@ verify() {
   # The receipt names each part exactly once.
   local part
   while read -r part; do
-    [[ $(grep -o "\"${part##*/}\"" "$work/out/_SUCCESS" | wc -l) == 1 ]] || fail "the receipt does not name ${part##*/} exactly once"
+    # The indentation excludes the deprecated list output.files.
+    [[ $(grep -c "^      \"name\": \"${part##*/}\"" "$work/out/_SUCCESS") == 1 ]] || fail "the receipt does not name ${part##*/} exactly once"
   done < <(find "$work/out" -name 'part-r-*')
 }
 finish() {

@@ -98,6 +98,7 @@ commands_about_jobs() {
   says '"type":"task_failed"' out.txt
   commands_fit last m0
   fits logs last-m0
+  fits logs last --job-log
   exit_code=1 fits replay last-m0
   fits replay j1-m0
   fits verify out

@@ -294,9 +294,9 @@ case_bad_records_are_left_out() {
   expect 0 mr run "$plugins/throw.so" in.txt -o out -r 2 -P needle=BAD -P kind=bad_record --skip-bad-records 2 --max-attempts 1
   says 'skipped +2 bad records, listed in .*out/_bad'
   same <(sorted_parts out) <(printf 'also\t1\nfine\t2\nlast\t1\n')
-  same <(grep -o '"record":.*' out/_bad/part-m-00000.jsonl) <(cat <<EOF
-"record":2,"record_bytes":7,"cause":"mr::BadRecord: bad number: BAD one","excerpt":"BAD one"}
-"record":4,"record_bytes":7,"cause":"mr::BadRecord: bad number: BAD two","excerpt":"BAD two"}
+  same <(grep -o '"record":.*"excerpt":"[^"]*"' out/_bad/part-m-00000.jsonl) <(cat <<EOF
+"record":2,"record_bytes":7,"cause":"mr::BadRecord: bad number: BAD one","excerpt":"BAD one"
+"record":4,"record_bytes":7,"cause":"mr::BadRecord: bad number: BAD two","excerpt":"BAD two"
 EOF
   )
   says '"offset":23' out/_bad/part-m-00000.jsonl

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "common/base/strings.h"
+#include "common/json/deprecated.h"
 #include "common/json/spec.h"
 #include "common/json/views.h"
 #include "common/options/job_command.h"
@@ -26,9 +27,9 @@ bool HasLabel(const wire::JobView& job, const std::string& label) {
          (equals == std::string::npos || found->second == label.substr(equals + 1));
 }
 
-// What is long, and only of interest on the job's own page.
+// Removes the fields that may be long.
 void Shorten(Json& job) {
-  for (const char* name : {"counters", "files", "warnings"}) job.erase(name);
+  for (const char* name : {"counters", "warnings"}) job.erase(name);
   if (!job.contains("failure")) return;
   for (const char* name : {"stack", "thrown_at", "log_tail"}) job["failure"].erase(name);
 }
@@ -102,15 +103,34 @@ Result<Json> JobsPage(const std::vector<wire::JobView>& jobs, const Query& query
   std::sort(rest.begin(), rest.end(), [](const auto* a, const auto* b) { return a->id > b->id; });
 
   Json shown = Json::array(), next;
+  size_t bytes = 0;
   for (size_t i = 0; i < std::min(limit, rest.size()); ++i) {
-    shown.push_back(ToJson(*rest[i], now_unix_ms));
-    Shorten(shown.back());
+    Json job = ToJson(*rest[i], now_unix_ms);
+    job.erase("files");
+    job["links"] = {{"tasks", StrCat(AddressOf(rest[i]->id), "/tasks")}};
+    AddDeprecatedFields(JsonKind::kApiJob, job);
+    if (bytes <= kDetailedPageBytes) bytes += DumpJson(job).size();
+    if (bytes > kDetailedPageBytes) Shorten(job);
+    shown.push_back(std::move(job));
   }
   if (rest.size() > limit) next = EncodeCursor({list, "", StrCat(rest[limit - 1]->id.value)});
   return Json{{"jobs", std::move(shown)},
               {"next_cursor", next},
               {"total", jobs.size()},
               {"matching", matching}};
+}
+
+void AddTaskCounters(const std::vector<wire::TaskView>& tasks, Json& page) {
+  Json& rows = page["tasks"];
+  size_t bytes = 0;
+  for (size_t i = 0; i < std::min(tasks.size(), rows.size()); ++i) {
+    if (rows[i]["id"] != ToString(tasks[i].id)) continue;
+    Json counters{{"counters", ToJson(tasks[i].counters)}};
+    AddDeprecatedFields(JsonKind::kApiTask, counters);
+    bytes += DumpJson(counters).size();
+    if (bytes > kDetailedPageBytes) return;
+    rows[i].update(counters);
+  }
 }
 
 Json JobAnswer(const wire::JobView& job, const Pace& pace, int64_t now_unix_ms) {
@@ -197,6 +217,7 @@ Json WorkersAnswer(const wire::ClusterResponse& cluster) {
     workers.push_back(ToJson(worker));
     const int64_t silent_ms = cluster.now_unix_ms - worker.last_seen_unix_ms;
     workers.back()["seen_s"] = JsonSeconds(std::max<int64_t>(silent_ms, 0));
+    AddDeprecatedFields(JsonKind::kApiWorker, workers.back(), DeprecatedSourcesOf(worker));
   }
   return {{"workers", std::move(workers)}};
 }

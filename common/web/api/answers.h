@@ -17,10 +17,16 @@
 
 namespace mr::api {
 
-// /jobs: the jobs that match, newest first, without counters and stacks. Parameters: state, user,
-// name, label, since, limit, cursor.
+// The entries of a page have counters, warnings and stacks only up to this size, so that a long page
+// is not too large to send.
+inline constexpr size_t kDetailedPageBytes = 1u << 20;
+
+// /jobs: the jobs that match, newest first, without their files. Parameters: state, user, name,
+// label, since, limit, cursor.
 Result<Json> JobsPage(const std::vector<wire::JobView>& jobs, const Query& query,
                       int64_t now_unix_ms);
+// Completes a page of /jobs/ID/tasks. `tasks`: the same tasks in the same order, with counters.
+void AddTaskCounters(const std::vector<wire::TaskView>& tasks, Json& page);
 // /jobs/ID: everything in the upper half of a job's page. `job` has all details.
 Json JobAnswer(const wire::JobView& job, const Pace& pace, int64_t now_unix_ms);
 Json FindingsAnswer(const wire::JobView& job);

@@ -9,7 +9,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
-#include "common/json/json.h"
+#include "common/json/deprecated.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/output_name.h"
 #include "coordinator/core/state/describe.h"
@@ -72,6 +72,12 @@ Json LineOf(const TaskId& task, const wire::BadRecord& record) {
   line["record_bytes"] = record.bytes;
   line["cause"] = record.error;
   line["excerpt"] = JsonData(record.data, record.bytes);
+  const Json excerpt{{"bytes", record.data}, {"text", line["excerpt"]}};
+  AddDeprecatedFields(
+      JsonKind::kBadRecord, line,
+      task.phase == Phase::kMap
+          ? Json{{"data", excerpt}}
+          : Json{{"partition", task.index}, {"group", record.number}, {"key", excerpt}});
   return line;
 }
 

@@ -6,6 +6,7 @@
 #include "common/base/hash.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/json/deprecated.h"
 #include "common/json/seal.h"
 #include "common/json/spec.h"
 #include "common/json/views.h"
@@ -48,6 +49,16 @@ Json BadRecordsJson(const JobEntry& job) {
                                             static_cast<uint64_t>(records), Hash64(file.text)}));
   }
   return files;
+}
+
+// The deprecated fields repeat the lists of files and failed tasks, which at most doubles them.
+bool HasRoomForDeprecatedFields(const JobEntry& job) {
+  uint64_t bytes = 0;
+  for (uint32_t index = 0; index < job.maps.size(); ++index)
+    bytes += FinishBytesOf(job, {job.id, Phase::kMap, index});
+  for (uint32_t index = 0; index < job.reduces.size(); ++index)
+    bytes += FinishBytesOf(job, {job.id, Phase::kReduce, index});
+  return 2 * bytes <= kMaxFinishBytes;
 }
 
 }  // namespace
@@ -120,6 +131,7 @@ std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
   receipt["config"] = Select(
       config, {"input_format", "reducers", "combine", "split_bytes", "output_compression",
                "max_attempts", "max_failed_tasks", "skip_bad_records", "seed", "params", "labels"});
+  if (HasRoomForDeprecatedFields(job)) AddDeprecatedFields(JsonKind::kReceipt, receipt);
   return SealedText(receipt);
 }
 

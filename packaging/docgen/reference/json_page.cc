@@ -8,6 +8,7 @@
 #include "common/options/version.h"
 #include "coordinator/core/state/bad_records.h"
 #include "coordinator/core/state/manifest.h"
+#include "packaging/docgen/reference/deprecated_section.h"
 #include "packaging/docgen/reference/json_data.h"
 #include "packaging/docgen/reference/json_example.h"
 #include "packaging/docgen/reference/json_samples.h"
@@ -116,7 +117,7 @@ std::vector<JsonExample> JobExamples() {
   return {
       {"`mrsubmit status JOB`",
        "One job.",
-       {submit::JobJson(failed, sample::kNow)},
+       {CurrentFields(JsonKind::kJob, submit::JobJson(failed, sample::kNow))},
        {{"v", "version of the format"},
         {"version", "grows with every change of the job"},
         {"reason", "why it failed, was killed, is paused or waits"},
@@ -151,19 +152,25 @@ std::vector<JsonExample> JobExamples() {
         {"replay", "the command that runs the task again; only after a failure of user code"}}},
       {"`mrsubmit ls`",
        "A list of jobs, with empty `files`.",
-       {submit::JobsJson({failed}, sample::kNow)},
+       {CurrentFields(JsonKind::kLists, submit::JobsJson({failed}, sample::kNow))},
        {}},
       {"`mrsubmit run`",
        "One line per event. Only a chain (`--then`) has `stage`. Most jobs have no `finding`; see "
        "`mrsubmit explain`. `mrsubmit attach` prints the same.",
        {submit::StageJson(1, 2, "/data/out/november/_stage1"),
         submit::SubmittedJson(running, page, running.submitted_unix_ms + 5),
-        submit::ProgressJson(running, {.eta_s = 2.5}, running.submitted_unix_ms + 5'000),
-        submit::WarningJson(running, running.warnings.back(), running.submitted_unix_ms + 5'100),
+        CurrentFields(
+            JsonKind::kProgressLine,
+            submit::ProgressJson(running, {.eta_s = 2.5}, running.submitted_unix_ms + 5'000)),
+        CurrentFields(JsonKind::kWarningLine,
+                      submit::WarningJson(running, running.warnings.back(),
+                                          running.submitted_unix_ms + 5'100)),
         submit::StateJson(failed, failed.ended_unix_ms),
-        submit::TaskFailedJson(failed, failed.ended_unix_ms),
+        CurrentFields(JsonKind::kTaskFailedLine,
+                      submit::TaskFailedJson(failed, failed.ended_unix_ms)),
         submit::FindingJson(failed, sample::Explanation().findings.at(0), failed.ended_unix_ms),
-        submit::ResultJson(failed, submit::kExitFailed, failed.ended_unix_ms)},
+        CurrentFields(JsonKind::kResultLine,
+                      submit::ResultJson(failed, submit::kExitFailed, failed.ended_unix_ms))},
        {{"page", "the job's web page; `null` if the coordinator has none"},
         {"eta_s", "seconds until the end; `null` if that cannot be estimated"},
         {"message", "a new entry of the job's `warnings`"},
@@ -171,20 +178,22 @@ std::vector<JsonExample> JobExamples() {
       {"`mrsubmit run --detach`", "The job's id.", {submit::SubmittedJson(running.id, page)}, {}},
       {"`mrsubmit wait JOB`",
        "The result of each job, as at the end of `mrsubmit run`.",
-       {submit::ResultJson(succeeded, submit::kExitDone, succeeded.ended_unix_ms)},
+       {CurrentFields(JsonKind::kResultLine,
+                      submit::ResultJson(succeeded, submit::kExitDone, succeeded.ended_unix_ms))},
        {{"reason", "after a success: what the output lacks, if anything"},
         {"checksum", "of the file: XXH3 with 64 bits"}}},
       {"`mrsubmit describe JOB`",
        "What the job was submitted with. [Job options](job-options.md) explains the fields.",
-       {submit::SpecJson(sample::SucceededEntry().spec)},
+       {CurrentFields(JsonKind::kSpec, submit::SpecJson(sample::SucceededEntry().spec))},
        {{"options", "the same, as options of `mrsubmit run`"}, {"tag", "of `-I TAG=PATH`"}}},
       {"`mrsubmit run --dry-run`",
        "The plan. No job is created.",
-       {submit::PlanJson(sample::Plan(), sample::SucceededEntry().spec)},
+       {CurrentFields(JsonKind::kPlan,
+                      submit::PlanJson(sample::Plan(), sample::SucceededEntry().spec))},
        {{"splits", "the input of the first map tasks: file, first byte and end"}}},
       {"`mrsubmit tasks JOB`",
        "All tasks that match the options. `mrsubmit status TASK` prints a list of one.",
-       {submit::TasksJson({sample::Task()})},
+       {CurrentFields(JsonKind::kLists, submit::TasksJson({sample::Task()}))},
        {{"input", "file, first byte and end; of a reduce task, its partition"},
         {"cause", "why the attempt ended without a result"},
         {"backup", "whether it started while another attempt was running"},
@@ -221,7 +230,8 @@ std::vector<JsonExample> JobExamples() {
        {}},
       {"`mrsubmit set JOB NAME=VALUE`",
        "The job after the change.",
-       {submit::SetJson("j43", {wire::JobState::kRunning, true, 297, 0})},
+       {CurrentFields(JsonKind::kSet,
+                      submit::SetJson("j43", {wire::JobState::kRunning, true, 297, 0}))},
        {{"resumed", "whether the job was paused until now"},
         {"maps_kept", "finished map tasks that do not run again with the new plugin"}}},
   };
@@ -232,7 +242,7 @@ std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
   return {
       {"`mrsubmit workers`",
        "All workers. `mrsubmit drain WORKER` prints a list of one.",
-       {submit::WorkersJson(cluster.workers)},
+       {CurrentFields(JsonKind::kLists, submit::WorkersJson(cluster.workers))},
        {{"state", "`alive`, `draining`, `drained`, `quarantined` or `lost`"},
         {"note", "why it takes no tasks"},
         {"outputs_held", "map outputs that unfinished jobs still need"},
@@ -240,7 +250,8 @@ std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
         {"missing", "what its system does not have for that"}}},
       {"`mrsubmit status`",
        "The cluster, and your newest jobs.",
-       {submit::ClusterJson(cluster, {sample::FailedJob()}, sample::kNow)},
+       {CurrentFields(JsonKind::kCluster,
+                      submit::ClusterJson(cluster, {sample::FailedJob()}, sample::kNow))},
        {{"protocol", "the version that all members speak, and that each one has"},
         {"members", "of a replicated coordinator; otherwise empty"},
         {"match_index",
@@ -249,7 +260,8 @@ std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
         {"alarms", "problems that need an operator"}}},
       {"`mrsubmit gc OUTPUT`",
        "What was removed, or would be with `--dry-run`.",
-       {submit::GcJson(sample::Freed(), sample::Leftovers(), {"", "j45 has not ended"}, false)},
+       {CurrentFields(JsonKind::kGc, submit::GcJson(sample::Freed(), sample::Leftovers(),
+                                                    {"", "j45 has not ended"}, false))},
        {{"map_outputs", "of jobs that did not succeed, kept for `--resume`"},
         {"plugins", "that no job uses"},
         {"workers_sweeping", "workers that now clean up their scratch directories"},
@@ -262,7 +274,7 @@ std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
        "Every option that has a value, and where the value comes from. `config get` prints only "
        "one, "
        "`config set` the one that it has written, and `config unset` none.",
-       {submit::SettingsJson(sample::Settings())},
+       {CurrentFields(JsonKind::kSettings, submit::SettingsJson(sample::Settings()))},
        {}},
       {"`mrsubmit --version`",
        "`mrcoordinator` and `mrworker` print the same fields.",
@@ -332,11 +344,13 @@ std::vector<JsonExample> FileExamples() {
   const coordinator::JobEntry job = sample::SucceededEntry();
   const wire::JobView view = sample::SucceededJob();
   std::vector<std::string> bad;
-  for (const wire::BadRecordFile& file : coordinator::BadRecordFiles(job)) bad.push_back(file.text);
+  for (const wire::BadRecordFile& file : coordinator::BadRecordFiles(job))
+    bad.push_back(CurrentFields(JsonKind::kBadRecord, file.text));
   return {
       {"`_SUCCESS`",
        "The receipt: it exists only if the output is complete.",
-       {coordinator::MakeManifest(job, view.counters, "0.1.0", view.ended_unix_ms)},
+       {CurrentFields(JsonKind::kReceipt,
+                      coordinator::MakeManifest(job, view.counters, "0.1.0", view.ended_unix_ms))},
        {{"nonce", "tells apart jobs of the same number on different clusters"},
         {"millrace", "version of the coordinator"},
         {"failed_tasks", "tasks whose results are missing (`--max-failed-tasks`)"},
@@ -387,7 +401,7 @@ never rename them.
 `mrcoordinator` serves the same objects on the address of `--http`. [api.yaml](../api.yaml) describes
 its API.
 )";
-  return text;
+  return text + DeprecatedSection();
 }
 
 }  // namespace mr

@@ -47,7 +47,8 @@ TEST_F(ConfigCommandTest, Get_PrintsWhatIsInEffect) {
             Printed(StrCat("ipc:///prod   # ", file, ":4\n")));
   EXPECT_EQ(RunAlone({"-c", "ipc:///flag", "--json", "config", "get", "coordinator"}),
             Printed("{\"v\":2,\"settings\":{\"coordinator\":{\"values\":[\"ipc:///flag\"],"
-                    "\"origin\":\"--coordinator\"}}}\n"));
+                    "\"origin\":\"--coordinator\"}},\"coordinator\":{\"values\":[\"ipc:///"
+                    "flag\"],\"origin\":\"--coordinator\"}}\n"));
   EXPECT_EQ(RunAlone({"config", "get", "reducers"}),
             Stopped(kExitNotFound, "reducers is not set; the default is auto"));
   EXPECT_EQ(RunAlone({"config", "get", "reducer"}),

@@ -19,7 +19,7 @@ TEST_F(SetCommandTest, MaxRunning_IsTheOnlyChange) {
   EXPECT_EQ(Run({"set", "j7", "max-running=100"}), Noted("j7 updated"));
   EXPECT_EQ(Run({"--json", "set", "last", "max-running=0"}),
             Printed("{\"v\":2,\"id\":\"j7\",\"state\":\"running\",\"resumed\":true,\"maps_kept\":0,"
-                    "\"reduces_kept\":0}\n"));
+                    "\"reduces_kept\":0,\"job\":\"j7\"}\n"));
   const auto asked = Asked<wire::SetJobRequest>();
   ASSERT_EQ(asked.size(), 2u);
   EXPECT_EQ(asked[0].job, kJob);

@@ -30,7 +30,8 @@ TEST(JsonLines, StartWithVersionTypeTimeAndJob) {
   EXPECT_THAT(SubmittedJson(job, "", now), StartsWith(start("submitted")));
   EXPECT_THAT(ProgressJson(job, {}, now), StartsWith(start("progress") + R"("phases":{"map":)"));
   EXPECT_THAT(StateJson(job, now), StartsWith(start("state")));
-  EXPECT_THAT(WarningJson(job, "slow", now), StartsWith(start("warning")));
+  EXPECT_THAT(WarningJson(job, "slow", now),
+              StartsWith(start("warning") + R"("message":"slow","text":"slow"})"));
   wire::Finding finding;
   finding.code = "MR2002";
   EXPECT_THAT(FindingJson(job, finding, now), StartsWith(start("finding") + R"("code":"MR2002",)"));

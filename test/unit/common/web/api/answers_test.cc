@@ -55,11 +55,29 @@ TEST(JobsPage, NewestFirstAndFiltered) {
   EXPECT_THAT(ErrorOf(JobsPage({}, {{"state", "done"}}, 0)), HasSubstr("queued, running"));
 }
 
-TEST(JobsPage, Items_HaveNoCountersAndStacks) {
-  const Json page = JobsPage(FiveJobs(), {}, kBegin).value();
-  for (const Json& job : page["jobs"]) EXPECT_FALSE(job.contains("counters"));
+TEST(JobsPage, Items_HaveCountersAndStacksUntilThePageIsLong) {
+  std::vector<wire::JobView> jobs = FiveJobs();
+  EXPECT_TRUE(JobsPage(jobs, {}, kBegin).value()["jobs"][3]["failure"].contains("stack"));
+  jobs[3].warnings = {std::string(kDetailedPageBytes, 'w')};
+  const Json page = JobsPage(jobs, {}, kBegin).value();
+  EXPECT_EQ(page["jobs"][0].at("counters").at("words"), 1);
+  EXPECT_LT(DumpJson(page).size(), kDetailedPageBytes);
+  EXPECT_FALSE(page["jobs"][2].contains("counters"));
   EXPECT_FALSE(page["jobs"][3]["failure"].contains("stack"));
   EXPECT_TRUE(page["jobs"][3]["failure"].contains("message"));
+}
+
+TEST(AddTaskCounters, FillsInCountersUntilThePageIsLong) {
+  std::vector<wire::TaskView> tasks(2);
+  tasks[0].id = {JobId{1}, Phase::kMap, 0};
+  tasks[0].counters = {{"words", 3}};
+  tasks[1].id = {JobId{1}, Phase::kMap, 1};
+  tasks[1].counters = {{std::string(kDetailedPageBytes, 'c'), 1}};
+  Json page = Json::parse(R"({"tasks":[{"id":"j1-m0"},{"id":"j1-m1"}]})");
+  AddTaskCounters(tasks, page);
+  EXPECT_EQ(
+      DumpJson(page["tasks"]),
+      R"([{"id":"j1-m0","counters":{"user":{"words":3},"engine":{},"words":3}},{"id":"j1-m1"}])");
 }
 
 TEST(JobsPage, Cursor_GoesOnWhileJobsArrive) {

@@ -171,15 +171,20 @@ TEST(BadRecordFiles, TasksThatLeftSomethingOut_HaveOneEach) {
   EXPECT_EQ(files[0].text,
             "{\"task\":\"j3-m1\",\"input\":\"/"
             "in\",\"offset\":120,\"record\":4,\"record_bytes\":15,\"cause\":\"SIGSEGV\","
-            "\"excerpt\":\"BAD record here\"}\n"
+            "\"excerpt\":\"BAD record here\",\"bytes\":15,\"error\":\"SIGSEGV\",\"data\":\"BAD "
+            "record here\"}\n"
             "{\"task\":\"j3-m1\",\"input\":\"/"
             "in\",\"offset\":140,\"record\":5,\"record_bytes\":2,\"cause\":\"bad\","
-            "\"excerpt\":{\"b64\":\"AP8=\",\"text\":\"\\\\x00\\\\xff\"}}\n");
+            "\"excerpt\":{\"b64\":\"AP8=\",\"text\":\"\\\\x00\\\\xff\"},\"bytes\":2,\"error\":"
+            "\"bad\",\"data_hex\":\"00ff\"}\n");
   EXPECT_EQ(files[1].name, "part-r-00000.jsonl");
   const auto line = nlohmann::json::parse(files[1].text);
   EXPECT_EQ(line["record"], 10);
   EXPECT_EQ(line["record_bytes"], 700);
   EXPECT_EQ(line["excerpt"], std::string(510, 'k'));
+  EXPECT_EQ(line.at("partition"), 0);
+  EXPECT_EQ(line.at("group"), 9);
+  EXPECT_EQ(line.at("key"), line["excerpt"]);
 }
 
 TEST(BadRecordFiles, Manifest_CountsAndNamesThem) {

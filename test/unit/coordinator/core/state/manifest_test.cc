@@ -72,5 +72,17 @@ TEST(MakeManifest, GivenUpTasks_AreNamed) {
   EXPECT_EQ(json["config"]["max_failed_tasks"], "50.5%");
 }
 
+TEST(MakeManifest, DeprecatedFields_AreLeftOutIfTheyMightNotFitInAMessage) {
+  JobEntry job;
+  job.reduces.resize(1);
+  const auto repeats_files = [&job](size_t name_bytes) {
+    const wire::OutputFile file{std::string(name_bytes, 'n'), 1, 1, 1};
+    job.reduces[0].completion = Completion{{}, wire::ReduceResult{{file}, {}}, {}, {}};
+    return MakeManifest(job, {}, "1", 0).find("xxh3") != std::string::npos;
+  };
+  EXPECT_TRUE(repeats_files(10));
+  EXPECT_FALSE(repeats_files(kMaxFinishBytes / 4));
+}
+
 }  // namespace
 }  // namespace mr::coordinator
