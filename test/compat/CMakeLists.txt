@@ -1,0 +1,19 @@
+# One test for each corpus. SHA256SUMS lists them oldest first, and each test leaves the calls that
+# the next release has too to the test of that release.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS corpus/SHA256SUMS)
+file(STRINGS corpus/SHA256SUMS LINES REGEX "[.]tar[.]gz$")
+list(REVERSE LINES)
+set(NEXT "")
+foreach(LINE IN LISTS LINES)
+  string(REGEX REPLACE "^.* (.*)[.]tar[.]gz$" "\\1" REVISION "${LINE}")
+  set(CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${REVISION}.tar.gz)
+  add_test(NAME compat_${REVISION} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CORPUS} ${NEXT}
+    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  # All corpora use the same directory.
+  set_tests_properties(compat_${REVISION} PROPERTIES LABELS compat TIMEOUT 900 COST 900
+    RESOURCE_LOCK compat ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})
+  set(NEXT ${CORPUS})
+endforeach()
+
+add_test(NAME compat_rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
+set_tests_properties(compat_rules PROPERTIES LABELS "compat;check" TIMEOUT 60)

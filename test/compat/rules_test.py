@@ -1,0 +1,74 @@
+#!/usr/bin/env -S python3 -B
+"""Tests that the corpora do not change, and that the lists beside them hide nothing else."""
+
+import hashlib
+import json
+import tarfile
+import unittest
+from pathlib import Path
+
+from allowed import Allowed, rows
+from notes import difference, fields
+
+HERE = Path(__file__).resolve().parent
+CORPORA = sorted((HERE / "corpus").glob("*.tar.gz"))
+FIRST = HERE / "corpus/41193eae.tar.gz"
+
+# A digest of each exception that was ever accepted. Never add one: fix the break instead.
+ACCEPTED = """
+    2f1d734d0743 32fdaca2b4d4 3c44df8118c7 4ce200a9dae2 60aa9b7076f0 7c1f6bea1031
+    80ce0bccc45c 9397802449cf 9d5ae85c1067 b3678c97a20b b5761e1144c3 b8306e870c57
+    b9c422cf9c67 bd72e9054582 ebe37886cdcb f48ac5caa99d
+""".split()
+
+
+def sha256(data):
+    return hashlib.sha256(data).hexdigest()
+
+
+class Corpora(unittest.TestCase):
+    def test_are_unchanged(self):
+        lines = (HERE / "corpus/SHA256SUMS").read_text().splitlines()
+        recorded = {name: digest for digest, name in map(str.split, lines)}
+        files = CORPORA + list((HERE / "corpus").glob("*.txt"))
+        self.assertEqual({file.name: sha256(file.read_bytes()) for file in files}, recorded)
+
+
+class Lists(unittest.TestCase):
+    def test_exceptions_never_grow(self):
+        for corpus in CORPORA:
+            for name, pattern, _, _ in rows(corpus, ".exceptions"):
+                digest = sha256(f"{corpus.name}\t{name}\t{pattern}".encode())[:12]
+                self.assertIn(digest, ACCEPTED, f"the exception for '{name}' is new or changed")
+
+    def test_each_exception_has_a_section_in_the_guide(self):
+        guide = (HERE.parent.parent / "docs/guide/upgrade.md").read_text().splitlines()
+        for name, _, section, _ in rows(FIRST, ".exceptions"):
+            self.assertIn(f"### {section}", guide, name)
+
+    def test_each_row_names_one_check_of_programs_and_has_a_reason(self):
+        for corpus in CORPORA:
+            with tarfile.open(corpus) as archive:
+                checks = json.load(archive.extractfile("expected.json"))["notes"]
+            listed = rows(corpus, ".exceptions") + rows(corpus, ".corrected")
+            self.assertEqual(
+                len({row[0] for row in listed}), len(listed), "a check is listed twice"
+            )
+            for name, *_, reason in listed:
+                self.assertTrue(name in checks, f"{corpus.name} has no check '{name}'")
+                self.assertFalse(name.startswith("stored"), "stored data must always open")
+                self.assertTrue(reason.strip(), name)
+
+    def test_an_exception_hides_no_other_break_of_its_check(self):
+        def kind_of(output):
+            was = {"fields": fields('[{"job": "j1"}]')}
+            text = difference(was, {"fields": fields(output)}, "")
+            return Allowed(FIRST).kind_of("cluster: ls --json", text)
+
+        self.assertEqual(kind_of('{"v": 2, "jobs": [{"id": "j1", "job": "j1"}]}'), "exception")
+        self.assertIsNone(kind_of('{"v": 2, "jobs": [{"id": "j1"}]}'))
+        self.assertIsNone(kind_of('{"v": 2}'))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,288 @@
+"""Runs the programs of one build in a fixed directory, apart from the rest of the machine."""
+
+import contextlib
+import fcntl
+import http.client
+import json
+import os
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+# Stored jobs name their files by absolute paths, so a corpus works only here.
+ROOT = Path("/tmp/millrace-compat")
+RUN = ROOT / "run"  # everything that is not part of a corpus
+PATIENCE_S = float(os.environ.get("MR_COMPAT_PATIENCE", 120))
+
+CCACHE = ""
+if shutil.which("ccache"):  # with the user's own cache, although HOME is another one
+    CCACHE = shlex.join(
+        ["env", "CCACHE_DIR=" + subprocess.getoutput("ccache -k cache_dir"), shutil.which("ccache")]
+    )
+
+
+class Refused(Exception):
+    """A step failed that later steps depend on."""
+
+
+def die(text):
+    print(text, file=sys.stderr)
+    sys.exit(2)
+
+
+def clear_root():
+    if ROOT.is_symlink() or (ROOT.exists() and ROOT.stat().st_uid != os.geteuid()):
+        die(f"{ROOT} belongs to someone else")
+    if ROOT.exists():
+        shutil.rmtree(ROOT)
+
+
+@contextlib.contextmanager
+def own_root():
+    """Waits until no other process uses ROOT, and removes ROOT afterwards."""
+    lock = os.open(f"{ROOT}.lock", os.O_RDONLY | os.O_CREAT | os.O_NOFOLLOW, 0o444)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    os.umask(0o022)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    try:
+        yield
+    finally:
+        for daemon in list(Daemon.running):
+            daemon.stop(signal.SIGKILL)
+        if not os.environ.get("MR_COMPAT_KEEP"):
+            clear_root()
+
+
+def new_root(corpus=None):
+    clear_root()
+    ROOT.mkdir(mode=0o700)
+    if corpus is not None:
+        subprocess.run(["tar", "--no-same-owner", "-xpf", corpus, "-C", ROOT], check=True)
+    ROOT.chmod(0o700)
+    RUN.mkdir()
+    (RUN / "empty.toml").touch()
+
+
+def until(what, condition):
+    end, pause_s = time.monotonic() + PATIENCE_S, 0.02
+    while not (result := condition()):
+        if time.monotonic() > end:
+            raise Refused(f"waited in vain for {what}")
+        time.sleep(pause_s)
+        pause_s = min(1.5 * pause_s, 0.5)  # many conditions start a program
+    return result
+
+
+def free_port():
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return s.getsockname()[1]
+
+
+def complaint(text):
+    """The line of a program's messages that says best what went wrong."""
+    lines = [" ".join(line.split()) for line in text.splitlines() if line.strip()]
+    for test in (
+        lambda s: "error:" in s or s.startswith("error "),
+        lambda s: s.startswith(("mrsubmit:", "mrcoordinator:", "mrworker:", "✗")),
+    ):
+        for line in lines:
+            if test(line):
+                return line.replace(f"{ROOT}/", "")[:300]
+    return lines[-1].replace(f"{ROOT}/", "")[:300] if lines else ""
+
+
+class Result:
+    def __init__(self, code, out="", err=""):
+        self.code, self.out, self.err = code, out, err
+
+
+class Daemon:
+    running = set()
+
+    def __init__(self, shell, line, label):
+        self.log = shell.dir / f"{label}.log"
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(
+                shell.words(line),
+                cwd=ROOT,
+                env=shell.env,
+                stdout=log,
+                stderr=log,
+                stdin=subprocess.DEVNULL,
+                start_new_session=True,
+            )
+        Daemon.running.add(self)
+
+    def said(self):
+        return self.log.read_text(errors="replace")
+
+    def require_alive(self):
+        if self.process.poll() is not None:
+            raise Refused(f"exit code {self.process.returncode}: {complaint(self.said())}")
+        return True
+
+    def stop(self, how=signal.SIGTERM):
+        if self.process.poll() is None:
+            self.process.send_signal(how)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.process.wait(PATIENCE_S)
+            self.process.kill()
+        Daemon.running.discard(self)
+        return self.process.wait()
+
+
+class Shell:
+    """An account's surroundings: its own home, history and keys, and no configuration."""
+
+    def __init__(self, build, name, **variables):
+        self.build = Path(build)
+        self.dir = RUN / name
+        self.daemons = []
+        for sub in ("home", "tmp", "xdg"):
+            (self.dir / sub).mkdir(mode=0o700, parents=True, exist_ok=True)
+        self.env = {
+            "PATH": f"{self.build}/bin:/usr/local/bin:/usr/bin:/bin:"
+            f"{os.path.dirname(sys.executable)}",
+            "HOME": f"{self.dir}/home",
+            "TMPDIR": f"{self.dir}/tmp",
+            "XDG_RUNTIME_DIR": f"{self.dir}/xdg",
+            "LC_ALL": "C.UTF-8",
+            "AWS_EC2_METADATA_DISABLED": "true",
+            "AWS_ENDPOINT_URL": "http://127.0.0.1:1",
+            "PYTHONDONTWRITEBYTECODE": "1",
+            "MR_CONFIG": f"{RUN}/empty.toml",
+            # Never the default address, where a real coordinator may listen.
+            "MR_COORDINATOR": f"ipc://{RUN}/nobody",
+            **variables,
+        }
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for daemon in reversed(self.daemons):
+            daemon.stop(signal.SIGKILL)
+
+    def words(self, line, raw=False):
+        """In a line, @ stands for ROOT and % for this shell's directory, if a slash follows."""
+        words = shlex.split(line) if isinstance(line, str) else line
+        words = [
+            w if raw else w.replace("@/", f"{ROOT}/").replace("%/", f"{self.dir}/") for w in words
+        ]
+        if words[0] in ("mrsubmit", "mrcoordinator", "mrworker"):
+            words[0] = f"{self.build}/bin/{words[0]}"  # never another one on the PATH
+        return words
+
+    def run(self, line, env=None, cwd=ROOT, raw=False):
+        env = {k: v for k, v in {**self.env, **(env or {})}.items() if v is not None}
+        try:
+            done = subprocess.run(
+                self.words(line, raw),
+                cwd=cwd,
+                env=env,
+                stdin=subprocess.DEVNULL,
+                capture_output=True,
+                timeout=PATIENCE_S * 3,
+            )
+        except subprocess.TimeoutExpired:
+            return Result(-1, err="did not end")
+        except OSError as error:
+            return Result(127, err=str(error))
+        return Result(
+            done.returncode,
+            *(b.decode(errors="backslashreplace") for b in (done.stdout, done.stderr)),
+        )
+
+    def must(self, line, code=0, **more):
+        result = self.run(line, **more)
+        if result.code != code:
+            raise Refused(f"`{line}`: exit code {result.code}: {complaint(result.err)}")
+        return result.out
+
+    def offers(self, command):
+        return self.run(f"mrsubmit help {command}").code == 0
+
+    def start(self, line, label):
+        self.daemons.append(Daemon(self, line, label))
+        return self.daemons[-1]
+
+    def coordinator(self, options, label="coordinator", http="off"):
+        """Starts one, and makes it the coordinator of later commands."""
+        file = self.dir / f"{label}.json"
+        if "--listen" not in options:
+            options += " --listen tcp://127.0.0.1:0"
+        daemon = self.start(f"mrcoordinator {options} --http {http} --rendezvous {file}", label)
+        until("the coordinator", lambda: daemon.require_alive() and file.exists())
+        daemon.rendezvous = json.loads(file.read_text())
+        self.env["MR_COORDINATOR"] = f"file:{file}"
+        return daemon
+
+    def worker(self, name, options="", as_root=True):
+        port = free_port()
+        if (
+            as_root
+            and os.geteuid() == 0
+            and "--allow-root-tasks" in self.run("mrworker --help").out
+        ):
+            options += " --allow-root-tasks"
+        daemon = self.start(
+            f"mrworker --name {name} --slots 2 --scratch-reserve 1Mi --drain-timeout 1s "
+            f"--http 127.0.0.1:{port} {options}",
+            name,
+        )
+        daemon.address = f"127.0.0.1:{port}"
+        until(
+            "the worker",
+            lambda: daemon.require_alive() and get(daemon.address, "/readyz")[0] == 200,
+        )
+        return daemon
+
+    def install_sdk(self):
+        """Installs what plugin authors need into RUN/sdk. Leaves the build directory as it is."""
+        cmake = shutil.which("cmake") or die("cmake is missing")
+        self.must(
+            [
+                cmake,
+                "--install",
+                f"{self.build}/apps",
+                "--component",
+                "dev",
+                "--prefix",
+                f"{RUN}/sdk",
+            ]
+        )
+
+    def compile(self, source, target, flags="-O0"):
+        where = ":".join(str(pc.parent) for pc in (RUN / "sdk").rglob("mr.pc"))
+        cflags = self.run("pkg-config --cflags mr", env={"PKG_CONFIG_PATH": where}).out.strip()
+        compiler = "cc -std=c11" if source.endswith(".c") else "g++ -std=c++20"
+        result = self.run(f"{CCACHE} {compiler} {flags} -fPIC {cflags} -c {source} -o {target}.o")
+        shared = "-shared" if target.endswith(".so") else ""
+        return (
+            result
+            if result.code != 0
+            else self.run(f"{compiler} {flags} {shared} {target}.o -o {target}")
+        )
+
+
+def get(address, path):
+    """Status, content type and body of a page of a daemon on this machine."""
+    connection = http.client.HTTPConnection(address, timeout=PATIENCE_S)
+    try:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return (
+            response.status,
+            response.getheader("Content-Type", "").split(";")[0],
+            response.read().decode(errors="replace"),
+        )
+    except (OSError, http.client.HTTPException) as error:
+        return 0, "", str(error)
+    finally:
+        connection.close()
