@@ -121,8 +121,8 @@ TEST(CsvHead, WhatIsNotThere_IsNamed) {
   EXPECT_EQ(failure("product,price\ntea\n").kind, MR_FAIL_BAD_RECORD);
   EXPECT_EQ(failure("product,price\ntea\n").what,
             "there is no field 'price': the line has only 1 of 2 fields");
-  EXPECT_EQ(failure("a\"b,c\ntea,1\n").what.substr(0, 59),
-            "cannot read the column names in the first line of /in: a qu");
+  EXPECT_EQ(failure("\"a\"b,c\ntea,1\n").what.substr(0, 59),
+            "cannot read the column names in the first line of /in: a co");
   EXPECT_EQ(mr::test::Run<Nameless>().input("/in", "price\n1\n").run().failure.value().what,
             "row['price'] needs column names: write `using Input = mr::CsvHead`");
 }

@@ -15,7 +15,7 @@ void FillUnmarkedScratch(mr::test::MemoryEnv& env) {
   env.Write("/s/lock", "4711\n");
   env.Write("/s/map/j5-m0.0@1.run", "run");
   env.Write("/s/map/j5-m1.0@1.run.tmp", "r");
-  env.Write("/s/tmp/j5-f0.0@1/file", "");
+  env.Write("/s/tmp/j5-c0.0@1/file", "");
   env.Write("/s/tmp/j5-r0.0@1/spill-0.run", "run");
   env.Write("/s/tmp/j5-workdir/written-by-a-task.txt", "text");
   env.Write(UnmarkedPluginPath(), "plugin");
