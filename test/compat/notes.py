@@ -24,7 +24,7 @@ UNSTEADY = re.compile(
 
 
 def fields(text):
-    """All paths in a JSON text or in JSON lines. Lines are told apart by their "type"."""
+    """All paths in a JSON text or in JSON lines. Lines are grouped by their "type"."""
     try:
         values = [json.loads(text)]
     except ValueError:

@@ -25,7 +25,7 @@ VALUES = {
     "http": "127.0.0.1:0",
     "http-health": "127.0.0.1:0",
     "advertise": "127.0.0.1",
-    "coordinator": "ipc://@/run/nobody",
+    "coordinator": "ipc://@/run/absent",
     "labels": "a=b",
     "param": "a=b",
     "user-weights": "a=2",

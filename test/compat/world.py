@@ -158,7 +158,7 @@ class Shell:
             "PYTHONDONTWRITEBYTECODE": "1",
             "MR_CONFIG": f"{RUN}/empty.toml",
             # Never the default address, where a real coordinator may listen.
-            "MR_COORDINATOR": f"ipc://{RUN}/nobody",
+            "MR_COORDINATOR": f"ipc://{RUN}/absent",
             **variables,
         }
 

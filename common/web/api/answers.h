@@ -17,8 +17,8 @@
 
 namespace mr::api {
 
-// The entries of a page have counters, warnings and stacks only up to this size, so that a long page
-// is not too large to send.
+// The entries of a page have counters, warnings and stacks only up to this size, so that a long
+// page is not too large to send.
 inline constexpr size_t kDetailedPageBytes = 1u << 20;
 
 // /jobs: the jobs that match, newest first, without their files. Parameters: state, user, name,
