@@ -420,7 +420,11 @@ Status Finisher::CheckNotTaken() {
 
 Result<bool> Finisher::OwnsReceipt() {
   MR_ASSIGN_OR_RETURN(const std::optional<Receipt> receipt, ReadReceipt(env_, layout_.success));
-  return receipt && receipt->job == job_;
+  if (!receipt || receipt->job.nonce != 0) return receipt && receipt->job == job_;
+  // The job may have got this far before an upgrade from a release whose receipts had no nonce.
+  const std::optional<Receipt> own = ParseReceipt(work_.manifest_json);
+  return own && receipt->job.value == job_.value && !own->submitted_at.empty() &&
+         receipt->submitted_at == own->submitted_at;
 }
 
 Result<bool> Finisher::HasText(const std::string& path, const std::string& text) {

@@ -121,6 +121,27 @@ TEST(FinishJob, Success_LeavesPartsAndManifestOnly) {
   }
 }
 
+// A worker of the first release wrote _SUCCESS, and was stopped before it had reported that.
+TEST(FinishJob, Success_AfterAnUpgrade_RecognisesItsReceiptWithoutNonce) {
+  const std::string own_time = "2026-01-02T03:04:05.006Z";
+  for (const std::string& time : {own_time, std::string("2026-01-02T03:04:05.007Z")}) {
+    for (const bool cleaned_up : {false, true}) {
+      Job job(false);
+      if (cleaned_up) {
+        ASSERT_TRUE(job.Commit().has_value());
+      }
+      const std::string old = R"({"format": 1, "job": "j42", "millrace": "1",
+        "output": {"files": []}, "skipped_records": {"files": []}, "submitted_at": ")" +
+                              time + "\"}";
+      job.env().Write("/out/_SUCCESS", old);
+      wire::FinishWork work = Success(job.files());
+      work.manifest_json.insert(1, R"("submitted_at": ")" + own_time + "\", ");
+      EXPECT_EQ(FinishJob(job.env(), kJob, job.config(), work).has_value(), time == own_time);
+      EXPECT_EQ(job.env().Read("/out/_SUCCESS"), old);
+    }
+  }
+}
+
 // Earlier stages of this chain have written to OUT/_stage1, which is not old content. The stages of
 // an earlier chain are old content.
 TEST(FinishJob, Success_OfTheLastStage_LeavesTheStagesBeforeIt) {
