@@ -125,11 +125,13 @@ common/output/place_mark.cc            RemoveFile  a name that only marks have
 common/store/store_env.cc              OpenInPlace,RemoveFile,RemoveDirectory,RemoveTree,Rename,RenameNoReplace,Lock  passes on calls that the others below vouch for
 coordinator/raft/log_storage.cc        RemoveFile,Rename,OpenInPlace,Lock,WriteFileAtomically  its own names in a marked directory
 coordinator/replica/disk_book.cc       WriteFileAtomically  its own names in a marked state directory
+coordinator/migration/state_directory.cc  WriteFileAtomically,Rename,RemoveTree  its own names in a directory whose log proves that it is a state directory
 coordinator/server/blob_store.cc       RemoveFile,Rename,RenameNoReplace  names with a SHA-256 in a marked state directory
 coordinator/server/keys.cc             RemoveTree,RenameNoReplace  a temporary directory that it has made
 coordinator/server/main.cc             RemoveTree,RemoveFile,Lock,WriteRendezvous  a marked or temporary directory; CheckOwnKind
 coordinator/server/operator.cc         Lock,WriteFileAtomically  a marked state directory; CheckOwnKind
 coordinator/server/state_restore.cc    RemoveTree,Rename  its own names in a marked state directory
+coordinator/server/stored_state.cc     Lock  a marked directory, or one whose files prove that it is a state directory
 coordinator/server/uploads.cc          RemoveFile  names with a SHA-256 in a marked state directory
 submit/commands/config_set.cc          RewriteGivenFile  the configuration file, with one entry changed
 submit/commands/gen.cc                 ReplaceFile  in a temporary directory

@@ -34,7 +34,7 @@ mr_unit(daemon mr_common_daemon mr_common_http)
 mr_unit(core mr_coordinator_state mr_coordinator_live mr_coordinator_components mr_coordinator_views
   mr_coordinator_scheduling mr_coordinator_requests mr_coordinator_core)
 mr_unit(raft mr_coordinator_raft mr_coordinator_raft_core mr_coordinator_replica)
-mr_unit(server mr_coordinator_web mr_coordinator_server mr_coordinator_options)
+mr_unit(server mr_coordinator_migration mr_coordinator_web mr_coordinator_server mr_coordinator_options)
 # Every record crosses these. As one unit they are optimised together, as a linker would do it.
 set(MR_DATA_PATH mr_worker_userjob mr_worker_run mr_worker_input mr_worker_output mr_worker_map mr_worker_shuffle
   mr_worker_reduce)
