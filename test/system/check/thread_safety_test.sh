@@ -4,8 +4,14 @@
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
+# Each case has an empty HOME, but unchanged files should be found in the developer's cache.
+launcher=()
+if command -v ccache >/dev/null; then
+  launcher=(env "CCACHE_DIR=$(ccache --get-config cache_dir)" "CCACHE_BASEDIR=$source_dir" ccache)
+fi
+
 analyse() {
-  clang++ -std=c++20 -fsyntax-only -Wthread-safety -Werror=thread-safety -I"$source_dir" -I"$build_dir/generated" "$@"
+  "${launcher[@]}" clang++ -std=c++20 -fsyntax-only -Wthread-safety -Werror=thread-safety -I"$source_dir" -I"$build_dir/generated" "$@"
 }
 
 # program MEMBER: writes a class with a mutex, a number that it guards, and MEMBER.
@@ -24,15 +30,15 @@ END
 
 case_Lesson07_sources_with_locks() {
   local users file language
-  mapfile -t users < <(cd "$source_dir" && grep -rlE --include='*.cc' --include='*.h' 'common/base/mutex\.h' \
-    common coordinator worker submit)
+  cd "$source_dir"
+  # A header is analysed through its own .cc, if it has one.
+  mapfile -t users < <(grep -rlE --include='*.cc' --include='*.h' 'common/base/mutex\.h' common coordinator worker submit |
+    while read -r file; do [[ -e ${file%.h}.cc ]] && echo "${file%.h}.cc" || echo "$file"; done | sort -u)
   ((${#users[@]} >= 2))
   for file in "${users[@]}"; do
-    # A header is analysed through its own .cc, if it has one.
-    [[ $file == *.h && -e $source_dir/${file%.h}.cc ]] && file=${file%.h}.cc
     language=c++
     [[ $file == *.h ]] && language=c++-header
-    analyse -x "$language" "$source_dir/$file" || fail "$file"
+    analyse -x "$language" "$file" || fail "$file"
   done
 }
 
