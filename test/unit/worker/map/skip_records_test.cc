@@ -166,7 +166,7 @@ TEST_F(SkipRecordsTest, RowsOfCsv_LeaveNoPiecesBehind) {
         shown += StrCat("<", field, ">");
       }
       const bool bad = random.Below(4) == 0;
-      text += StrCat(row, bad ? ",a stray \" quote\n" : "\n");
+      text += StrCat(row, bad ? ",\"5\" pipe\n" : "\n");
       if (!bad) expected += shown + "\n";
       bad_rows += bad ? 1 : 0;
     }
