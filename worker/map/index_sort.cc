@@ -8,6 +8,7 @@
 
 #include "common/base/logging.h"
 #include "worker/map/branchless_sort.h"
+#include "worker/run/frame.h"
 #include "worker/run/short_bytes.h"
 
 namespace mr::worker {
@@ -18,7 +19,8 @@ constexpr size_t kFirstBytes = 8;  // key bytes in an entry, first round
 constexpr size_t kFurtherBytes = 7;
 constexpr size_t kFewEntries = 16;  // up to this many ties are sorted by their full keys
 constexpr int kRoundsMax = 8;
-constexpr size_t kAhead = 16;  // entries between a prefetch and its use
+constexpr size_t kSkippedBytesMax = 256;  // bounds the recursion
+constexpr size_t kAhead = 16;             // entries between a prefetch and its use
 
 unsigned __int128 Number(const IndexEntry& entry) {
   return static_cast<unsigned __int128>(entry.prefix) << 64 | entry.place;
@@ -29,10 +31,16 @@ void SortNumbers(IndexEntry* begin, IndexEntry* end) {
                  [](const IndexEntry& a, const IndexEntry& b) { return Number(a) < Number(b); });
 }
 
-std::string_view KeyAt(const char* arena, const IndexEntry& entry) {
-  const char* frame = arena + entry.offset();
-  return {frame + kFrameHeaderBytes, LoadLittle<uint32_t>(frame)};
-}
+// The keys of a range of entries, without the first bytes that all of them share.
+struct SortKeys {
+  const char* Of(uint64_t offset) const { return frames + offset + kFrameHeaderBytes + skipped; }
+  std::string_view At(const IndexEntry& entry) const {
+    return {Of(entry.offset()), LoadLittle<uint32_t>(frames + entry.offset()) - skipped};
+  }
+
+  const char* frames;
+  size_t skipped;
+};
 
 // The key's next 7 bytes, followed by their number, or by 8 if the key is longer still. These
 // numbers sort as the keys do.
@@ -43,9 +51,9 @@ uint64_t NextBytes(std::string_view key, size_t depth) {
   return (word & ~uint64_t{0} << (64 - 8 * taken)) | std::min(left, kFurtherBytes + 1);
 }
 
-void SortInFull(IndexEntry* begin, IndexEntry* end, const char* arena, size_t depth) {
+void SortInFull(IndexEntry* begin, IndexEntry* end, SortKeys keys, size_t depth) {
   const auto less = [=](const IndexEntry& a, const IndexEntry& b) {
-    const int order = CompareFrom(depth, KeyAt(arena, a), KeyAt(arena, b));
+    const int order = CompareFrom(depth, keys.At(a), keys.At(b));
     return order != 0 ? order < 0 : a.place < b.place;
   };
   if (end - begin > 2) return std::sort(begin, end, less);
@@ -55,7 +63,7 @@ void SortInFull(IndexEntry* begin, IndexEntry* end, const char* arena, size_t de
 // Entries with the same prefix have keys that share their first `depth` bytes. If there are many of
 // them, they get their next bytes as a new prefix. This reads each frame once per round instead of
 // once per comparison.
-void ResolveTies(IndexEntry* begin, IndexEntry* end, const char* arena, size_t depth, int round) {
+void ResolveTies(IndexEntry* begin, IndexEntry* end, SortKeys keys, size_t depth, int round) {
   DCHECK_EQ(depth, kFirstBytes + static_cast<size_t>(round) * kFurtherBytes);
   for (IndexEntry* first = begin; first != end;) {
     IndexEntry* last = first + 1;
@@ -68,16 +76,16 @@ void ResolveTies(IndexEntry* begin, IndexEntry* end, const char* arena, size_t d
     const auto count = static_cast<size_t>(last - first);
     if (open && count > 1) {
       if (count <= kFewEntries || round == kRoundsMax) {
-        SortInFull(first, last, arena, depth);
+        SortInFull(first, last, keys, depth);
       } else {
         for (IndexEntry* entry = first; entry != last; ++entry) {
           if (last - entry > static_cast<std::ptrdiff_t>(kAhead)) {
-            __builtin_prefetch(arena + entry[kAhead].offset() + depth);
+            __builtin_prefetch(keys.Of(entry[kAhead].offset()) + depth);
           }
-          entry->prefix = NextBytes(KeyAt(arena, *entry), depth);
+          entry->prefix = NextBytes(keys.At(*entry), depth);
         }
         SortNumbers(first, last);
-        ResolveTies(first, last, arena, depth + kFurtherBytes, round + 1);
+        ResolveTies(first, last, keys, depth + kFurtherBytes, round + 1);
       }
     }
     first = last;
@@ -86,7 +94,7 @@ void ResolveTies(IndexEntry* begin, IndexEntry* end, const char* arena, size_t d
 
 // Takes entries that are sorted as numbers. Requests the frames of a few hundred ties at a time, so
 // that their cache misses overlap.
-void SortPastPrefixes(IndexEntry* begin, IndexEntry* end, const char* arena) {
+void SortPastPrefixes(IndexEntry* begin, IndexEntry* end, SortKeys keys) {
   constexpr std::ptrdiff_t kAtOnce = 256;
   while (end - begin > 1) {
     IndexEntry* last = begin + 1;
@@ -94,15 +102,24 @@ void SortPastPrefixes(IndexEntry* begin, IndexEntry* end, const char* arena) {
     for (IndexEntry* const stop = begin + std::min(end - begin, kAtOnce); last != stop; ++last) {
       const bool is_tied = (last[-1].prefix == last->prefix) & last->has_long_key();
       const uint64_t mask = -static_cast<uint64_t>(is_tied);
-      __builtin_prefetch(arena + (last[-1].offset() & mask) + kFrameHeaderBytes);
-      __builtin_prefetch(arena + (last->offset() & mask) + kFrameHeaderBytes);
+      __builtin_prefetch(keys.Of(last[-1].offset() & mask));
+      __builtin_prefetch(keys.Of(last->offset() & mask));
       has_ties |= is_tied;
     }
     for (; last != end && last->prefix == last[-1].prefix; ++last) has_ties = true;
-    if (has_ties) ResolveTies(begin, last, arena, kFirstBytes, 0);
+    if (has_ties) ResolveTies(begin, last, keys, kFirstBytes, 0);
     begin = last;
   }
 }
+
+void SortWithoutCopy(std::span<IndexEntry> entries, SortKeys keys) {
+  IndexEntry* begin = entries.data();
+  IndexEntry* end = begin + entries.size();
+  SortNumbers(begin, end);
+  SortPastPrefixes(begin, end, keys);
+}
+
+void SortThrough(std::span<IndexEntry> entries, std::span<IndexEntry> sorted, SortKeys keys);
 
 // ---- radix sort, the most significant digit first (Knuth, TAOCP vol. 3, 5.2.5)
 
@@ -159,37 +176,37 @@ void CopyByDigit(std::span<const IndexEntry> from, IndexEntry* to, int shift, Di
 }
 
 // For entries that are nearly in order.
-void InsertInto(std::span<const IndexEntry> from, IndexEntry* to, const char* arena) {
+void InsertInto(std::span<const IndexEntry> from, IndexEntry* to, SortKeys keys) {
   IndexEntry* end = to;
   for (const IndexEntry entry : from) {
     IndexEntry* at = end++;
     for (; at != to && Number(entry) < Number(at[-1]); --at) *at = at[-1];
     *at = entry;
   }
-  SortPastPrefixes(to, end, arena);
+  SortPastPrefixes(to, end, keys);
 }
 
 // Sorts entries with the same first digit in place. They and `scratch` usually fit the cache.
-void SortBucket(std::span<IndexEntry> bucket, IndexEntry* scratch, int shift, const char* arena) {
-  if (bucket.size() < kMinRadixEntries / 8) return SortIndex(bucket, arena);
+void SortBucket(std::span<IndexEntry> bucket, IndexEntry* scratch, int shift, SortKeys keys) {
+  if (bucket.size() < kMinRadixEntries / 8) return SortWithoutCopy(bucket, keys);
   DigitCounts ends{};
   for (const IndexEntry& entry : bucket) ++ends[(entry.partition() >> shift) % kDigitValues];
   CopyByDigit(bucket, scratch, shift, ends);
   uint32_t done = 0, begin = 0;
   for (const uint32_t end : ends) {
     if (end - begin > kInsertedMax) {
-      InsertInto({scratch + done, scratch + begin}, bucket.data() + done, arena);
-      SortIndexInto({scratch + begin, scratch + end}, bucket.subspan(begin, end - begin), arena);
+      InsertInto({scratch + done, scratch + begin}, bucket.data() + done, keys);
+      SortThrough({scratch + begin, scratch + end}, bucket.subspan(begin, end - begin), keys);
       done = end;
     }
     begin = end;
   }
-  InsertInto({scratch + done, bucket.size() - done}, bucket.data() + done, arena);
+  InsertInto({scratch + done, bucket.size() - done}, bucket.data() + done, keys);
 }
 
 // Not all prefixes are equal. Not inlined, so that its tables are not on the stack of SortAround.
 [[gnu::noinline]] void SortByRanks(std::span<IndexEntry> entries, std::span<IndexEntry> sorted,
-                                   const char* arena) {
+                                   SortKeys keys) {
   const PrefixRanks ranks(entries);
   // With few entries, the first digit is shorter, so that a bucket fills its counters.
   const int first_bits =
@@ -205,7 +222,7 @@ void SortBucket(std::span<IndexEntry> bucket, IndexEntry* scratch, int shift, co
   uint32_t begin = 0;
   for (const uint32_t end : ends) {
     if (end - begin > 1)
-      SortBucket(sorted.subspan(begin, end - begin), entries.data(), shift - kDigitBits, arena);
+      SortBucket(sorted.subspan(begin, end - begin), entries.data(), shift - kDigitBits, keys);
     begin = end;
   }
 }
@@ -223,10 +240,36 @@ std::optional<uint64_t> FindHotPrefix(std::span<const IndexEntry> entries) {
   return std::nullopt;
 }
 
+// Sorts entries with equal prefixes in place. URLs and paths have many of them, and often share
+// more bytes, so the radix sort starts again at the first byte that differs.
+void SortPastSharedBytes(std::span<IndexEntry> entries, std::span<IndexEntry> scratch,
+                         SortKeys keys) {
+  if (keys.skipped > kSkippedBytesMax || !std::ranges::all_of(entries, &IndexEntry::has_long_key))
+    return SortWithoutCopy(entries, keys);
+  const std::string_view first = keys.At(entries.front());
+  size_t shared = first.size();
+  for (const IndexEntry& entry : entries) {
+    if (entries.data() + entries.size() - &entry > static_cast<std::ptrdiff_t>(kAhead))
+      __builtin_prefetch(keys.frames + (&entry)[kAhead].offset());
+    const std::string_view key = keys.At(entry);
+    shared = std::min(shared, key.size());
+    if (!SameBytes(first.substr(0, shared), key.substr(0, shared)))
+      shared = static_cast<size_t>(std::ranges::mismatch(first, key).in1 - first.begin());
+  }
+  keys.skipped += shared;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (i + kAhead < entries.size()) __builtin_prefetch(keys.Of(entries[i + kAhead].offset()));
+    const std::string_view rest = keys.At(entries[i]);
+    scratch[i] = IndexEntry::Make(KeyPrefix(rest.data(), rest.size()),
+                                  static_cast<uint32_t>(rest.size()), 0, entries[i].offset());
+  }
+  SortThrough(scratch, entries, keys);
+}
+
 // No digit can divide the entries of a hot prefix, so they are set aside at once. Returns false if
 // the sample was misleading.
 bool SortAround(uint64_t hot, std::span<IndexEntry> entries, std::span<IndexEntry> sorted,
-                const char* arena) {
+                SortKeys keys) {
   size_t less = 0, equal = 0;
   for (const IndexEntry& entry : entries) {
     less += entry.prefix < hot ? 1 : 0;
@@ -237,31 +280,32 @@ bool SortAround(uint64_t hot, std::span<IndexEntry> entries, std::span<IndexEntr
   for (const IndexEntry entry : entries)
     *next[static_cast<size_t>(entry.prefix >= hot) + static_cast<size_t>(entry.prefix > hot)]++ =
         entry;
-  SortIndexInto(entries.first(less), sorted.first(less), arena);
-  SortIndex(sorted.subspan(less, equal), arena);
+  SortThrough(entries.first(less), sorted.first(less), keys);
+  SortPastSharedBytes(sorted.subspan(less, equal), entries.first(equal), keys);
   const std::span<IndexEntry> greater = sorted.subspan(less + equal);
   std::ranges::copy(greater, entries.begin());
-  SortIndexInto(entries.first(greater.size()), greater, arena);
+  SortThrough(entries.first(greater.size()), greater, keys);
   return true;
+}
+
+void SortThrough(std::span<IndexEntry> entries, std::span<IndexEntry> sorted, SortKeys keys) {
+  DCHECK_EQ(entries.size(), sorted.size());
+  if (entries.size() < kMinRadixEntries || entries.size() > UINT32_MAX) {
+    std::ranges::copy(entries, sorted.begin());
+    return SortWithoutCopy(sorted, keys);
+  }
+  const std::optional<uint64_t> hot = FindHotPrefix(entries);
+  if (!hot || !SortAround(*hot, entries, sorted, keys)) SortByRanks(entries, sorted, keys);
 }
 
 }  // namespace
 
 void SortIndexInto(std::span<IndexEntry> entries, std::span<IndexEntry> sorted, const char* arena) {
-  DCHECK_EQ(entries.size(), sorted.size());
-  if (entries.size() < kMinRadixEntries || entries.size() > UINT32_MAX) {
-    std::ranges::copy(entries, sorted.begin());
-    return SortIndex(sorted, arena);
-  }
-  const std::optional<uint64_t> hot = FindHotPrefix(entries);
-  if (!hot || !SortAround(*hot, entries, sorted, arena)) SortByRanks(entries, sorted, arena);
+  SortThrough(entries, sorted, {arena, 0});
 }
 
 void SortIndex(std::span<IndexEntry> entries, const char* arena) {
-  IndexEntry* begin = entries.data();
-  IndexEntry* end = begin + entries.size();
-  SortNumbers(begin, end);
-  SortPastPrefixes(begin, end, arena);
+  SortWithoutCopy(entries, {arena, 0});
 }
 
 }  // namespace mr::worker

@@ -94,6 +94,23 @@ TEST(SortIndex, SkewedText) {
   }
 }
 
+// Many keys share more bytes than a prefix has: all of them or most, once or at several depths.
+TEST(SortIndex, Urls_ShareLongPrefixes) {
+  Random random(7);
+  for (const uint64_t other_percent : {0u, 2u, 40u}) {
+    std::vector<std::string> keys;
+    for (int i = 0; i < 6000; ++i) {
+      std::string key = "https://example.org/";
+      for (int depth = 0; depth < 20 && random.Below(8) > 0; ++depth)
+        key += random.Below(10) > 0 ? "a/popular/directory/" : StrCat(random.Below(100), "/");
+      if (random.Below(100) < other_percent) key.resize(random.Below(key.size()));
+      keys.push_back(std::move(key));
+    }
+    ExpectStablySorted(keys);
+  }
+  ExpectStablySorted(std::vector<std::string>(1000, "the same long key"));
+}
+
 TEST(ShortBytes, AgreeWithTheStandardLibrary) {
   for (size_t size = 0; size <= 140; ++size) {
     std::string key(size, '\0');
