@@ -1,5 +1,5 @@
 // The engine's search for CSV rows (worker/input/csv_row.h), against the SDK's scalar one.
-#include <mr/rows.hpp>
+#include <mr/row_layout.hpp>
 
 #include "common/base/logging.h"
 #include "test/fuzz/fuzz.h"

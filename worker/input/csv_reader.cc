@@ -1,7 +1,7 @@
 // Reads rows of CSV. All earlier quotes determine whether a line end ends a row, so a split that
 // begins within a file must be told its first row, or guess it.
 #include <algorithm>
-#include <mr/rows.hpp>
+#include <mr/row_layout.hpp>
 #include <optional>
 #include <span>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <bit>
-#include <mr/rows.hpp>
+#include <mr/row_layout.hpp>
 #include <mr/scan.hpp>
 
 #include "worker/input/bit_positions.h"

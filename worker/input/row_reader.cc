@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <mr/rows.hpp>
+#include <mr/row_layout.hpp>
 #include <string>
 #include <utility>
 #include <vector>

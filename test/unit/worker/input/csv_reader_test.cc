@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <mr/rows.hpp>
+#include <mr/row_layout.hpp>
 #include <string>
 #include <vector>
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include <mr/mr_abi.h>
-#include <mr/rows.hpp>
+#include <mr/row_layout.hpp>
 
 namespace mr::test {
 
