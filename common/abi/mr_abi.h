@@ -26,7 +26,8 @@ extern "C" {
 
 #define MR_ABI_MAGIC 0x3150524du /* "MRP1" in memory */
 #define MR_ABI_MAJOR 1
-#define MR_ABI_MINOR 1
+#define MR_ABI_MINOR 2
+#define MR_ABI_MINOR_WITHOUT_ROWS 1 /* enough for a plugin whose jobs neither read nor write rows */
 #define MR_EXPORT __attribute__((visibility("default")))
 
 /* ---- identity, readable without loading ------------------------------------------------------ */
@@ -60,6 +61,45 @@ typedef struct mr_bytes {
   const char* data;
   size_t size;
 } mr_bytes;
+
+/*
+ * Since 1.2: rows travel in the structs of the Arrow C Data Interface
+ * (https://arrow.apache.org/docs/format/CDataInterface.html), which fixes their members and the
+ * name of this guard. A batch is an array of format "+s" with a child for each column. Any array
+ * may have an offset. Both sides only borrow these structs, and never call `release`.
+ *
+ * A job may declare the formats b, c, C, s, S, i, I, l, L, f, g, u, z, w:N, tdD, d:P,S (128 bits),
+ * tsu: with or without a time zone, +l, +m and +s.
+ */
+#ifndef ARROW_C_DATA_INTERFACE
+#define ARROW_C_DATA_INTERFACE
+#define ARROW_FLAG_DICTIONARY_ORDERED 1
+#define ARROW_FLAG_NULLABLE 2
+#define ARROW_FLAG_MAP_KEYS_SORTED 4
+struct ArrowSchema {
+  const char* format;
+  const char* name;
+  const char* metadata;
+  int64_t flags;
+  int64_t n_children;
+  struct ArrowSchema** children;
+  struct ArrowSchema* dictionary;
+  void (*release)(struct ArrowSchema*);
+  void* private_data;
+};
+struct ArrowArray {
+  int64_t length;
+  int64_t null_count;
+  int64_t offset;
+  int64_t n_buffers;
+  int64_t n_children;
+  const void** buffers;
+  struct ArrowArray** children;
+  struct ArrowArray* dictionary;
+  void (*release)(struct ArrowArray*);
+  void* private_data;
+};
+#endif
 
 /*
  * Since 1.1: an emitted record whose key is a piece of the records that map() got. The host reads
@@ -100,6 +140,14 @@ typedef struct mr_sink {
   /* Only if `size` covers it: the number of TSV rows that the plugin wrote with a line break in a
    * field, or with a TAB that moves the fields behind it. The job warns about them. */
   uint64_t broken_rows;
+  /*
+   * Since 1.2, in sinks for output. Both return 0 on success; on any other value, return MR_STOP.
+   * write_batch() writes rows. All batches of a sink have the same schema, and such a sink takes no
+   * bytes. keep() is for MR_JOB_KEEPS_ROWS: it writes rows of the current call of map() as the input
+   * has them. Bit i % 8 of bitmap[i / 8] selects row i.
+   */
+  int (*write_batch)(struct mr_sink*, const struct ArrowSchema*, const struct ArrowArray*);
+  int (*keep)(struct mr_sink*, const uint8_t* bitmap);
 } mr_sink;
 #define MR_OUTPUT_TSV 0u        /* key TAB value NEWLINE */
 #define MR_OUTPUT_JSON_LINES 1u /* {"key":…,"value":…} NEWLINE */
@@ -169,6 +217,14 @@ typedef struct mr_records {
    * out (--skip-bad-records), so continue with the next one. 0: fail with MR_FAIL_BAD_RECORD. This
    * member may be NULL. */
   int (*leave_out)(void* host, uint32_t index, mr_bytes why);
+  /*
+   * Since 1.2, for input_format "rows": `count` rows, which the host has converted to
+   * mr_job_def.input_schema. Only columns with ARROW_FLAG_NULLABLE have nulls. records[i] says where
+   * row i is, for mr_where. In a text file, it is the row's text. In a Parquet file, it is one byte
+   * without meaning, and an offset is the number of a row in the file, from 0.
+   */
+  const struct ArrowSchema* schema;
+  const struct ArrowArray* batch;
 } mr_records;
 
 /*
@@ -278,6 +334,9 @@ typedef struct mr_side_file_def {
 /* Every key that begins with the bytes of a group belongs to it, so the host may compare these
  * bytes instead of calling group_size(). */
 #define MR_JOB_PREFIX_GROUPS 256u
+/* Since 1.2, for map-only jobs that read and write rows: the main output gets rows only from
+ * mr_sink.keep(). Each input file has its own task. */
+#define MR_JOB_KEEPS_ROWS 512u
 
 typedef struct mr_job_def {
   uint32_t size;
@@ -285,9 +344,9 @@ typedef struct mr_job_def {
   const char *name, *help;
   const char *key_type, *value_type; /* for display: "string", "uint64", "tuple<string,string>" */
   /* "lines", "blocks", "whole", "fixed:N", "csv"; since 1.1: "stanzas", "file", and
-   * "delimited:SEP", where SEP may contain \0 \t \n \r \\ and \xHH */
+   * "delimited:SEP", where SEP may contain \0 \t \n \r \\ and \xHH; since 1.2: "rows" */
   const char* input_format;
-  const char* output_format; /* "tsv", "raw" */
+  const char* output_format; /* "tsv", "raw"; since 1.2: "rows" */
   uint32_t param_count;
   uint32_t fold; /* the MR_FOLD_* equivalent to `combine`; MR_FOLD_NONE = only combine() knows */
   uint32_t fold_width;     /* bytes of a value, for a native fold */
@@ -332,6 +391,9 @@ typedef struct mr_job_def {
   int (*check)(void*, mr_bytes lower, mr_bytes key, mr_bytes value);
   const mr_side_file_def* side_files; /* side_file_count of them */
   uint32_t side_file_count;
+  /* Since 1.2, for the format "rows". NULL: the columns of each input file, or those of the first
+   * batch that is written. */
+  const struct ArrowSchema *input_schema, *output_schema;
 } mr_job_def;
 #define MR_VALUE_UNSIGNED 0u /* big endian */
 #define MR_VALUE_SIGNED 1u   /* big endian, sign bit flipped */

@@ -27,6 +27,7 @@ constexpr auto kFormats = [] {
       {kWhole, "whole", Records::kNone, End::kNone, Cuts::kNever, kWhole},
       {kFixed, "fixed:N", Records::kBinary, End::kFixedSize, Cuts::kPlain, kFixed},
       {kFile, "file", Records::kNone, End::kNone, Cuts::kByCount, kWhole},
+      {kRows, "rows", Records::kText, End::kLineEnd, Cuts::kCompressed, kLines},
   });
 }();
 static_assert(kFormats.size() == wire::kInputFormatCount);

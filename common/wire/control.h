@@ -208,11 +208,12 @@ struct RegisterRequest {
   // Identifies its scratch directory, which it has locked. So an earlier worker with the same one
   // has ended. Empty: it has a private directory.
   std::string scratch_id;
-  Sandbox sandbox;     // of its tasks
-  uint32_t minor = 0;  // it speaks protocol 1.`minor`
+  Sandbox sandbox;           // of its tasks
+  uint32_t minor = 0;        // it speaks protocol 1.`minor`
+  bool has_parquet = false;  // the Parquet module is installed
   MR_FIELDS(RegisterRequest, name, host, version, pid, abi_major, abi_minor, slots, data_endpoint,
             memory_bytes, labels, running, map_outputs, log_head_bytes, log_tail_bytes, scratch_id,
-            sandbox, minor)
+            sandbox, minor, has_parquet)
 };
 
 // Asks for assignments. If there are none, the coordinator holds the request for up to hold_ms.

@@ -34,8 +34,9 @@ enum class InputFormat : uint8_t {
   kDelimited = 5,  // one record between two occurrences of JobConfig::delimiter
   kStanzas = 6,    // one record per group of lines; blank lines separate the groups
   kFile = 7,       // no records: the plugin reads the file itself, wherever it wants
+  kRows = 8,       // typed rows of Parquet, JSON lines or CSV files (common/wire/tables.h)
 };
-inline constexpr unsigned kInputFormatCount = 8;
+inline constexpr unsigned kInputFormatCount = 9;
 
 // kAuto is valid only as shuffle codec. It means no compression for scratch runs. For map outputs
 // it means no compression while all workers share a host, and lz4 otherwise.
@@ -63,9 +64,10 @@ constexpr std::string_view PriorityName(Priority priority) {
 
 // How the engine writes key and value, if the job leaves that to the engine (mr::Out::kv).
 enum class OutputFormat : uint8_t {
-  kPlugins = 0,    // declared by the plugin: tsv, or its own bytes
+  kPlugins = 0,    // declared by the plugin: tsv, its own bytes, or rows as the input has them
   kTsv = 1,        // key TAB value NEWLINE
-  kJsonLines = 2,  // {"key":…,"value":…} NEWLINE
+  kJsonLines = 2,  // {"key":…,"value":…} NEWLINE, or an object for each row
+  kParquet = 3,    // only for rows
 };
 
 // The working directory of user code.
@@ -202,6 +204,14 @@ struct JobConfig {
   // kCsv: files may have several splits (RowBounds). The client asks for it, and the coordinator
   // clears it unless the whole cluster knows this field.
   bool split_csv = false;
+  // kLines, kBlocks: the inputs are tables, and the records are the values of this text column
+  std::string column;
+  bool all_csv = false;  // tables are CSV files whatever their names
+  // For Parquet outputs. output_compression never applies to them.
+  Compression page_compression = Compression::kZstd;
+  uint64_t row_group_bytes = 64u << 20;  // before compression
+  bool per_file = false;                 // map only: one task for each input file, in their order
+  bool needs_parquet = false;            // its tasks go only to workers with the Parquet module
   MR_FIELDS(JobConfig, name, user, plugin_sha256, plugin_name, job_name, params, side_files,
             environment, input_format, record_bytes, output_dir, output_real_dir, overwrite,
             output_compression, reducers, range_bounds, combine, shuffle_codec, split_bytes,
@@ -210,7 +220,8 @@ struct JobConfig {
             output_format, workdir, seed, job_dir, labels, on_failure, resume_from, stage, stages,
             skip_bad_records, backup, backup_factor_percent, plugin_build, max_worker_deaths, audit,
             sandbox, umask, delimiter, skip_header, growing_inputs, splits_per_file, stores,
-            output_mark, task_per_split, split_lines, csv_separator, needs_minor, split_csv)
+            output_mark, task_per_split, split_lines, csv_separator, needs_minor, split_csv, column,
+            all_csv, page_compression, row_group_bytes, per_file, needs_parquet)
 };
 
 // Identifies the contents of a job's configuration, which change while the job runs.
@@ -308,7 +319,8 @@ struct BadRecord {
   uint64_t bytes = 0;   // of the whole record, or of the group's key
   std::string data;     // first bytes of the record, or of the group's key
   std::string error;    // the error from user code, for display
-  MR_FIELDS(BadRecord, input_path, offset, number, bytes, data, error)
+  uint64_t row = 0;     // in a Parquet file, from 1; otherwise 0
+  MR_FIELDS(BadRecord, input_path, offset, number, bytes, data, error, row)
 };
 inline constexpr size_t kMaxBadRecordData = 512;  // BadRecord::data
 
@@ -516,9 +528,10 @@ struct Failure {
   // The attempt has left out as many records as JobConfig::skip_bad_records allows, some of them
   // without being told to. So the next attempt cannot leave out this one, too.
   bool skips_used_up = false;
+  uint64_t row = 0;  // of the record in a Parquet file, from 1; otherwise 0
   MR_FIELDS(Failure, cause, type, message, function, input_path, record_offset, record_no, line_no,
             excerpt, record_bytes, stack, log_tail, failed_source, at_record, thrown_at,
-            group_values, lacks_lines, key_text, skips_used_up)
+            group_values, lacks_lines, key_text, skips_used_up, row)
 };
 
 // "std::invalid_argument: not a number: 'n/a'"; for an attempt's line in a table.

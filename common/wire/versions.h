@@ -14,7 +14,7 @@ inline constexpr Addition kAdditions[] = {
     {1, "JobConfig", "task_per_split"}, {1, "MapComparison", "key_type"},
     {1, "RegisterRequest", "minor"},    {1, "S3Settings", "anonymous"},
     {1, "MapResult", "rows"},           {1, "MapWork", "defers_output"},
-    {1, "Split", "first_row"},
+    {1, "Split", "first_row"},          {1, "BadRecord", "row"},
 };
 
 }  // namespace mr::wire

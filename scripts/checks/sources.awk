@@ -82,8 +82,8 @@ FNR == size_max + 1 { say("size", "longer than " size_max " lines; split it by p
   if (is_in("tests", target) && !is_test) say("include", "nothing outside test/ includes test/")
   else if (is_in("sources", target) && !may_include(FILENAME, target))
     say("include", folder_rule(FILENAME) " may include only:" allowed[folder_rule(FILENAME)] "; not " target)
-  # The engine shares the rules for rows with the test host of the SDK, and the bit masks with its scanners.
-  if (target ~ /^mr\// && target != "mr/row_layout.hpp" && target != "mr/scan.hpp" && !is_app && !is_test && !(target ~ /^mr\/test\// && is_in("law_checks", FILENAME)))
+  # The engine shares the rules for rows with the test host of the SDK, and the scanners with plugins.
+  if (target ~ /^mr\// && FILENAME !~ /worker\/table\/text\// && target != "mr/row_layout.hpp" && target != "mr/scan.hpp" && !is_app && !is_test && !(target ~ /^mr\/test\// && is_in("law_checks", FILENAME)))
     say("include", "only plugins include <mr/…>; programs include common/abi/mr_abi.h")
   if (is_app && !is_test && !is_in("sdk", FILENAME) && is_in("engine", target))
     say("include", "a plugin includes only <mr/…> and what lies beside it; not " target)

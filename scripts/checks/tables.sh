@@ -35,24 +35,25 @@ coordinator/core/requests  common/base common/json common/options common/wire co
 coordinator/raft      common/base common/wire common/io coordinator/raft
 coordinator/replica   common/base common/wire common/io common/net common/socket coordinator/raft coordinator/replica
 worker                common worker
-worker/userjob        common worker/output worker/run worker/userjob
+worker/userjob        common worker/table worker/output worker/run worker/userjob
 worker/run            common worker/run
-worker/input          common worker/input worker/userjob
-worker/output         common worker/output
-worker/map            common worker/run worker/input worker/output worker/userjob worker/map
+worker/table          common worker/table
+worker/input          common worker/table worker/input worker/userjob
+worker/output         common worker/table worker/output
+worker/map            common worker/table worker/run worker/input worker/output worker/userjob worker/map
 worker/shuffle        common worker/userjob worker/run worker/shuffle
-worker/reduce         common worker/run worker/shuffle worker/output worker/userjob worker/reduce
+worker/reduce         common worker/table worker/run worker/shuffle worker/output worker/userjob worker/reduce
 worker/sandbox        common/base common/io common/wire worker/sandbox
-worker/plugin         common worker/userjob worker/plugin
+worker/plugin         common worker/table worker/userjob worker/plugin
 worker/process        common worker/userjob worker/plugin worker/process
-worker/diagnosis      common worker/sandbox worker/userjob worker/run worker/input worker/shuffle worker/plugin worker/process worker/diagnosis
-worker/task           common worker/sandbox worker/userjob worker/run worker/input worker/output worker/map worker/shuffle worker/reduce worker/plugin worker/process worker/diagnosis worker/task
-worker/task/attempt   common worker/sandbox worker/userjob worker/run worker/input worker/output worker/map worker/shuffle worker/reduce worker/plugin worker/process worker/diagnosis worker/task/attempt
+worker/diagnosis      common worker/table worker/sandbox worker/userjob worker/run worker/input worker/shuffle worker/plugin worker/process worker/diagnosis
+worker/task           common worker/table worker/sandbox worker/userjob worker/run worker/input worker/output worker/map worker/shuffle worker/reduce worker/plugin worker/process worker/diagnosis worker/task
+worker/task/attempt   common worker/table worker/sandbox worker/userjob worker/run worker/input worker/output worker/map worker/shuffle worker/reduce worker/plugin worker/process worker/diagnosis worker/task/attempt
 worker/web            common/base common/web/http common/wire worker/web
-worker/agent          common worker/sandbox worker/plugin worker/shuffle worker/web worker/agent
+worker/agent          common worker/table worker/sandbox worker/plugin worker/shuffle worker/web worker/agent
 worker/agent/spawn    common worker/sandbox worker/userjob worker/agent/spawn
 worker/agent/core     common/abi common/base common/wire worker/shuffle worker/plugin worker/process worker/diagnosis worker/userjob worker/agent/core
-worker/agent/shell    common worker/sandbox worker/plugin worker/process worker/diagnosis worker/shuffle worker/userjob worker/web worker/agent/core worker/agent/spawn worker/agent/shell
+worker/agent/shell    common worker/table worker/sandbox worker/plugin worker/process worker/diagnosis worker/shuffle worker/userjob worker/web worker/agent/core worker/agent/spawn worker/agent/shell
 submit                common submit
 submit/errors         common submit/errors
 submit/config         common submit/errors submit/config
@@ -85,7 +86,8 @@ foreign_rooms() {
 ^boost/sort/                              ^worker/map/branchless_sort\.h$                                   Boost.Sort
 ^boost/(beast|asio)                       ^common/web/http/http_message\.cc$                                Boost.Beast
 ^(gelf|libelf)\.h$                        ^worker/plugin/elf_file\.cc$                                      libelf
-^boost/dll                                ^worker/plugin/app_library\.cc$                                     Boost.DLL
+^boost/dll                                ^worker/(plugin/app_library|table/parquet/module_loader)\.cc$      Boost.DLL
+^(arrow|parquet)/                         ^worker/table/parquet/module/                                     Apache Arrow
 ^CLI/                                     ^common/options/arguments\.cc$                                    CLI11
 ^toml\+\+                                 ^common/options/toml_reader\.cc$                                  toml++
 ^nlohmann/                                ^common/(json/json|net/private_file)\.h$                          nlohmann-json

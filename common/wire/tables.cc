@@ -1,0 +1,27 @@
+#include "common/wire/tables.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include "common/base/content.h"
+
+namespace mr::wire {
+
+std::string_view CsvSuffixOf(std::string_view path) {
+  if (ExpectedContent(path).kind != ContentKind::kPlain) {
+    for (bool is_rotation = true; is_rotation;) {  // x.csv.gz.1
+      const size_t dot = path.rfind('.');
+      is_rotation = dot != path.npos && path.find_first_not_of("0123456789", dot + 1) == path.npos;
+      path = path.substr(0, dot);
+    }
+  }
+  for (const std::string_view suffix : {".csv", ".tsv"}) {
+    const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
+    if (path.size() >= suffix.size() &&
+        std::ranges::equal(path.substr(path.size() - suffix.size()), suffix, {}, lower))
+      return suffix;
+  }
+  return {};
+}
+
+}  // namespace mr::wire

@@ -1,0 +1,24 @@
+// Which inputs of a job are tables, and what their names say about their format.
+#pragma once
+
+#include <string_view>
+
+#include "common/wire/job.h"
+
+namespace mr::wire {
+
+// Whether the job reads columns of its inputs. A table is a CSV file if IsCsvTable() says so.
+// Otherwise its content decides between Parquet and JSON lines.
+inline bool ReadsTables(const JobConfig& config) {
+  return config.input_format == InputFormat::kRows || !config.column.empty();
+}
+
+// ".csv" or ".tsv" if the name ends so, in any case and before any suffix of a compression;
+// otherwise empty.
+std::string_view CsvSuffixOf(std::string_view path);
+
+inline bool IsCsvTable(const JobConfig& config, std::string_view path) {
+  return ReadsTables(config) && (config.all_csv || !CsvSuffixOf(path).empty());
+}
+
+}  // namespace mr::wire

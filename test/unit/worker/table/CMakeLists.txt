@@ -1,0 +1,3 @@
+include(${CMAKE_CURRENT_SOURCE_DIR}/columns.cmake OPTIONAL)
+include(${CMAKE_CURRENT_SOURCE_DIR}/text.cmake OPTIONAL)
+include(${CMAKE_CURRENT_SOURCE_DIR}/parquet.cmake OPTIONAL)

@@ -1,0 +1,19 @@
+// Writes rows as JSON lines, in the form that text/text_columns.h reads back.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "worker/table/schema.h"
+
+namespace mr::table {
+
+// Fails with kUnsupported, naming the column, if a type has no JSON form.
+Status CheckWritableAsJson(const Column& table);
+
+// Appends an object and a line end for each of the rows [begin, end) of `batch`. Returns the number
+// of U+FFFD that it wrote in place of bytes that are not UTF-8.
+uint64_t AppendJsonRows(const Column& table, const ArrowArray& batch, int64_t begin, int64_t end,
+                        std::string& text);
+
+}  // namespace mr::table

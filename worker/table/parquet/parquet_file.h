@@ -1,0 +1,86 @@
+// Reads and writes Parquet through the module that links Apache Arrow. The first use loads it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "common/io/env.h"
+#include "common/wire/job.h"
+#include "worker/table/schema.h"
+
+namespace mr::table {
+
+inline constexpr int64_t kBatchRowsMax = 4096;
+inline constexpr uint64_t kBatchBytesMax = 4u << 20;  // unless a single row is larger
+
+struct RowGroup {
+  uint64_t first_byte = 0;  // inside the file; the split with this byte reads the row group
+  uint64_t first_row = 0;   // from 0
+  uint64_t rows = 0;
+  uint64_t stored_bytes = 0;
+};
+
+// The part of a task's memory that one reader or writer may use.
+struct MemoryShare {
+  uint64_t bytes() const { return task_bytes / divisor; }
+
+  uint64_t task_bytes = 0;  // --task-memory
+  uint32_t divisor = 1;
+};
+
+// Errors name the file, and the row group and column if there is one. kDataLoss: the file is cut or
+// damaged. kUnsupported: it is encrypted, a selected column cannot be read, or the module is not
+// installed. kNoSpace: it needs more memory than its share; the text says which --task-memory is
+// enough. An error of the ReadableFile is passed on unchanged. One thread.
+class ParquetReader {
+ public:
+  // Reads the footer. `file` must outlive the reader.
+  static Result<std::unique_ptr<ParquetReader>> Open(const ReadableFile& file, uint64_t size,
+                                                     MemoryShare memory);
+  virtual ~ParquetReader() = default;
+
+  // All columns. Batches never have dictionaries, views or 64-bit offsets, and decimals of up to 38
+  // digits have 128 bits.
+  virtual const Column& columns() const = 0;
+  virtual std::span<const RowGroup> row_groups() const = 0;
+  virtual std::string_view created_by() const = 0;
+
+  // Chooses the columns of the batches: those parts of columns() that `wanted` names at any depth,
+  // or all if it is null. Call it once, before the first Start().
+  virtual Status Select(const Column* wanted) = 0;
+  virtual const Column& selected() const = 0;
+  // The same with the file's metadata, for a ParquetWriter.
+  virtual const ArrowSchema& selected_schema() const = 0;
+
+  virtual Status Start(size_t row_group) = 0;
+  // The next rows of that row group, valid until the next call; null at its end.
+  virtual Result<const ArrowArray*> Next() = 0;
+};
+
+// One thread.
+class ParquetWriter {
+ public:
+  struct Options {
+    wire::Compression compression = wire::Compression::kZstd;  // or kSnappy, kGzip, kNone
+    uint64_t row_group_bytes = 0;  // before compression; less if the memory requires it
+    MemoryShare memory;            // for all writers of this process together
+  };
+  using Append = std::function<Status(std::string_view bytes)>;
+
+  // Errors of this class: those of `append`; kUnsupported if the module is not installed;
+  // kInvalidArgument for a schema that Parquet cannot hold; kNoSpace as for the reader.
+  static Result<std::unique_ptr<ParquetWriter>> Create(const ArrowSchema& schema,
+                                                       const Options& options, Append append);
+  virtual ~ParquetWriter() = default;  // appends nothing
+
+  // Writes the rows whose bits are set in `keep`, or all if it is null. Only borrows `batch`.
+  virtual Status Write(const ArrowArray& batch, const uint8_t* keep) = 0;
+  // Writes the last row group and the footer.
+  virtual Status Finish() = 0;
+};
+
+}  // namespace mr::table

@@ -1,0 +1,29 @@
+// The rows of an input file as it has them, for a job that keeps some of them (mr_sink.keep).
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "common/abi/mr_abi.h"
+
+namespace mr::table {
+
+enum class FileFormat : uint8_t { kParquet, kJsonLines, kCsv };
+
+// The same for all rows of a file. Valid as long as its reader.
+struct SourceFile {
+  FileFormat format = FileFormat::kJsonLines;
+  const ArrowSchema* schema = nullptr;  // kParquet: all columns, with their metadata
+  std::string_view head;                // kCsv: the row that names the columns, with its line end
+};
+
+// The rows of the current call of map().
+struct SourceRows {
+  const ArrowArray* batch = nullptr;  // kParquet: in SourceFile::schema
+  // The other formats: without their line ends. Unless a row ends the file, its line end follows it
+  // in memory.
+  std::span<const mr_bytes> lines;
+};
+
+}  // namespace mr::table
