@@ -13,6 +13,11 @@ namespace {
 
 constexpr std::chrono::seconds kDescribeTimeout{30};
 
+std::string DeclaredColumnsText(const Json& entry, const char* key) {
+  const auto columns = entry.find(key);
+  return columns == entry.end() || columns->is_null() ? "" : columns->dump();
+}
+
 PluginJob ReadJob(const Json& entry) {
   PluginJob job;
   job.name = entry.at("name").get<std::string>();
@@ -27,6 +32,9 @@ PluginJob ReadJob(const Json& entry) {
   job.splits_files = entry.value("splits_files", false);
   job.has_combine = entry.value("has_combine", false);
   job.has_reduce = entry.value("has_reduce", false);
+  job.input_columns = DeclaredColumnsText(entry, "input_columns");
+  job.output_columns = DeclaredColumnsText(entry, "output_columns");
+  job.keeps_rows = entry.value("keeps_rows", false);
   job.contract = entry.value("contract", job.contract);
   for (const Json& one : entry.value("params", Json::array())) {
     ParamInfo param;

@@ -43,6 +43,11 @@ struct PluginJob {
   std::map<std::string, std::string> contract;  // passed to the coordinator unchanged
   std::vector<ParamInfo> params;
   std::vector<SideFileInfo> side_files;  // none: the job may read any
+  // For the format "rows": the declared columns as a JSON array, the way `mrtask describe` prints
+  // them. Empty if the job declares none.
+  std::string input_columns;
+  std::string output_columns;
+  bool keeps_rows = false;  // writes rows of its input as they are (MR_JOB_KEEPS_ROWS)
 };
 
 struct PluginInfo {
