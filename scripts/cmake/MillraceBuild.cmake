@@ -60,6 +60,8 @@ function(mr_optimise TARGET LIBRARY)
     set(LEVEL -O3)
   elseif(LIBRARY MATCHES "^mr_common_(base|codec)$")  # hashes and decompression
     set(LEVEL -O2)
+  elseif(LIBRARY MATCHES "^mr_worker_table(_text)?$")  # loops over the values of columns
+    set(LEVEL -O2)
   endif()
   target_compile_options(${TARGET} PRIVATE $<$<CONFIG:Release>:${LEVEL}>)
 endfunction()

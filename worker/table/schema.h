@@ -22,9 +22,9 @@ enum class Kind : uint8_t {
   kFixed,  // Column::width bytes
   kTimestamp,
   kDate,
-  kDecimal,
-  kList,  // one child
-  kMap,   // one child: a struct of key and value
+  kDecimal,  // of Column::width bytes; a declared one has 16
+  kList,     // one child
+  kMap,      // one child: a struct of key and value
   kStruct,
   kNull,   // has nothing but nulls
   kOther,  // no job can declare it
@@ -46,6 +46,7 @@ struct Column {
   uint32_t width = 0;  // bytes of a value, if all have the same size and are not bits
   int precision = 0;   // kDecimal
   int scale = 0;
+  int32_t list_size = -1;  // kList without offsets, only in files: the items of every list
 };
 
 // Errors: kInvalidArgument if the schema is malformed, or nested too deeply.
@@ -69,6 +70,9 @@ class ExportedSchema {
 
 // For messages: "int64", "text", "decimal(15,2)", "list<text>".
 std::string TypeText(const Column& column);
+// For messages: the printable path of `child`, given that of its parent, which is empty for a
+// table. A member is "repo.name", a list's item "tags[]", a map's entry "sizes[].key" and ".value".
+std::string ChildPath(const Column& parent, std::string_view parent_path, size_t child);
 
 // A row that cannot have the declared types.
 struct BadRow {

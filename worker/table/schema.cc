@@ -1,0 +1,270 @@
+#include "worker/table/schema.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/base/strings.h"
+
+namespace mr::table {
+namespace {
+
+// Everything that handles columns is recursive, so their depth is limited where they come in.
+constexpr int kSchemaDepthMax = 100;
+
+struct PlainFormat {
+  std::string_view format;
+  Kind kind;
+  uint32_t width;
+  std::string_view text;
+};
+
+// The formats without parameters.
+constexpr PlainFormat kPlainFormats[] = {
+    {"b", Kind::kBool, 0, "bool"},
+    {"c", Kind::kInt, 1, "int8"},
+    {"s", Kind::kInt, 2, "int16"},
+    {"i", Kind::kInt, 4, "int32"},
+    {"l", Kind::kInt, 8, "int64"},
+    {"C", Kind::kUint, 1, "uint8"},
+    {"S", Kind::kUint, 2, "uint16"},
+    {"I", Kind::kUint, 4, "uint32"},
+    {"L", Kind::kUint, 8, "uint64"},
+    {"e", Kind::kFloat, 2, "float16"},
+    {"f", Kind::kFloat, 4, "float"},
+    {"g", Kind::kFloat, 8, "double"},
+    {"u", Kind::kText, 0, "text"},
+    {"z", Kind::kBinary, 0, "binary"},
+    {"tdD", Kind::kDate, 4, "date"},
+    {"n", Kind::kNull, 0, "null"},
+    {"tdm", Kind::kOther, 8, "date64"},
+    {"tts", Kind::kOther, 4, "time"},
+    {"ttm", Kind::kOther, 4, "time"},
+    {"ttu", Kind::kOther, 8, "time"},
+    {"ttn", Kind::kOther, 8, "time"},
+    {"tDs", Kind::kOther, 8, "duration"},
+    {"tDm", Kind::kOther, 8, "duration"},
+    {"tDu", Kind::kOther, 8, "duration"},
+    {"tDn", Kind::kOther, 8, "duration"},
+    {"tiM", Kind::kOther, 4, "interval"},
+    {"tiD", Kind::kOther, 8, "interval"},
+    {"tin", Kind::kOther, 16, "interval"},
+    {"U", Kind::kOther, 0, "large_string"},
+    {"Z", Kind::kOther, 0, "large_binary"},
+    {"vu", Kind::kOther, 0, "string_view"},
+    {"vz", Kind::kOther, 0, "binary_view"},
+    {"+L", Kind::kOther, 0, "large_list"},
+    // Not Arrow's, where such a column has the format of its indices and looks like integers.
+    {"dictionary", Kind::kOther, 0, "dictionary"},
+};
+
+const PlainFormat* FindPlainFormat(std::string_view format) {
+  for (const PlainFormat& plain : kPlainFormats)
+    if (plain.format == format) return &plain;
+  return nullptr;
+}
+
+// `numbers` is "PRECISION,SCALE" or "PRECISION,SCALE,BITS".
+void ParseDecimalFormat(std::string_view numbers, Column& column) {
+  const std::vector<std::string_view> parts = Split(numbers, ',');
+  int precision = 0, scale = 0;
+  uint32_t bits = 128;
+  if (parts.size() < 2 || parts.size() > 3 || !ParseWhole(parts[0], precision) ||
+      !ParseWhole(parts[1], scale) || (parts.size() == 3 && !ParseWhole(parts[2], bits)))
+    return;
+  const int digits = bits == 32 ? 9 : bits == 64 ? 18 : bits == 128 ? 38 : bits == 256 ? 76 : 0;
+  if (precision < 1 || precision > digits || scale < -digits || scale > digits) return;
+  column.kind = Kind::kDecimal;
+  column.width = bits / 8;
+  column.precision = precision;
+  column.scale = scale;
+}
+
+Result<Column> ImportSchemaAt(const ArrowSchema* schema, int depth) {
+  if (depth > kSchemaDepthMax) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("the columns are nested more than ", kSchemaDepthMax, " levels deep"));
+  }
+  if (schema == nullptr || schema->format == nullptr || schema->n_children < 0 ||
+      (schema->n_children > 0 && schema->children == nullptr))
+    return Fail(ErrorCode::kInvalidArgument, "an ArrowSchema lacks its format or its children");
+  std::vector<Column> children;
+  for (int64_t i = 0; i < schema->n_children; ++i) {
+    MR_ASSIGN_OR_RETURN(Column child, ImportSchemaAt(schema->children[i], depth + 1));
+    children.push_back(std::move(child));
+  }
+  Column column = Column::Of(schema->name != nullptr ? schema->name : "",
+                             schema->dictionary != nullptr ? "dictionary" : schema->format,
+                             (schema->flags & ARROW_FLAG_NULLABLE) != 0, std::move(children));
+  const bool is_misshapen = column.kind == Kind::kOther
+                                ? column.format == "+l" || column.format == "+m"
+                                : !column.children.empty() && !column.format.starts_with('+');
+  if (is_misshapen) {
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        StrCat("the ArrowSchema of column '", Printable(column.name),
+               "' has children that do not fit its format '", Printable(column.format), "'"));
+  }
+  return column;
+}
+
+bool HasDeclarableFormat(const Column& column) {
+  switch (column.kind) {
+    case Kind::kFloat:
+      return column.width != 2;
+    case Kind::kFixed:
+      return column.width > 0;
+    case Kind::kTimestamp:
+      return column.format.starts_with("tsu:");
+    case Kind::kDecimal:
+      return column.width == 16 && column.scale >= 0 && column.scale <= column.precision;
+    case Kind::kList:
+      return column.list_size < 0;
+    case Kind::kNull:
+    case Kind::kOther:
+      return false;
+    default:
+      return true;
+  }
+}
+
+Status CheckDeclarableAt(const Column& column, const std::string& path) {
+  const auto refuse = [](std::string_view name, std::string_view why) {
+    return Fail(ErrorCode::kInvalidArgument, StrCat("column '", name, "' ", why));
+  };
+  if (!HasDeclarableFormat(column)) {
+    return refuse(path, StrCat("has the type ", TypeText(column), " (Arrow format '",
+                               Printable(column.format), "'), which a job cannot declare"));
+  }
+  if (column.kind == Kind::kMap &&
+      (column.children[0].nullable || column.children[0].children[0].nullable))
+    return refuse(path, "is a map whose keys may be null; declare keys that are not optional");
+  std::set<std::string_view> names;
+  for (size_t i = 0; i < column.children.size(); ++i) {
+    const Column& child = column.children[i];
+    const std::string child_path = ChildPath(column, path, i);
+    if (!names.insert(child.name).second) return refuse(child_path, "is declared twice");
+    if (!IsValidUtf8(child.name)) return refuse(child_path, "has a name that is not UTF-8");
+    MR_RETURN_IF_ERROR(CheckDeclarableAt(child, child_path));
+  }
+  return {};
+}
+
+}  // namespace
+
+Column Column::Of(std::string name, std::string format, bool nullable,
+                  std::vector<Column> children) {
+  Column column;
+  column.name = std::move(name);
+  column.format = std::move(format);
+  column.nullable = nullable;
+  column.children = std::move(children);
+  const std::string_view text = column.format;
+  const bool has_one_child = column.children.size() == 1;
+  int32_t size = 0;
+  if (const PlainFormat* plain = FindPlainFormat(text)) {
+    column.kind = plain->kind;
+    column.width = plain->width;
+  } else if (text.starts_with("d:")) {
+    ParseDecimalFormat(text.substr(2), column);
+  } else if (text.starts_with("w:") && ParseWhole(text.substr(2), size) && size >= 0) {
+    column.kind = Kind::kFixed;
+    column.width = static_cast<uint32_t>(size);
+  } else if (text.starts_with("tss:") || text.starts_with("tsm:") || text.starts_with("tsu:") ||
+             text.starts_with("tsn:")) {
+    column.kind = Kind::kTimestamp;
+    column.width = 8;
+  } else if (text == "+s") {
+    column.kind = Kind::kStruct;
+  } else if (text == "+l" && has_one_child) {
+    column.kind = Kind::kList;
+  } else if (text.starts_with("+w:") && has_one_child && ParseWhole(text.substr(3), size) &&
+             size >= 0) {
+    column.kind = Kind::kList;
+    column.list_size = size;
+  } else if (text == "+m" && has_one_child && column.children[0].kind == Kind::kStruct &&
+             column.children[0].children.size() == 2) {
+    column.kind = Kind::kMap;
+  }
+  return column;
+}
+
+const Column* Column::Find(std::string_view child) const {
+  const auto found = std::ranges::find(children, child, &Column::name);
+  return found == children.end() ? nullptr : &*found;
+}
+
+Result<Column> ImportSchema(const ArrowSchema& schema) { return ImportSchemaAt(&schema, 0); }
+
+Status CheckDeclarable(const Column& table) {
+  if (table.kind != Kind::kStruct) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("the schema of rows must be a struct of columns (Arrow format '+s'), not ",
+                       TypeText(table)));
+  }
+  return CheckDeclarableAt(table, "");
+}
+
+struct ExportedSchema::Node {
+  explicit Node(const Column& column) : name(column.name), format(column.format) {
+    for (const Column& child : column.children) {
+      children.push_back(std::make_unique<Node>(child));
+      child_schemas.push_back(&children.back()->schema);
+    }
+    schema.format = format.c_str();
+    schema.name = name.c_str();
+    schema.flags = column.nullable ? ARROW_FLAG_NULLABLE : 0;
+    schema.n_children = static_cast<int64_t>(child_schemas.size());
+    schema.children = child_schemas.data();
+    // Arrow takes a schema without this function for one that has been released.
+    schema.release = [](ArrowSchema* released) { released->release = nullptr; };
+  }
+
+  std::string name;
+  std::string format;
+  std::vector<std::unique_ptr<Node>> children;
+  std::vector<ArrowSchema*> child_schemas;
+  ArrowSchema schema{};
+};
+
+ExportedSchema::ExportedSchema(const Column& column) : root_(std::make_unique<Node>(column)) {}
+ExportedSchema::ExportedSchema(ExportedSchema&&) noexcept = default;
+ExportedSchema& ExportedSchema::operator=(ExportedSchema&&) noexcept = default;
+ExportedSchema::~ExportedSchema() = default;
+const ArrowSchema& ExportedSchema::get() const { return root_->schema; }
+
+std::string TypeText(const Column& column) {
+  switch (column.kind) {
+    case Kind::kFixed:
+      return StrCat("bytes(", column.width, ")");
+    case Kind::kTimestamp:
+      return "timestamp";
+    case Kind::kDecimal:
+      return StrCat("decimal(", column.precision, ",", column.scale, ")");
+    case Kind::kList:
+      return StrCat("list<", TypeText(column.children[0]), ">");
+    case Kind::kMap: {
+      const std::vector<Column>& entry = column.children[0].children;
+      return StrCat("map<", TypeText(entry[0]), ", ", TypeText(entry[1]), ">");
+    }
+    case Kind::kStruct: {
+      std::string members;
+      for (const Column& child : column.children)
+        members +=
+            StrCat(members.empty() ? "" : ", ", Printable(child.name), ": ", TypeText(child));
+      return StrCat("struct<", members, ">");
+    }
+    default:
+      if (const PlainFormat* plain = FindPlainFormat(column.format))
+        return std::string(plain->text);
+      return StrCat("unknown(", Printable(column.format, 40), ")");
+  }
+}
+
+std::string ChildPath(const Column& parent, std::string_view parent_path, size_t child) {
+  if (parent.kind != Kind::kStruct) return StrCat(parent_path, "[]");
+  return StrCat(parent_path, parent_path.empty() ? "" : ".",
+                Printable(parent.children[child].name, 100));
+}
+
+}  // namespace mr::table
