@@ -24,6 +24,8 @@ struct SourceRows {
   // The other formats: without their line ends. Unless a row ends the file, its line end follows it
   // in memory.
   std::span<const mr_bytes> lines;
+  // Where the file's bytes end in that memory: behind the line end of the last row, or later.
+  const char* text_end = nullptr;
 };
 
 }  // namespace mr::table

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "worker/output/output_writer.h"
+#include "worker/table/source_rows.h"
 #include "worker/userjob/window_sink.h"
 
 namespace mr::worker {
@@ -19,7 +20,14 @@ class OutputSinks {
   // `writer` and `context` must outlive the sinks.
   OutputSinks(OutputWriter& writer, AttemptContext& context, bool count_lines);
 
+  OutputSinks(OutputWriter& writer, AttemptContext& context, const mr_job_def& job);
+
   mr_sink& main() { return main_->abi(); }
+  // For MR_JOB_KEEPS_ROWS; other jobs ignore both. Call EnterFile() once for the task's input file,
+  // even if it has no rows, and EnterRows() before each call of map(). `file` is borrowed until
+  // EnterFile() returns, but its schema as long as map() is called.
+  Attempted<void> EnterFile(const table::SourceFile& file);
+  void EnterRows(const table::SourceRows& rows);
   // Flushes all windows to the files. Adds mr.output_records, mr.output_bytes and, unless they
   // are 0, mr.output_replaced_utf8 and mr.output_broken_rows to the counters. `raw_records` is the
   // count of the main file if lines are not counted.
