@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/abi/mr_abi.h"
@@ -16,7 +17,19 @@ namespace mr {
 class ByteSource;
 }
 
+namespace mr::table {
+struct Column;
+struct SourceFile;
+}  // namespace mr::table
+
 namespace mr::worker {
+
+// `count` rows of `rows` from `begin`. Borrows its buffers and children.
+inline ArrowArray SliceOfRows(ArrowArray rows, size_t begin, size_t count) {
+  rows.offset += static_cast<int64_t>(begin);
+  rows.length = static_cast<int64_t>(count);
+  return rows;
+}
 
 // Reads the records of one split, a batch at a time. A record belongs to the split that contains
 // its first byte, so none is lost or duplicated, wherever the file is cut. No record is longer than
@@ -62,6 +75,24 @@ class RecordReader {
     uint64_t first_offset = 0;  // of the first record in the (decompressed) file
     uint64_t input_bytes = 0;   // raw bytes of the split consumed so far
     uint64_t left_out = 0;      // records before the first one that a RecordGate held back
+
+    // The rest is for tables (table_reader.h).
+    ArrowArray rows = {};  // kRows: for mr_records.batch; a row for each record
+    // Not empty: the only record is a bad row, which user code must not get. "column bytes: null"
+    std::string_view why_bad = {};
+    // Parquet: the row of the first record, from 1. Further records are the rows after it.
+    uint64_t first_row = 0;
+    // Parquet, kRows: the same rows as the file has them, and their columns.
+    ArrowArray stored = {};
+    const table::Column* stored_columns = nullptr;
+
+    uint64_t OffsetOf(size_t index) const {
+      return first_offset + static_cast<uint64_t>((*records)[index].data - records->front().data);
+    }
+    // `count` records from `begin`, as a batch whose list of records is `list`.
+    Batch Slice(size_t begin, size_t count, std::vector<mr_bytes>& list) const;
+    // A record as messages show it: its bytes, or for a row of a Parquet file, that row as JSON.
+    std::string TextOf(size_t index) const;
   };
   // Reads the next batch, which is valid until the next call. Returns false at the end of the
   // split. Errors: kIo, kDataLoss (damaged compressed data), kInvalidArgument (torn fixed record or
@@ -80,11 +111,14 @@ class RecordReader {
     uint64_t header_records = 0;
     uint64_t unfinished_lines = 0;  // at the end of growing files
     uint64_t empty_rows = 0;
+    uint64_t null_values = 0;  // of JobConfig::column
     bool is_not_utf8 = false;  // the first rows of the file; they are passed on as they are
   };
   const Dropped& dropped() const { return dropped_; }
   // Complete once Next() has returned false.
   const wire::RowBounds& row_bounds() const { return row_bounds_; }
+  // Null unless the reader gives rows of a table.
+  virtual const table::SourceFile* source_file() const { return nullptr; }
 
  protected:
   Dropped dropped_;

@@ -4,10 +4,21 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "worker/input/record_reader.h"
 
 namespace mr::worker {
+
+// The reader for a job: of rows (table_reader.h), of the values of JobConfig::column, or of records.
+// Sets the members of `records` that describe the file, such as `schema` and `head`; they are valid
+// as long as the reader. If `schema` is set, point `batch` to Batch::rows before each call of map().
+// If the layout of a file of records is unclear, the first Next() fails with kInvalidArgument.
+// `task_bytes`: see TableReader::Open().
+Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
+                                                 const wire::JobConfig& config,
+                                                 const mr_job_def& job, mr_records& records,
+                                                 std::optional<uint64_t> task_bytes = {});
 
 // RecordReader::Open() for a job with these MR_JOB_* flags. Sets the members of `records` that
 // describe the rows of the file; they are valid as long as the reader. If the file's layout is

@@ -1,0 +1,87 @@
+// Reads the rows of a table, which is a file of Parquet, JSON lines or CSV.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "worker/input/record_reader.h"
+#include "worker/table/parquet/parquet_file.h"
+#include "worker/table/schema.h"
+#include "worker/table/source_rows.h"
+
+namespace mr::worker {
+
+// The part of a task's memory that a reader of Parquet may use.
+inline table::MemoryShare ParquetReaderShare(uint64_t task_bytes) { return {task_bytes, 2}; }
+
+// Call Select() once, and then Next(). A batch has a record for each row, as mr_abi.h describes
+// them, and at most table::kBatchRowsMax rows or table::kBatchBytesMax bytes. It may be empty. A bad
+// row is a batch of its own (Batch::why_bad). The head of a CSV file is not a row.
+//
+// A line belongs to the split that has its first byte, and so does a row group. Further errors of
+// Next(): those of table::ParquetReader.
+class TableReader : public RecordReader {
+ public:
+  // The file is CSV if wire::IsCsvTable() says so; otherwise its content decides. Reads the footer
+  // of a Parquet file, and the head of a CSV file. For a whole file, pass {file, 0, size_bytes};
+  // Compression::kAuto is fine. `env` must outlive the reader. `task_bytes`: the task's memory, if
+  // it is less than JobConfig::task_memory_bytes.
+  //
+  // Errors: those of RecordReader::Open() and table::ParquetReader::Open(); kInvalidArgument if the
+  // name promises Parquet and the content is something else, or the layout of CSV is unclear.
+  static Result<std::unique_ptr<TableReader>> Open(Env& env, const wire::Split& split,
+                                                   const wire::JobConfig& config,
+                                                   std::optional<uint64_t> task_bytes = {});
+
+  table::FileFormat format() const { return source_file_.format; }
+  // For the footer's facts, or to read batches as they are stored instead of calling Select() and
+  // Next(). Null for text.
+  virtual table::ParquetReader* parquet() { return nullptr; }
+  // All columns of the file. For text, they are inferred from the rows in its first MiB, whatever
+  // the split; a file without rows may have none. Errors: those of Next().
+  virtual Result<table::Column> FindColumns() = 0;
+
+  struct Selection {
+    // Has passed CheckDeclarable(). Null: all columns of the file, in types that a job can declare.
+    const table::Column* declared = nullptr;
+    bool stores_all = false;  // Batch::stored has the undeclared columns, too
+    bool needs_all = false;   // a Parquet or CSV file may not lack a nullable column either
+  };
+  // Errors: kInvalidArgument if a column is missing or has another type (table::MatchColumns());
+  // those of FindColumns() and table::ParquetReader::Select().
+  Status Select(const Selection& selection);
+  // Of Batch::rows. Valid after Select().
+  const table::Column& columns() const { return columns_; }
+  const ArrowSchema& schema() const { return schema_->get(); }
+
+  Result<bool> Next(Batch& batch) final;
+  const table::SourceFile* source_file() const final { return &source_file_; }
+
+ protected:
+  // `required`: columns(), but none is nullable if Selection::needs_all is set.
+  virtual Status Prepare(const table::Column& required, bool stores_all) = 0;
+  // As Next(), but the batch includes the bad rows, which `bad` lists.
+  virtual Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) = 0;
+
+  table::SourceFile source_file_;
+
+ private:
+  table::Column columns_;
+  std::unique_ptr<table::ExportedSchema> schema_;
+  Batch whole_;  // from ReadRows()
+  size_t size_ = 0;
+  size_t next_ = 0;  // the first row of whole_ that Next() has not returned
+  std::vector<table::BadRow> bad_;
+  size_t next_bad_ = 0;
+  std::vector<mr_bytes> part_;
+};
+
+// Whether one of the splits of a job seems to be of a Parquet file. Opens only files whose names do
+// not tell.
+bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
+                     const wire::JobConfig& config);
+
+}  // namespace mr::worker
