@@ -97,25 +97,42 @@ int WaitForExitCode(pid_t pid) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-// Reads both pipes until both are closed. False at the deadline, or if there is too much output.
-bool Collect(Pipe& out, Pipe& err, CapturedRun& run, Time deadline, size_t max_bytes) {
+// Reads both pipes until both are closed. False at the deadline, or if `sink` returns false.
+bool Collect(Pipe& out, Pipe& err, const OutputSink& sink, std::string& errors, Time deadline) {
   for (;;) {
     std::array<pollfd, 2> polls = {pollfd{out.read.get(), POLLIN, 0},
                                    pollfd{err.read.get(), POLLIN, 0}};
     if (out.read.get() < 0 && err.read.get() < 0) return true;
     const int ready = ::poll(polls.data(), polls.size(), TimeoutMs(deadline));
-    if (ready == 0) return false;
+    if (ready == 0 && deadline != Time::max()) return false;
     for (size_t i = 0; i < polls.size(); ++i) {
       if (polls[i].fd < 0 || polls[i].revents == 0) continue;
       std::array<char, 65536> buffer;
       const ssize_t count = ::read(polls[i].fd, buffer.data(), buffer.size());
-      std::string& text = i == 0 ? run.out : run.err;
-      if (count > 0 && (i == 0 || text.size() < kErrorTextMax))
-        text.append(buffer.data(), static_cast<size_t>(count));
-      if (run.out.size() > max_bytes) return false;
       if (count == 0) (i == 0 ? out : err).read.Close();
+      if (count <= 0) continue;
+      const std::string_view bytes(buffer.data(), static_cast<size_t>(count));
+      if (i == 0 && !sink(bytes)) return false;
+      if (i == 1 && errors.size() < kErrorTextMax) errors += bytes;
     }
   }
+}
+
+// Sets run.exit_code and run.err. Returns false if the program was killed before its end.
+Result<bool> RunPiped(const std::vector<std::string>& command, const OutputSink& sink,
+                      Time deadline, CapturedRun& run) {
+  Pipe out, err;
+  if (!out.Open() || !err.Open()) {
+    return FailErrno(errno, StrCat("cannot start ", command.front()));
+  }
+  MR_ASSIGN_OR_RETURN(const pid_t pid,
+                      Spawn(command, {-1, out.write.get(), err.write.get()}, /*inherits=*/false));
+  out.write.Close();
+  err.write.Close();
+  const bool complete = Collect(out, err, sink, run.err, deadline);
+  if (!complete) ::kill(pid, SIGKILL);
+  run.exit_code = WaitForExitCode(pid);
+  return complete;
 }
 
 }  // namespace
@@ -183,19 +200,10 @@ std::string ChildProcess::EndText() const {
 
 Result<CapturedRun> RunCaptured(const std::vector<std::string>& command, Duration timeout,
                                 size_t max_bytes) {
-  const Time deadline = std::chrono::steady_clock::now() + timeout;
-  Pipe out, err;
-  if (!out.Open() || !err.Open()) {
-    return FailErrno(errno, StrCat("cannot start ", command.front()));
-  }
-  MR_ASSIGN_OR_RETURN(const pid_t pid,
-                      Spawn(command, {-1, out.write.get(), err.write.get()}, /*inherits=*/false));
-  out.write.Close();
-  err.write.Close();
   CapturedRun run;
-  const bool complete = Collect(out, err, run, deadline, max_bytes);
-  if (!complete) ::kill(pid, SIGKILL);
-  run.exit_code = WaitForExitCode(pid);
+  const auto keep = [&](std::string_view bytes) { return (run.out += bytes).size() <= max_bytes; };
+  MR_ASSIGN_OR_RETURN(const bool complete,
+                      RunPiped(command, keep, std::chrono::steady_clock::now() + timeout, run));
   if (run.out.size() > max_bytes)
     return Fail(ErrorCode::kNoSpace,
                 StrCat(command.front(), " printed more than ", FormatSize(max_bytes)));
@@ -204,6 +212,12 @@ Result<CapturedRun> RunCaptured(const std::vector<std::string>& command, Duratio
                 StrCat(command.front(), " did not end within ",
                        std::chrono::duration_cast<std::chrono::seconds>(timeout).count(), " s"));
   }
+  return run;
+}
+
+Result<CapturedRun> RunStreamed(const std::vector<std::string>& command, const OutputSink& sink) {
+  CapturedRun run;
+  MR_RETURN_IF_ERROR(RunPiped(command, sink, Time::max(), run));
   return run;
 }
 

@@ -4,7 +4,9 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/clock.h"
@@ -49,6 +51,10 @@ struct CapturedRun {
 // missing, kTimeout, kNoSpace if it prints more than `max_bytes`, kIo.
 Result<CapturedRun> RunCaptured(const std::vector<std::string>& command, Duration timeout,
                                 size_t max_bytes = 16u << 20);
+// The same without limits: `sink` gets standard output piece by piece, and CapturedRun::out stays
+// empty. If `sink` returns false, the program is killed.
+using OutputSink = std::function<bool(std::string_view)>;
+Result<CapturedRun> RunStreamed(const std::vector<std::string>& command, const OutputSink& sink);
 
 // Where a program reads and writes while mrsubmit waits for it.
 enum class Attached : uint8_t {

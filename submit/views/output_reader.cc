@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "common/base/content.h"
 #include "common/base/strings.h"
@@ -27,6 +28,31 @@ uint64_t PartNumber(const std::string& name) {
     number = number * 10 + static_cast<uint64_t>(name[i] - '0');
   }
   return number;
+}
+
+// The name of a job's part decides, because a job may write any bytes.
+bool IsParquetPart(Env& env, const std::string& path) {
+  return OutputOfFile(BaseName(path)).empty() ? IsParquetFile(env, path)
+                                              : path.ends_with(".parquet");
+}
+
+// mrtask finds out the size, and only if it gets as far as this file.
+wire::InputFile UnopenedTable(const std::string& path) {
+  wire::InputFile file;
+  file.path = path;
+  file.compression = wire::Compression::kAuto;
+  return file;
+}
+
+// Cuts `bytes` behind the line end with which `left` reaches 0.
+std::string_view TakeLines(std::string_view bytes, uint64_t& left) {
+  size_t end = 0;
+  for (; left > 0; --left) {
+    const size_t newline = bytes.find('\n', end);
+    if (newline == std::string_view::npos) return bytes;
+    end = newline + 1;
+  }
+  return bytes.substr(0, end);
 }
 
 }  // namespace
@@ -82,6 +108,35 @@ Status ReadOutputFile(Env& env, const std::string& path, const ByteSink& sink) {
     MR_ASSIGN_OR_RETURN(const size_t count, source->Read(buffer));
     if (count == 0 || !sink(std::string_view(buffer).substr(0, count))) return {};
   }
+}
+
+Status ReadOutput(Env& env, const std::vector<std::string>& parts, const OutputReading& reading,
+                  const ByteSink& sink) {
+  std::optional<uint64_t> left = reading.lines_max;
+  bool more = left != uint64_t{0};
+  bool has_open_line = false;
+  const ByteSink take = [&](std::string_view bytes) {
+    has_open_line = !bytes.ends_with('\n');
+    return more = sink(left ? TakeLines(bytes, *left) : bytes) && left != uint64_t{0};
+  };
+  const auto is_table = [&](const std::string& path) {
+    return !reading.columns.empty() || IsParquetPart(env, path);
+  };
+  for (auto part = parts.begin(); more && part != parts.end();) {
+    wire::JobSpec tables{reading.config, {}};
+    for (; part != parts.end() && is_table(*part); ++part)
+      tables.inputs.push_back(UnopenedTable(*part));
+    MR_RETURN_IF_ERROR(tables.inputs.empty() ? ReadOutputFile(env, *part++, take)
+                                             : ReadTables(tables, reading.columns, left, take));
+    if (more && reading.ends_lines && has_open_line) take("\n");
+  }
+  return {};
+}
+
+Result<std::optional<RowDifference>> CompareParquet(const wire::JobConfig& config,
+                                                    const std::string& first,
+                                                    const std::string& second) {
+  return CompareTables({config, {UnopenedTable(first), UnopenedTable(second)}});
 }
 
 }  // namespace mr::submit

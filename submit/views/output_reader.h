@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "common/io/env.h"
+#include "common/wire/job.h"
+#include "submit/request/table_tool.h"
 
 namespace mr::submit {
 
@@ -28,5 +30,21 @@ std::vector<std::string> NamedOutputs(Env& env, const std::string& directory);
 // files like a task does, by their names. Errors: those of ByteSource::Read().
 using ByteSink = std::function<bool(std::string_view)>;
 Status ReadOutputFile(Env& env, const std::string& path, const ByteSink& sink);
+
+struct OutputReading {
+  std::string columns = {};  // only these, with commas between them; all parts must be tables
+  std::optional<uint64_t> lines_max = {};
+  bool ends_lines = false;      // a part that does not end with a line end gets one
+  wire::JobConfig config = {};  // the stores, and how to read CSV
+};
+// ReadOutputFile() for all parts, but the rows of Parquet files become JSON lines. Errors: also
+// those of ReadTables().
+Status ReadOutput(Env& env, const std::vector<std::string>& parts, const OutputReading& reading,
+                  const ByteSink& sink);
+
+// The first row in which two Parquet files differ. `config` has the stores.
+Result<std::optional<RowDifference>> CompareParquet(const wire::JobConfig& config,
+                                                    const std::string& first,
+                                                    const std::string& second);
 
 }  // namespace mr::submit

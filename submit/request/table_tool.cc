@@ -1,0 +1,106 @@
+#include "submit/request/table_tool.h"
+
+#include <utility>
+
+#include "common/base/content.h"
+#include "common/base/strings.h"
+#include "common/wire/codec.h"
+#include "submit/local/child_process.h"
+#include "submit/local/run_directory.h"
+
+namespace mr::submit {
+namespace {
+
+// `sink` gets what the tool prints. Returns its report, or null if `sink` has stopped it.
+Result<Json> RunTableTool(
+    const std::string& action, const wire::JobSpec& spec, const std::string& columns,
+    const std::vector<std::string>& options = {},
+    const OutputSink& sink = [](std::string_view) { return true; }) {
+  Env& env = PosixEnv();
+  MR_ASSIGN_OR_RETURN(const std::string program, SiblingProgram("mrtask"));
+  MR_ASSIGN_OR_RETURN(const std::string directory, MakeRunDirectory());
+  const std::string spec_path = JoinPath(directory, "spec");
+  const std::string columns_path = JoinPath(directory, "columns");
+  const std::string report_path = JoinPath(directory, "report");
+  wire::MapWork work;
+  for (const wire::InputFile& file : spec.inputs) work.splits.push_back({file, 0, file.size_bytes});
+  wire::RunAttempt run;
+  run.assignment.attempt = AttemptId{TaskId{JobId{1}, Phase::kMap, 0}, 0, 1};
+  run.assignment.config = spec.config;
+  run.assignment.work = std::move(work);
+  MR_RETURN_IF_ERROR(ReplaceFile(env, spec_path, wire::Encode(wire::ToTaskMessage{run})));
+  MR_RETURN_IF_ERROR(ReplaceFile(env, columns_path, columns));
+  std::vector<std::string> command = {program,     "table",      action,     "--spec",   spec_path,
+                                      "--columns", columns_path, "--report", report_path};
+  command.insert(command.end(), options.begin(), options.end());
+  bool is_wanted = true;
+  MR_ASSIGN_OR_RETURN(const CapturedRun ran, RunStreamed(command, [&](std::string_view bytes) {
+                        return is_wanted = sink(bytes);
+                      }));
+  if (!is_wanted) return Json();
+  Json report = ParseJson(ReadWholeFile(env, report_path).value_or(""));
+  if (!report.is_object()) {
+    return Fail(ErrorCode::kInternal,
+                StrCat("mrtask table ", action, " ended with exit code ", ran.exit_code,
+                       " and wrote no result", ran.err.empty() ? "" : ": ", Trim(ran.err)));
+  }
+  if (!report.contains("error")) return report;
+  return Fail(static_cast<ErrorCode>(report["code"].get<int>()),
+              report["error"].get<std::string>());
+}
+
+}  // namespace
+
+bool IsParquetFile(Env& env, const std::string& path) {
+  if (path.ends_with(".parquet")) return true;
+  const auto file = env.OpenForRead(path);
+  if (!file) return false;
+  std::string head(kContentHeadBytes, '\0'), tail(kContentTailBytes, '\0');
+  head.resize((*file)->ReadAt(0, head).value_or(0));
+  if (!NeedsTail(head)) return false;
+  const Result<FileStat> stat = (*file)->Stat();
+  if (!stat || stat->size_bytes < tail.size()) return false;
+  tail.resize((*file)->ReadAt(stat->size_bytes - tail.size(), tail).value_or(0));
+  return JudgeContent(head, tail).name == "Parquet";
+}
+
+Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json) {
+  constexpr size_t kCheckedFilesMax = 300;
+  wire::JobSpec first{spec.config, {}};
+  TableCheck check;
+  for (const wire::InputFile& file : spec.inputs) {
+    if (first.inputs.size() < kCheckedFilesMax) {
+      first.inputs.push_back(file);
+    } else if (file.path.ends_with(".parquet")) {
+      check.parquet_bytes += file.size_bytes;
+    }
+  }
+  MR_ASSIGN_OR_RETURN(Json report, RunTableTool("check", first, columns_json));
+  for (const Json& warning : report["warnings"]) check.warnings.push_back(warning);
+  check.parquet_bytes += report["parquet_bytes"].get<uint64_t>();
+  check.has_parquet = check.parquet_bytes > 0;
+  return check;
+}
+
+Result<Json> DescribeTables(const wire::JobSpec& spec) {
+  MR_ASSIGN_OR_RETURN(Json report, RunTableTool("describe", spec, ""));
+  return std::move(report["tables"]);
+}
+
+Status ReadTables(const wire::JobSpec& spec, const std::string& columns,
+                  std::optional<uint64_t> rows_max,
+                  const std::function<bool(std::string_view)>& sink) {
+  std::vector<std::string> options;
+  if (rows_max) options = {"--limit", StrCat(*rows_max)};
+  MR_RETURN_IF_ERROR(RunTableTool("cat", spec, columns, options, sink));
+  return {};
+}
+
+Result<std::optional<RowDifference>> CompareTables(const wire::JobSpec& spec) {
+  MR_ASSIGN_OR_RETURN(Json report, RunTableTool("compare", spec, ""));
+  if (!report.contains("row")) return std::nullopt;
+  return RowDifference{report["row"].get<uint64_t>(), report["first"].get<std::string>(),
+                       report["second"].get<std::string>()};
+}
+
+}  // namespace mr::submit

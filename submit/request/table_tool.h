@@ -1,0 +1,49 @@
+// Asks `mrtask table` about tables: Parquet, JSON lines and CSV. Only mrtask loads Apache Arrow.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/result.h"
+#include "common/io/env.h"
+#include "common/json/json.h"
+#include "common/wire/job.h"
+
+namespace mr::submit {
+
+// Whether the file is Parquet by its content, or should be by its name. False if it is unreadable.
+bool IsParquetFile(Env& env, const std::string& path);
+
+// All of the following read spec.inputs, with the stores and the options for text of spec.config.
+// Their errors are those of reading the files.
+
+struct TableCheck {
+  std::vector<std::string> warnings;
+  bool has_parquet = false;
+  uint64_t parquet_bytes = 0;  // behind the first 300 files, names decide
+};
+// Compares the declared columns with the first 300 files. `columns_json`: "input_columns" of
+// `mrtask describe`; ignored if config.column is set. Errors: kInvalidArgument if they do not fit.
+Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json);
+
+// An array with an object for each group of files that have the same format and columns.
+Result<Json> DescribeTables(const wire::JobSpec& spec);
+
+// Passes the rows to `sink` as JSON lines, piece by piece, until it returns false. `columns`: names
+// with commas between them; empty for all, which only Parquet files allow.
+Status ReadTables(const wire::JobSpec& spec, const std::string& columns,
+                  std::optional<uint64_t> rows_max,
+                  const std::function<bool(std::string_view)>& sink);
+
+struct RowDifference {
+  uint64_t row = 0;           // from 1
+  std::string first, second;  // as JSON; empty if the file has no such row
+};
+// The first row in which two Parquet files differ.
+Result<std::optional<RowDifference>> CompareTables(const wire::JobSpec& spec);
+
+}  // namespace mr::submit
