@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 #include <cstdio>
+#include <cstring>
 #include <limits>
 
 #include "common/base/limits.h"
@@ -136,13 +137,65 @@ std::string_view Nearest(std::string_view word, std::span<const std::string> can
   return best;
 }
 
+namespace {
+
+// An automaton that accepts UTF-8. A state is the position of 6 bits in a byte's entry of
+// kUtf8Steps, which hold the next state. So a step is one shift, without a branch.
+enum Utf8State : uint64_t {
+  kUtf8Invalid = 0,
+  kUtf8Complete = 6,
+  kUtf8Needs1 = 12,
+  kUtf8Needs2 = 18,
+  kUtf8Needs3 = 24,
+  // These first bytes limit the second, against overlong forms, surrogates and too large codes.
+  kUtf8AfterE0 = 30,
+  kUtf8AfterEd = 36,
+  kUtf8AfterF0 = 42,
+  kUtf8AfterF4 = 48,
+};
+
+constexpr auto kUtf8Steps = [] {
+  std::array<uint64_t, 256> steps{};
+  const auto allow = [&steps](Utf8State from, size_t first, size_t last, Utf8State to) {
+    for (size_t byte = first; byte <= last; ++byte) steps[byte] |= uint64_t{to} << from;
+  };
+  allow(kUtf8Complete, 0x00, 0x7f, kUtf8Complete);
+  allow(kUtf8Complete, 0xc2, 0xdf, kUtf8Needs1);
+  allow(kUtf8Complete, 0xe0, 0xe0, kUtf8AfterE0);
+  allow(kUtf8Complete, 0xe1, 0xec, kUtf8Needs2);
+  allow(kUtf8Complete, 0xed, 0xed, kUtf8AfterEd);
+  allow(kUtf8Complete, 0xee, 0xef, kUtf8Needs2);
+  allow(kUtf8Complete, 0xf0, 0xf0, kUtf8AfterF0);
+  allow(kUtf8Complete, 0xf1, 0xf3, kUtf8Needs3);
+  allow(kUtf8Complete, 0xf4, 0xf4, kUtf8AfterF4);
+  allow(kUtf8Needs1, 0x80, 0xbf, kUtf8Complete);
+  allow(kUtf8Needs2, 0x80, 0xbf, kUtf8Needs1);
+  allow(kUtf8Needs3, 0x80, 0xbf, kUtf8Needs2);
+  allow(kUtf8AfterE0, 0xa0, 0xbf, kUtf8Needs1);
+  allow(kUtf8AfterEd, 0x80, 0x9f, kUtf8Needs1);
+  allow(kUtf8AfterF0, 0x90, 0xbf, kUtf8Needs2);
+  allow(kUtf8AfterF4, 0x80, 0x8f, kUtf8Needs2);
+  return steps;
+}();
+
+}  // namespace
+
 bool IsValidUtf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const size_t length = FirstCharacter(bytes).bytes;
-    if (length == 0) return false;
-    bytes.remove_prefix(length);
+  uint64_t state = kUtf8Complete;  // in its low 6 bits
+  const auto step = [&state](char c) {
+    state = kUtf8Steps[static_cast<uint8_t>(c)] >> (state & 63);
+  };
+  uint64_t words[4];
+  for (; bytes.size() >= sizeof words; bytes.remove_prefix(sizeof words)) {
+    std::memcpy(words, bytes.data(), sizeof words);
+    const bool is_ascii = ((words[0] | words[1] | words[2] | words[3]) & 0x8080808080808080u) == 0;
+    if (is_ascii && (state & 63) == kUtf8Complete) continue;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < sizeof words; ++i) step(bytes[i]);
+    if ((state & 63) == kUtf8Invalid) return false;
   }
-  return true;
+  for (const char c : bytes) step(c);
+  return (state & 63) == kUtf8Complete;
 }
 
 std::string Printable(std::string_view bytes, size_t max_bytes) {
@@ -293,14 +346,19 @@ std::string ToHex64(uint64_t value) {
 std::string ToBase64(std::string_view bytes) {
   constexpr std::string_view kDigits =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  for (; !bytes.empty(); bytes.remove_prefix(std::min<size_t>(bytes.size(), 3))) {
-    uint32_t bits = 0;  // 3 bytes, which are 4 digits
+  std::string out((bytes.size() + 2) / 3 * 4, '=');
+  char* to = out.data();
+  const auto encode = [&](size_t count) {  // 3 bytes are 4 digits
+    uint32_t bits = 0;
+#pragma GCC unroll 3
     for (size_t i = 0; i < 3; ++i)
-      bits = bits << 8 | (i < bytes.size() ? static_cast<unsigned char>(bytes[i]) : 0);
-    for (size_t i = 0; i < 4; ++i)
-      out.push_back(i <= bytes.size() ? kDigits[bits >> (18 - 6 * i) & 63] : '=');
-  }
+      bits = bits << 8 | (i < count ? static_cast<uint8_t>(bytes[i]) : 0);
+#pragma GCC unroll 4
+    for (size_t i = 0; i <= count; ++i) *to++ = kDigits[bits >> (18 - 6 * i) & 63];
+    bytes.remove_prefix(count);
+  };
+  while (bytes.size() >= 3) encode(3);
+  if (!bytes.empty()) encode(bytes.size());
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/limits.h"
+#include "common/base/terminal_text.h"
 
 namespace mr {
 namespace {
@@ -87,6 +88,28 @@ TEST(Strings, IsValidUtf8_RefusesOverlongAndSurrogates) {
   EXPECT_FALSE(IsValidUtf8("\xc0\xaf"));
   EXPECT_FALSE(IsValidUtf8("\xed\xa0\x80"));
   EXPECT_FALSE(IsValidUtf8("\xf4\x90\x80\x80"));
+}
+
+TEST(Strings, IsValidUtf8_AgreesWithTheDecoderAtEveryPosition) {
+  const auto decodes = [](std::string_view text) {
+    while (!text.empty() && FirstCharacter(text).bytes > 0)
+      text.remove_prefix(FirstCharacter(text).bytes);
+    return text.empty();
+  };
+  size_t position = 0;
+  for (int first = 0x7f; first < 0x100; ++first) {
+    for (const int second : {0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0}) {
+      for (const char* rest : {"", "\x80", "\xbf\x80", "\x80\xc0", "\x80\x80\x80"}) {
+        const std::string bytes =
+            std::string{static_cast<char>(first), static_cast<char>(second)} + rest;
+        const std::string text = std::string(++position % 67, 'a') + bytes;
+        ASSERT_EQ(IsValidUtf8(text), decodes(bytes)) << ToHex(text);
+        ASSERT_EQ(IsValidUtf8(text + std::string(64, 'a')), decodes(bytes)) << ToHex(text);
+      }
+    }
+  }
+  // A block of ASCII does not complete a character.
+  EXPECT_FALSE(IsValidUtf8(std::string(31, 'a') + "\xc3" + std::string(32, 'a') + "\xa4"));
 }
 
 TEST(Strings, ToBase64_FillsUpTheLastGroup) {
