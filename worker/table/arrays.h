@@ -4,13 +4,17 @@
 // index of its members in a struct's children, which add their own offsets.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <string_view>
+#include <vector>
 
 #include "worker/table/schema.h"
 
 namespace mr::table {
+
+using Int128 = __int128;
 
 inline bool IsTextOrBinary(Kind kind) { return kind == Kind::kText || kind == Kind::kBinary; }
 inline bool IsListOrMap(Kind kind) { return kind == Kind::kList || kind == Kind::kMap; }
@@ -57,5 +61,104 @@ inline int64_t FirstItemAt(const Column& column, const ArrowArray& array, int64_
   return column.list_size >= 0 ? position * column.list_size
                                : LoadValue<int32_t>(array.buffers[1], position);
 }
+
+// The value of an IEEE 754 number of 16 bits.
+inline float HalfToFloat(uint16_t half) {
+  const uint32_t exponent = half >> 10 & 0x1f, fraction = half & 0x3ff;
+  const float magnitude =
+      exponent == 0
+          ? static_cast<float>(fraction) * 0x1p-24f
+          : std::bit_cast<float>((exponent == 0x1f ? 0xff : exponent + 112) << 23 | fraction << 13);
+  return (half & 0x8000) != 0 ? -magnitude : magnitude;
+}
+
+// The largest unscaled value of a decimal with this precision, which is at most 38.
+inline Int128 LargestDecimal(int precision) {
+  Int128 limit = 1;
+  for (int i = 0; i < precision; ++i) limit *= 10;
+  return limit - 1;
+}
+
+// The positions of an array that belong to the rows of a batch. A loop can check them all without
+// regard to nulls, and ask RowAt() only about the few that fail.
+struct ArraySlice {
+  static ArraySlice OfBatch(const Column& table, const ArrowArray& batch) {
+    return {table, batch, batch.offset, batch.offset + batch.length, nullptr};
+  }
+
+  // The result refers to this slice.
+  ArraySlice Child(size_t index) const {
+    const ArrowArray& child = *array.children[index];
+    int64_t first = begin, last = end;
+    if (IsListOrMap(column.kind)) {  // an empty array need not have offsets
+      first = end == 0 ? 0 : FirstItemAt(column, array, begin);
+      last = end == 0 ? 0 : FirstItemAt(column, array, end);
+    }
+    return {column.children[index], child, child.offset + first, child.offset + last, this};
+  }
+
+  // The first position from `position` on that is null; otherwise `end`.
+  int64_t NextNull(int64_t position) const {
+    if (column.kind == Kind::kNull) return position;
+    const void* const validity = ValidityOf(array);
+    if (validity == nullptr) return end;
+    while (position < end && LoadBit(validity, position)) {
+      const bool has_word = position % 64 == 0 && end - position >= 64;
+      position += has_word ? std::countr_one(LoadValue<uint64_t>(validity, position / 64)) : 1;
+    }
+    return position;
+  }
+
+  // The row that has the value at `position`; -1 if that is below a null, and so has no meaning.
+  int64_t RowAt(int64_t position) const {
+    const int64_t index = position - array.offset;
+    if (parent == nullptr) return index;
+    int64_t owner = index;
+    if (IsListOrMap(parent->column.kind)) {
+      owner = parent->begin;  // becomes the last list that begins at or before the item
+      for (int64_t after = parent->end; after - owner > 1;) {
+        const int64_t middle = owner + (after - owner) / 2;
+        (FirstItemAt(parent->column, parent->array, middle) <= index ? owner : after) = middle;
+      }
+    }
+    const bool is_hidden = parent->parent != nullptr && IsNullAt(parent->array, owner);
+    return is_hidden ? -1 : parent->RowAt(owner);
+  }
+
+  const Column& column;
+  const ArrowArray& array;
+  int64_t begin;
+  int64_t end;
+  const ArraySlice* parent;
+};
+
+// A copy of an array's struct, in which buffers and children can be replaced. It keeps the
+// positions, so the buffers that stay need no copy.
+struct BorrowedArray {
+  // Shows the array up to the end of `slice`, with the first `kept_buffers` of its buffers. It has
+  // nulls only if `type` is nullable. The caller sets the other buffers, and the children.
+  void Reset(const ArraySlice& slice, const Column& type, int64_t kept_buffers) {
+    const ArrowArray& source = slice.array;
+    for (int64_t i = 1; i < kept_buffers; ++i) buffers[i] = source.buffers[i];
+    buffers[0] = type.nullable && slice.parent != nullptr ? ValidityOf(source) : nullptr;
+    children.resize(type.children.size());
+    const int64_t length = slice.end - source.offset;
+    const int64_t known_nulls = length == source.length ? source.null_count : -1;
+    array = {.length = length,
+             .null_count = buffers[0] == nullptr ? 0 : known_nulls,
+             .offset = source.offset,
+             .n_buffers = BufferCount(type.kind),
+             .n_children = static_cast<int64_t>(children.size()),
+             .buffers = buffers,
+             .children = children.data(),
+             .dictionary = nullptr,
+             .release = ReleaseBorrowedArray,
+             .private_data = nullptr};
+  }
+
+  ArrowArray array{};
+  const void* buffers[3] = {};
+  std::vector<ArrowArray*> children;
+};
 
 }  // namespace mr::table

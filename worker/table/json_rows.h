@@ -16,4 +16,7 @@ Status CheckWritableAsJson(const Column& table);
 uint64_t AppendJsonRows(const Column& table, const ArrowArray& batch, int64_t begin, int64_t end,
                         std::string& text);
 
+// For messages: the value at `position` (arrays.h) of a column that is writable as JSON.
+std::string JsonValueText(const Column& column, const ArrowArray& array, int64_t position);
+
 }  // namespace mr::table

@@ -143,7 +143,7 @@ Status CheckDeclarableAt(const Column& column, const std::string& path) {
   for (size_t i = 0; i < column.children.size(); ++i) {
     const Column& child = column.children[i];
     const std::string child_path = ChildPath(column, path, i);
-    if (!names.insert(child.name).second) return refuse(child_path, "is declared twice");
+    if (!names.insert(child.name).second) return refuse(child_path, "occurs twice");
     if (!IsValidUtf8(child.name)) return refuse(child_path, "has a name that is not UTF-8");
     MR_RETURN_IF_ERROR(CheckDeclarableAt(child, child_path));
   }
@@ -203,6 +203,25 @@ Status CheckDeclarable(const Column& table) {
                        TypeText(table)));
   }
   return CheckDeclarableAt(table, "");
+}
+
+std::string DeclarableFormat(const Column& column) {
+  if (HasDeclarableFormat(column)) return column.format;
+  switch (column.kind) {
+    case Kind::kFloat:
+      return "f";
+    case Kind::kTimestamp:
+      return StrCat("tsu:", column.format.substr(4));
+    case Kind::kDecimal:
+      if (column.scale < 0 || column.scale > 38) return "";
+      return StrCat("d:", std::clamp(column.precision, column.scale, 38), ",", column.scale);
+    case Kind::kList:
+      return "+l";
+    case Kind::kNull:
+      return "u";
+    default:
+      return "";
+  }
 }
 
 struct ExportedSchema::Node {

@@ -53,6 +53,9 @@ struct Column {
 Result<Column> ImportSchema(const ArrowSchema& schema);
 // Fails with kInvalidArgument unless a job may declare this table (mr_abi.h).
 Status CheckDeclarable(const Column& table);
+// The nearest format that a job may declare to read `column`, whatever its children are. Empty if
+// there is none.
+std::string DeclarableFormat(const Column& column);
 
 // A Column in the form of the Arrow C Data Interface. Moving it keeps get() valid.
 class ExportedSchema {

@@ -1,0 +1,200 @@
+#include "worker/table/struct_text.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "common/base/strings.h"
+
+namespace mr::table {
+namespace {
+
+// Each word has a space on both sides.
+constexpr std::string_view kCppKeywords =
+    " alignas alignof and and_eq asm auto bitand bitor bool break case catch char char8_t char16_t"
+    " char32_t class co_await co_return co_yield compl concept const const_cast consteval constexpr"
+    " constinit continue decltype default delete do double dynamic_cast else enum explicit export"
+    " extern false float for friend goto if inline int long mutable namespace new noexcept not"
+    " not_eq nullptr operator or or_eq private protected public register reinterpret_cast requires"
+    " return short signed sizeof static static_assert static_cast struct switch template this"
+    " thread_local throw true try typedef typeid typename typeof union unsigned using virtual void"
+    " volatile wchar_t while xor xor_eq ";
+// The types of members, and those macros of the compiler and the C library that data may be named
+// like.
+constexpr std::string_view kCppTakenNames =
+    " int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t errno i386 linux unix"
+    " BIG_ENDIAN BUFSIZ BYTE_ORDER CHAR_MAX CHAR_MIN ECOMM EDOM EINVAL EIO ENOENT EOF EPERM ERANGE"
+    " ETIME EUSERS EXIT_FAILURE EXIT_SUCCESS INFINITY INT_MAX INT_MIN LINE_MAX LITTLE_ENDIAN"
+    " LONG_MAX LONG_MIN MAX_INPUT M_E M_PI NAME_MAX NAN NDEBUG NULL PATH_MAX RAND_MAX SIZE_MAX"
+    " SIZE_WIDTH TIME_UTC TMP_MAX ";
+// A job has members of these names, which would hide a struct.
+constexpr std::string_view kJobMemberNames =
+    " Combine Emit Group Input Key Out Output Reduce Task Value Values View ";
+
+bool HasWord(std::string_view words, std::string_view word) {
+  return words.find(StrCat(" ", word, " ")) != std::string_view::npos;
+}
+
+bool IsAsciiAlphanumeric(char c) {
+  return (c & 0x80) == 0 && std::isalnum(static_cast<unsigned char>(c)) != 0;
+}
+
+// Why a member cannot have this name; empty if it can.
+std::string_view MemberNameFault(std::string_view name) {
+  if (name.empty() || (name[0] >= '0' && name[0] <= '9') ||
+      !std::ranges::all_of(name, [](char c) { return c == '_' || IsAsciiAlphanumeric(c); }))
+    return "its name is not a C++ identifier";
+  if (HasWord(kCppKeywords, name)) return "its name is a C++ keyword";
+  const bool is_compilers =
+      name.size() > 1 && name[0] == '_' && (name[1] == '_' || (name[1] >= 'A' && name[1] <= 'Z'));
+  if (is_compilers || HasWord(kCppTakenNames, name) || name.starts_with("mr_") ||
+      name.starts_with("MR_"))
+    return "its name is reserved";
+  return {};
+}
+
+// "web_visits", "WEB VISITS" and "webVisits" give "WebVisits".
+std::string PascalCaseOf(std::string_view name) {
+  std::string text;
+  char previous = ' ';
+  for (const char c : name.substr(0, 60)) {
+    if (IsAsciiAlphanumeric(c)) {
+      const bool begins_word = !IsAsciiAlphanumeric(previous);
+      const bool follows_capital = previous >= 'A' && previous <= 'Z';
+      text += static_cast<char>(begins_word       ? std::toupper(c)
+                                : follows_capital ? std::tolower(c)
+                                                  : c);
+    }
+    previous = c;
+  }
+  return text;
+}
+
+// Of a column without children.
+std::string ScalarMemberType(const Column& found) {
+  const Column column = Column::Of("", DeclarableFormat(found), false);
+  switch (column.kind) {
+    case Kind::kBool:
+    case Kind::kFloat:
+      return TypeText(column);
+    case Kind::kInt:
+    case Kind::kUint:
+      return TypeText(column) + "_t";
+    case Kind::kText:
+      return "mr::View";
+    case Kind::kBinary:
+      return "mr::Binary";
+    case Kind::kFixed:
+      return StrCat("mr::Bytes<", column.width, ">");
+    case Kind::kTimestamp:
+      return "mr::Timestamp";
+    case Kind::kDate:
+      return "mr::Date";
+    case Kind::kDecimal:
+      return StrCat("mr::Decimal<", column.precision, ", ", column.scale, ">");
+    default:
+      return "";
+  }
+}
+
+class StructPrinter {
+ public:
+  // Without a table, it gives only the types of members, and "a struct" in place of each struct.
+  explicit StructPrinter(const Column* table) : prints_(table != nullptr) {
+    if (table != nullptr) TakeNamesOf(*table);
+  }
+
+  const std::string& text() const { return text_; }
+
+  // Empty if there is none. A struct in it is named after `name`.
+  std::string Type(const Column& column, const std::string& name) {
+    if (column.kind == Kind::kStruct) return prints_ ? Struct(column, name, false) : "a struct";
+    if (column.kind == Kind::kList) {
+      const std::string item = NullableType(column.children[0], name);
+      return item.empty() ? "" : StrCat("std::vector<", item, ">");
+    }
+    if (column.kind != Kind::kMap) return ScalarMemberType(column);
+    const std::vector<Column>& entry = column.children[0].children;
+    const std::string key = ScalarMemberType(entry[0]);  // a struct would need an order
+    const std::string value = key.empty() ? "" : NullableType(entry[1], name);
+    return value.empty() ? "" : StrCat("std::map<", key, ", ", value, ">");
+  }
+
+  // Prints a struct, and returns its name. A nested struct without members is left out.
+  std::string Struct(const Column& column, const std::string& wanted_name, bool is_row) {
+    std::string name = wanted_name;
+    for (int i = 2; !taken_.insert(name).second; ++i) name = StrCat(wanted_name, i);
+    std::map<std::string_view, int> counts;
+    for (const Column& child : column.children) ++counts[child.name];
+    std::string body;
+    std::vector<std::string_view> members;
+    for (const Column& child : column.children) {
+      std::string_view fault = MemberNameFault(child.name);
+      if (counts[child.name] > 1) fault = "another column has the same name";
+      const std::string type =
+          fault.empty() ? NullableType(child, name + PascalCaseOf(child.name)) : "";
+      if (type.empty()) {
+        // Printable() leaves no line end in the comment, and its last word is never a backslash.
+        body += StrCat("  // '", Printable(child.name, 100), "' (", Printable(TypeText(child), 100),
+                       "): ", fault.empty() ? "its type cannot be declared" : fault, "\n");
+      } else {
+        body += StrCat("  ", type, " ", child.name, ";\n");
+        members.push_back(child.name);
+      }
+    }
+    if (members.empty() && !is_row) return "";
+    text_ += StrCat("struct ", name, " {\n", body, MacroLines(members), "};\n");
+    return name;
+  }
+
+ private:
+  std::string NullableType(const Column& column, const std::string& name) {
+    const std::string type = Type(column, name);
+    const bool is_optional = !type.empty() && (column.nullable || column.kind == Kind::kNull);
+    return is_optional ? StrCat("std::optional<", type, ">") : type;
+  }
+
+  static std::string MacroLines(const std::vector<std::string_view>& members) {
+    constexpr std::string_view kStart = "  MR_COLUMNS(";
+    if (members.empty()) return "";
+    std::string lines, line = StrCat(kStart, members[0]);
+    for (size_t i = 1; i < members.size(); ++i) {
+      if (line.size() + members[i].size() + 3 <= 100)
+        line += ", ";
+      else
+        lines += std::exchange(line, std::string(kStart.size(), ' ')) + ",\n";
+      line += members[i];
+    }
+    return StrCat(lines, line, ")\n");
+  }
+
+  // A struct may not have the name of a member.
+  void TakeNamesOf(const Column& column) {
+    for (const Column& child : column.children) {
+      taken_.insert(child.name);
+      TakeNamesOf(child);
+    }
+  }
+
+  bool prints_;
+  std::set<std::string> taken_;
+  std::string text_;
+};
+
+}  // namespace
+
+std::string StructText(const Column& table, std::string_view name) {
+  std::string row = PascalCaseOf(name);
+  if (row.empty() || (row[0] >= '0' && row[0] <= '9')) row.insert(0, "Row");
+  if (HasWord(kJobMemberNames, row)) row += "Row";
+  StructPrinter printer(&table);
+  printer.Struct(table, row, true);
+  return printer.text();
+}
+
+std::string MemberTypeText(const Column& column) { return StructPrinter(nullptr).Type(column, ""); }
+
+}  // namespace mr::table
