@@ -35,7 +35,15 @@ class TextColumns {
 };
 
 // The columns that a sample of a file's rows shows, in the order of their first appearance.
-// Malformed rows are ignored. `csv` is null for JSON lines.
+// Malformed rows are ignored. `csv` is null for JSON lines. A column with only nulls is
+// Kind::kNull, and one with several kinds of JSON values is Kind::kOther.
 Column InferColumns(std::span<const mr_bytes> lines, const CsvLayout* csv);
+
+// MatchColumns() for a text file, of which `lines` are a sample. A column has the declared type if
+// any of its values does, because the others are just bad rows. In CSV, the head decides which
+// columns there are; in JSON lines, a sample without rows matches everything.
+Result<std::vector<std::string>> MatchTextColumns(const Column& declared,
+                                                  std::span<const mr_bytes> lines,
+                                                  const CsvLayout* csv, std::string_view path);
 
 }  // namespace mr::table

@@ -1,0 +1,238 @@
+// Reads CSV a few rows at a time: first splits them, then converts one column after the other.
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <mr/csv_row.hpp>
+#include <utility>
+
+#include "common/base/strings.h"
+#include "worker/table/arrays.h"
+#include "worker/table/column_builder.h"
+#include "worker/table/convert.h"
+#include "worker/table/text/csv_head.h"
+#include "worker/table/text/text_columns.h"
+#include "worker/table/text/text_values.h"
+
+namespace mr::table {
+namespace {
+
+// The declared fields of some rows. They and their text stay in the first-level cache.
+struct CsvChunk {
+  static constexpr size_t kRowsMax = 64;
+
+  // A row is reported only for its first fault.
+  template <class Why>
+  void Refuse(size_t row, Why why) {
+    if (whys[row].empty()) whys[row] = why();
+    has_bad_rows = true;
+  }
+
+  const mr_bytes* lines = nullptr;
+  size_t rows = 0;
+  size_t width = 0;
+  std::vector<std::string_view> fields;    // `width` for each row
+  std::array<std::string, kRowsMax> whys;  // empty for a good row
+  bool has_bad_rows = false;
+};
+
+// Whether `field`, an empty field of `line`, is written "".
+bool IsQuotedEmptyField(std::string_view line, std::string_view field) {
+  return field.data() != line.data() && field.data()[-1] == '"';
+}
+
+[[gnu::noinline]] void AppendEmptyCsvField(const Column& column, CsvChunk& chunk, size_t row,
+                                           std::string_view field, ColumnBuilder& out) {
+  if (!chunk.whys[row].empty()) return out.AppendNull();
+  if (IsTextOrBinary(column.kind) &&
+      (!column.nullable || IsQuotedEmptyField(mr::detail::ToView(chunk.lines[row]), field)))
+    return out.EndBytes(0);
+  if (!column.nullable)
+    chunk.Refuse(row, [&] { return StrCat("column ", Printable(column.name, 100), ": null"); });
+  out.AppendNull();
+}
+
+[[gnu::noinline, gnu::cold]] void RefuseCsvField(const Column& column, CsvChunk& chunk, size_t row,
+                                                 std::string_view field, ColumnBuilder& out) {
+  chunk.Refuse(row, [&] {
+    return StrCat("column ", Printable(column.name, 100), ": ", WhyNotAValue(column, field));
+  });
+  out.AppendNull();
+}
+
+// Appends a value for each row of the chunk. `slot` is the column's place among a row's fields.
+using CsvConverter = void (*)(const Column& column, CsvChunk& chunk, size_t slot,
+                              ColumnBuilder& out);
+
+template <ValueAppender kAppend>
+struct CsvConverterWith {
+  static void Convert(const Column& column, CsvChunk& chunk, size_t slot, ColumnBuilder& out) {
+    const std::string_view* const fields = chunk.fields.data() + slot;
+    const size_t rows = chunk.rows, width = chunk.width;
+    for (size_t row = 0; row < rows; ++row) {
+      const std::string_view field = fields[row * width];
+      if (field.empty()) [[unlikely]] {
+        AppendEmptyCsvField(column, chunk, row, field, out);
+      } else if (!kAppend(column, field, out)) [[unlikely]] {
+        RefuseCsvField(column, chunk, row, field, out);
+      }
+    }
+  }
+  static constexpr CsvConverter kResult = Convert;
+};
+
+class CsvColumns final : public TextColumns {
+ public:
+  explicit CsvColumns(const Column& declared) : table_(declared), builder_(declared) {}
+
+  Status Open(const CsvLayout& layout, std::string_view path) {
+    MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, ReadCsvHead(layout, path, row_));
+    required_fields_ = RequiredCsvFields(names);
+    std::vector<Column> found;
+    for (const std::string& name : names) {
+      const Column* const declared = table_.Find(name);
+      found.push_back(declared != nullptr ? *declared : Column::Of(name, "u", true));
+    }
+    if (!names.empty())  // else the file is empty
+      MR_RETURN_IF_ERROR(MatchColumns(table_, Column::Of("", "+s", false, found), path));
+    for (size_t i = 0; i < table_.children.size(); ++i) {
+      const Column& column = table_.children[i];
+      const auto field = static_cast<size_t>(std::ranges::find(names, column.name) - names.begin());
+      if (field == names.size()) {
+        absent_.push_back(i);
+        continue;
+      }
+      if (column.kind == Kind::kStruct || IsListOrMap(column.kind)) {
+        return Fail(ErrorCode::kInvalidArgument,
+                    StrCat(path, " is CSV, which has no nested values, but column '",
+                           Printable(column.name, 100), "' is declared as ", TypeText(column),
+                           "; declare it as mr::View to get its text"));
+      }
+      fields_.push_back(field);
+      present_.push_back({i, ForValueAppender<CsvConverterWith>(column)});
+      required_fields_ = std::max(required_fields_, field + 1);
+    }
+    chunk_.width = fields_.size();
+    chunk_.fields.resize(CsvChunk::kRowsMax * chunk_.width);
+    return {};
+  }
+
+  const ArrowArray& Parse(std::span<const mr_bytes> lines, std::vector<BadRow>& bad) override {
+    bad.clear();
+    builder_.Clear();
+    for (size_t first = 0; first < lines.size(); first += chunk_.rows) {
+      SplitRows(lines.subspan(first, std::min(lines.size() - first, CsvChunk::kRowsMax)));
+      ConvertChunk();
+      if (!std::exchange(chunk_.has_bad_rows, false)) continue;
+      for (size_t row = 0; row < chunk_.rows; ++row) {
+        if (chunk_.whys[row].empty()) continue;
+        bad.push_back({static_cast<uint32_t>(first + row), std::exchange(chunk_.whys[row], {})});
+      }
+    }
+    return builder_.View();
+  }
+
+ private:
+  struct Present {
+    size_t column = 0;
+    CsvConverter convert = nullptr;
+  };
+
+  // Stops after a row with a declared field outside of its line. That field had doubled quotes, and
+  // its text is in row_ only until the next row is split.
+  void SplitRows(std::span<const mr_bytes> lines) {
+    chunk_.lines = lines.data();
+    chunk_.rows = 0;
+    std::string_view* out = chunk_.fields.data();
+    for (const mr_bytes& line : lines) {
+      const size_t row = chunk_.rows++;
+      if (!SplitRow(mr::detail::ToView(line), row)) [[unlikely]] {
+        out = std::fill_n(out, chunk_.width, std::string_view());
+        continue;
+      }
+      const auto begin = reinterpret_cast<uintptr_t>(line.data);
+      uintptr_t last_offset = 0;
+      for (const size_t index : fields_) {
+        const std::string_view field = row_[index];
+        last_offset = std::max(last_offset, reinterpret_cast<uintptr_t>(field.data()) - begin);
+        *out++ = field;
+      }
+      if (last_offset > line.size) [[unlikely]]
+        return;
+    }
+  }
+
+  bool SplitRow(std::string_view line, size_t row) {
+    try {
+      row_.parse(line);
+    } catch (const mr::BadRecord& error) {
+      chunk_.Refuse(row, [&error] { return error.what(); });
+      return false;
+    }
+    if (row_.size() >= required_fields_) [[likely]]
+      return true;
+    chunk_.Refuse(row, [this] {
+      return StrCat("the row has ", Counted(row_.size(), "field"), ", but the first line names ",
+                    required_fields_);
+    });
+    return false;
+  }
+
+  void ConvertChunk() {
+    for (size_t slot = 0; slot < present_.size(); ++slot) {
+      const auto [column, convert] = present_[slot];
+      convert(table_.children[column], chunk_, slot, builder_.child(column));
+    }
+    for (const size_t column : absent_) {
+      for (size_t row = 0; row < chunk_.rows; ++row)
+        AppendAbsent(table_.children[column], row, builder_.child(column));
+    }
+    for (size_t row = 0; row < chunk_.rows; ++row) builder_.EndStruct();
+  }
+
+  void AppendAbsent(const Column& column, size_t row, ColumnBuilder& out) {
+    if (!column.nullable) chunk_.Refuse(row, [] { return "no line names the file's columns"; });
+    out.AppendNull();
+  }
+
+  const Column table_;
+  ColumnBuilder builder_;
+  CsvRow row_;
+  size_t required_fields_ = 0;
+  std::vector<Present> present_;  // the declared columns that the file has
+  std::vector<size_t> fields_;    // for each of them, its field in a row
+  std::vector<size_t> absent_;
+  CsvChunk chunk_;
+};
+
+}  // namespace
+
+Result<std::vector<std::string>> ReadCsvHead(const CsvLayout& layout, std::string_view path,
+                                             CsvRow& row) {
+  row.set_layout(layout.separator, layout.exact_width);
+  std::vector<std::string> names;
+  if (layout.head.empty()) return names;
+  try {
+    row.parse_head(layout.head, path);
+    row.parse(layout.head);
+  } catch (const std::runtime_error& error) {
+    return Fail(ErrorCode::kInvalidArgument, error.what());
+  }
+  for (size_t i = 0; i < row.size(); ++i) names.emplace_back(row[i]);
+  return names;
+}
+
+size_t RequiredCsvFields(const std::vector<std::string>& names) {
+  size_t count = names.size();
+  while (count > 0 && names[count - 1].empty()) --count;
+  return count;
+}
+
+Result<std::unique_ptr<TextColumns>> TextColumns::ForCsv(const Column& declared,
+                                                         const CsvLayout& layout,
+                                                         std::string_view path) {
+  auto columns = std::make_unique<CsvColumns>(declared);
+  MR_RETURN_IF_ERROR(columns->Open(layout, path));
+  return columns;
+}
+
+}  // namespace mr::table

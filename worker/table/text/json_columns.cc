@@ -1,0 +1,232 @@
+// Reads JSON lines along a tree that is made once from the declared columns. Objects and arrays
+// that no column needs are never entered.
+#include <algorithm>
+#include <mr/json_document.hpp>
+#include <mr/name_cache.hpp>
+#include <utility>
+
+#include "common/base/strings.h"
+#include "worker/table/column_builder.h"
+#include "worker/table/text/text_columns.h"
+#include "worker/table/text/text_values.h"
+
+namespace mr::table {
+namespace {
+
+using mr::detail::JsonDocument;
+
+enum class JsonForm : uint8_t { kNull, kBool, kNumber, kString, kArray, kObject };
+
+JsonForm FormOfJson(char first) {
+  static constexpr auto kForms = [] {
+    std::array<JsonForm, 256> forms{};
+    forms.fill(JsonForm::kNumber);
+    forms['n'] = JsonForm::kNull;
+    forms['t'] = forms['f'] = JsonForm::kBool;
+    forms['"'] = JsonForm::kString;
+    forms['['] = JsonForm::kArray;
+    forms['{'] = JsonForm::kObject;
+    return forms;
+  }();
+  return kForms[static_cast<unsigned char>(first)];
+}
+
+JsonForm JsonFormFor(const Column& column) {
+  switch (column.kind) {
+    case Kind::kBool:
+      return JsonForm::kBool;
+    case Kind::kInt:
+    case Kind::kUint:
+    case Kind::kFloat:
+    case Kind::kDecimal:
+      return JsonForm::kNumber;
+    case Kind::kList:
+      return JsonForm::kArray;
+    case Kind::kMap:
+      return column.children[0].children[0].kind == Kind::kText ? JsonForm::kObject
+                                                                : JsonForm::kArray;
+    case Kind::kStruct:
+      return JsonForm::kObject;
+    default:
+      return JsonForm::kString;
+  }
+}
+
+template <ValueAppender kAppend>
+struct JsonAppenderWith {
+  static constexpr ValueAppender kResult = kAppend;
+};
+
+// A declared column, or a part of one.
+struct JsonTarget {
+  // Up to this many members, a search for each is faster than hashing the names of the object.
+  static constexpr size_t kSearchedMembersMax = 6;
+  static constexpr size_t kHashedNameBytesMax = 256;
+
+  JsonTarget(const Column& declared, ColumnBuilder& builder, std::string full_name)
+      : column(&declared), out(&builder), form(JsonFormFor(declared)), path(std::move(full_name)) {
+    for (size_t i = 0; i < declared.children.size(); ++i)
+      children.emplace_back(declared.children[i], builder.child(i), ChildPath(declared, path, i));
+    if (children.empty() && declared.kind != Kind::kStruct)
+      append = ForValueAppender<JsonAppenderWith>(declared);
+    const auto is_long = [](const Column& child) {
+      return child.name.size() > kHashedNameBytesMax;
+    };
+    if (children.size() <= kSearchedMembersMax || std::ranges::any_of(declared.children, is_long))
+      return;
+    names = std::make_unique<mr::detail::NameCache>();
+    names->Reset(children.size());
+    for (size_t i = 0; i < children.size(); ++i) names->Add(declared.children[i].name, i);
+  }
+
+  const Column* column;
+  ColumnBuilder* out;
+  JsonForm form;
+  ValueAppender append = nullptr;  // null for nested columns
+  size_t entry = 0;                // in the current object, if the parent has `names`
+  std::vector<JsonTarget> children;
+  std::unique_ptr<mr::detail::NameCache> names;  // of the children, if there are many
+  std::string path;
+};
+
+class JsonColumns final : public TextColumns {
+ public:
+  explicit JsonColumns(const Column& declared)
+      : table_(declared), builder_(declared), root_(table_, builder_, "") {}
+
+  const ArrowArray& Parse(std::span<const mr_bytes> lines, std::vector<BadRow>& bad) override {
+    bad.clear();
+    builder_.Clear();
+    for (size_t row = 0; row < lines.size(); ++row) {
+      if (ReadRow(mr::detail::ToView(lines[row]))) [[likely]]
+        continue;
+      bad.push_back({static_cast<uint32_t>(row), std::move(why_)});
+      builder_.Truncate(static_cast<int64_t>(row));
+      for (const JsonTarget& member : root_.children) member.out->AppendNull();
+      builder_.EndStruct();
+    }
+    return builder_.View();
+  }
+
+ private:
+  // These functions return false with why_ set, and may then leave an unfinished value.
+  bool ReadRow(std::string_view line) {
+    try {
+      document_.Parse(line);
+      return ReadStruct(root_, document_.root());
+    } catch (const mr::BadRecord& error) {
+      why_ = error.what();
+      return false;
+    }
+  }
+
+  // `object` is a copy, because entering a member may move the original.
+  bool ReadStruct(JsonTarget& target, JsonDocument::Children object) {
+    if (target.names != nullptr) FindMembers(target, object);
+    for (JsonTarget& member : target.children) {
+      const size_t entry =
+          target.names != nullptr ? member.entry : document_.Find(object, member.column->name);
+      if (!(entry == JsonDocument::kNone ? ReadNull(member) : ReadValue(member, entry)))
+        return false;
+    }
+    target.out->EndStruct();
+    return true;
+  }
+
+  // Of several members with one name, the last one counts, as in JsonDocument::Find().
+  void FindMembers(JsonTarget& target, const JsonDocument::Children& object) {
+    for (JsonTarget& member : target.children) member.entry = JsonDocument::kNone;
+    for (size_t entry = object.first; entry < object.first + object.count; ++entry) {
+      const size_t member = target.names->Find(document_[entry].name);
+      if (member != mr::detail::NameCache::kUnknown) target.children[member].entry = entry;
+    }
+  }
+
+  [[gnu::always_inline]] bool ReadValue(JsonTarget& target, size_t entry) {
+    if (FormOfJson(document_[entry].raw[0]) != target.form) return ReadOtherForm(target, entry);
+    if (target.append == nullptr) return ReadNested(target, entry);
+    return target.append(*target.column, document_.Text(entry), *target.out) ||
+           ReadRefusedValue(target, entry);
+  }
+
+  [[gnu::noinline]] bool ReadNested(JsonTarget& target, size_t entry) {
+    const JsonDocument::Children items = document_.ChildrenOf(entry);
+    if (target.column->kind == Kind::kStruct) return ReadStruct(target, items);
+    JsonTarget& item = target.children[0];
+    const bool is_list = target.column->kind == Kind::kList;
+    for (size_t i = items.first; i < items.first + items.count; ++i) {
+      if (!(is_list ? ReadValue(item, i) : ReadMapEntry(target, i))) return false;
+    }
+    target.out->EndList();
+    return true;
+  }
+
+  bool ReadMapEntry(JsonTarget& map, size_t entry) {
+    JsonTarget& pair = map.children[0];
+    size_t value = entry;
+    if (map.form == JsonForm::kObject) {
+      pair.children[0].out->AppendBytes(document_[entry].name);
+    } else {
+      const std::string_view raw = document_[entry].raw;
+      if (raw[0] != '[' || document_.ChildrenOf(entry).count != 2)
+        return Refuse(map, StrCat(mr::detail::Quote(raw), " is not a pair [key, value]"));
+      const size_t key = document_.ChildrenOf(entry).first;
+      if (!ReadValue(pair.children[0], key)) return false;
+      value = key + 1;
+    }
+    if (!ReadValue(pair.children[1], value)) return false;
+    pair.out->EndStruct();
+    return true;
+  }
+
+  bool ReadNull(const JsonTarget& target) {
+    if (!target.column->nullable) return Refuse(target, "null");
+    target.out->AppendNull();
+    return true;
+  }
+
+  // NaN, which Python writes for a missing value, is null unless the column can hold it.
+  [[gnu::noinline]] bool ReadOtherForm(const JsonTarget& target, size_t entry) {
+    const std::string_view raw = document_[entry].raw;
+    if (raw[0] == 'n' || raw[0] == 'N') return ReadNull(target);
+    if (target.column->kind == Kind::kFloat && raw[0] == '"') {
+      const std::string_view word = document_.Text(entry);
+      if (word == "NaN" || word == "Infinity" || word == "-Infinity")
+        return target.append(*target.column, word, *target.out);
+    }
+    static constexpr std::string_view kNames[] = {"null",     "true or false", "a number",
+                                                  "a string", "an array",      "an object"};
+    const JsonForm form = FormOfJson(raw[0]);
+    const bool wants_pairs = target.column->kind == Kind::kMap && target.form == JsonForm::kArray;
+    return Refuse(
+        target,
+        StrCat(Printable(raw, 80), " is ",
+               form == JsonForm::kBool ? "a bool" : kNames[static_cast<size_t>(form)], ", but ",
+               TypeText(*target.column), " needs ", kNames[static_cast<size_t>(target.form)],
+               wants_pairs ? " of pairs [key, value]" : ""));
+  }
+
+  [[gnu::noinline]] bool ReadRefusedValue(const JsonTarget& target, size_t entry) {
+    if (document_[entry].raw[0] == 'N') return ReadNull(target);
+    return Refuse(target, WhyNotAValue(*target.column, document_.Text(entry)));
+  }
+
+  [[gnu::noinline, gnu::cold]] bool Refuse(const JsonTarget& target, std::string_view why) {
+    why_ = StrCat("column ", target.path, ": ", why);
+    return false;
+  }
+
+  const Column table_;
+  ColumnBuilder builder_;
+  JsonTarget root_;
+  JsonDocument document_;
+  std::string why_;
+};
+
+}  // namespace
+
+std::unique_ptr<TextColumns> TextColumns::ForJson(const Column& declared) {
+  return std::make_unique<JsonColumns>(declared);
+}
+
+}  // namespace mr::table
