@@ -15,6 +15,8 @@ constexpr std::string_view kDecompress =
 constexpr std::string_view kUnpack = "Unpack it and use the files in it";
 constexpr std::string_view kConvertToLines =
     "Convert it to text first, for instance to CSV or JSON lines";
+constexpr std::string_view kReadColumns =
+    "Choose a text column with --columns NAME, or declare the job's columns with mr::Rows";
 constexpr std::string_view kHadoopText = "Convert it to text first: hadoop fs -text OLD >NEW";
 constexpr std::string_view kSaveAsCsv = "Save it as CSV";
 constexpr std::string_view kUtf16Remedy = "Convert it: iconv -f UTF-16 -t UTF-8 OLD >NEW";
@@ -252,6 +254,16 @@ size_t BgzfBlockBytes(std::string_view head) {
 
 bool NeedsTail(std::string_view head) { return HasAt(head, 0, "PAR1") || HasAt(head, 0, "ORC"); }
 
+bool BeginsAsParquet(std::string_view head) {
+  return HasAt(head, 0, "PAR1") || HasAt(head, 0, "PARE");
+}
+
+bool HasParquetSuffix(std::string_view path) {
+  constexpr std::string_view kSuffix = ".parquet";
+  return path.size() >= kSuffix.size() &&
+         Lowercase(path.substr(path.size() - kSuffix.size())) == kSuffix;
+}
+
 Content JudgeContent(std::string_view head, std::string_view tail) {
   if (IsBzip2(head)) return {ContentKind::kBzip2, "bzip2", {}};
   if (BgzfBlockBytes(head) > 0) return {ContentKind::kBgzf, "bgzf", {}};
@@ -293,7 +305,7 @@ Result<ContentKind> CheckReadable(std::string_view path, std::string_view head,
   if (found.kind == ContentKind::kOther) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat(path, " looks like ", found.name, ", which cannot be read as lines. ",
-                       found.remedy, kInsist));
+                       found.name == "Parquet" ? kReadColumns : found.remedy, kInsist));
   }
   // Text may be named like a format that is not read anyway: the log of example.com.br.
   const bool must_match =

@@ -54,6 +54,11 @@ inline constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
 Result<ContentKind> CheckReadable(std::string_view path, std::string_view head,
                                   std::string_view tail = {});
 
+// Whether a table that begins with `head` is in Parquet, perhaps truncated or encrypted.
+bool BeginsAsParquet(std::string_view head);
+// Whether the name ends in .parquet, in any case.
+bool HasParquetSuffix(std::string_view path);
+
 // Signs that a file of no known format is not the text that a job takes it for.
 enum class TextFlaw : uint8_t { kNone, kBinary, kOnlyCr, kNoRecord };
 inline constexpr size_t kTextFlawBytes = 64u << 10;  // the number that FindTextFlaw looks at

@@ -6,6 +6,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/file_cuts.h"
+#include "common/wire/tables.h"
 
 namespace mr {
 namespace {
@@ -104,6 +105,18 @@ Status CheckDelimiter(std::string_view delimiter) {
   return {};
 }
 
+bool CanBeCutAs(InputFormat format, const wire::JobConfig& config, wire::Compression compression,
+                bool has_data_begin) {
+  if (config.per_file || !IsCuttable(compression, format)) return false;
+  const Cuts cuts = FormatRow(format).cuts;
+  if (cuts == Cuts::kGuessed) return config.split_csv && MaySplitCsv(config);
+  // Only the task that reads the header would know where the data begins. But the first line of a
+  // compressed file belongs to the first split, however small that is.
+  const bool is_one_line = config.skip_header == 1 && compression != wire::Compression::kNone;
+  if (config.skip_header > 0 && !has_data_begin && !is_one_line) return false;
+  return cuts == Cuts::kByCount ? config.splits_per_file > 1 : cuts != Cuts::kNever;
+}
+
 }  // namespace
 
 const InputFormatRow& FormatRow(InputFormat format) {
@@ -189,22 +202,23 @@ bool IsCuttable(wire::Compression compression, InputFormat format) {
          (wire::HasBlocks(compression) && FormatRow(format).cuts == Cuts::kCompressed);
 }
 
+InputFormat FormatOfFile(const wire::JobConfig& config, std::string_view path) {
+  return wire::IsCsvTable(config, path) ? InputFormat::kCsv : config.input_format;
+}
+
 // Each task confirms the first row of the next one. So none may be given up, and their numbers must
 // follow the file, which those of Hadoop do not.
 bool MaySplitCsv(const wire::JobConfig& config) {
-  return config.input_format == InputFormat::kCsv && config.max_failed_permille == 0 &&
-         !config.task_per_split && config.split_lines == 0;
+  return (config.input_format == InputFormat::kCsv || wire::ReadsTables(config)) &&
+         config.max_failed_permille == 0 && !config.task_per_split && config.split_lines == 0;
 }
 
 bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin) {
-  if (!IsCuttable(compression, config.input_format)) return false;
-  const Cuts cuts = FormatRow(config.input_format).cuts;
-  if (cuts == Cuts::kGuessed) return config.split_csv && MaySplitCsv(config);
-  // Only the task that reads the header would know where the data begins. But the first line of a
-  // compressed file belongs to the first split, however small that is.
-  const bool is_one_line = config.skip_header == 1 && compression != wire::Compression::kNone;
-  if (config.skip_header > 0 && !has_data_begin && !is_one_line) return false;
-  return cuts == Cuts::kByCount ? config.splits_per_file > 1 : cuts != Cuts::kNever;
+  return CanBeCutAs(config.input_format, config, compression, has_data_begin);
+}
+
+bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file) {
+  return CanBeCutAs(FormatOfFile(config, file.path), config, file.compression, file.data_begin > 0);
 }
 
 }  // namespace mr

@@ -42,8 +42,8 @@ struct InputFormatRow {
 const InputFormatRow& FormatRow(wire::InputFormat format);
 
 // Sets input_format, record_bytes and delimiter from "lines", "blocks", "csv", "stanzas",
-// "delimited:SEP", "whole", "fixed:N" or "file". SEP may contain \0 \t \n \r \\ and \xHH. Errors:
-// kInvalidArgument.
+// "delimited:SEP", "whole", "fixed:N", "file" or "rows". SEP may contain \0 \t \n \r \\ and \xHH.
+// Errors: kInvalidArgument.
 Status ParseInputFormat(std::string_view text, wire::JobConfig& config);
 // The reverse. Empty if this version does not know the format.
 std::string InputFormatText(const wire::JobConfig& config);
@@ -69,14 +69,16 @@ inline constexpr uint64_t kHeaderBytesMax = 1u << 20;
 // Whether this compression lets several splits share a file of this format.
 bool IsCuttable(wire::Compression compression, wire::InputFormat format);
 
-// Whether the job reads CSV, and its options allow JobConfig::split_csv.
+// kCsv for a table in CSV; otherwise the job's format.
+wire::InputFormat FormatOfFile(const wire::JobConfig& config, std::string_view path);
+
+// Whether the job reads CSV or tables, and its options allow JobConfig::split_csv.
 bool MaySplitCsv(const wire::JobConfig& config);
 
 // Whether several tasks may each read a part of the file. `has_data_begin`: the end of its header
 // is known.
 bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin);
-inline bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file) {
-  return CanBeCut(config, file.compression, file.data_begin > 0);
-}
+// The same for a file that may be a table in CSV, which only its name tells.
+bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file);
 
 }  // namespace mr

@@ -33,6 +33,8 @@ std::vector<std::string> ValuesToGive(const JobOption& row, const wire::JobConfi
     return names;
   }
   std::vector<std::string> values = TextsOf(row, config);
+  if (name == "compress-output" && !HasDefaultCompression(config)) return values;
+  if (name == "compress-output") return {};  // its default depends on the format
   // Left out, these two do not mean the default of the configuration.
   const bool chosen = name == "reducers" || name == "input-format";
   return !chosen && values == TextsOf(row, {}) ? std::vector<std::string>() : values;

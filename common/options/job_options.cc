@@ -31,7 +31,7 @@ constexpr Range Milliseconds(uint64_t min) {
 // Words, indexed by the enum's value.
 constexpr std::string_view kCompressions[] = {"none",  "gzip", "zstd", "lz4",     "auto",
                                               "bzip2", "xz",   "bgzf", "deflate", "snappy"};
-constexpr std::string_view kOutputFormats[] = {"", "tsv", "jsonl"};
+constexpr std::string_view kOutputFormats[] = {"", "tsv", "jsonl", "parquet"};
 constexpr std::string_view kWorkdirs[] = {"", "private", "shared"};
 constexpr std::string_view kSandboxes[] = {"", "basic", "full"};
 constexpr std::string_view kOnFailure[] = {"fail", "pause"};
@@ -77,9 +77,14 @@ constexpr JobOption kJobOptions[] = {
     // Sets several fields: see ParseInputFormat().
     {{"input-format", 0, kValue, "FORMAT",
       "how to divide input files into records: lines, blocks, csv, stanzas, delimited:SEP, whole, "
-      "fixed:N or file (default: the plugin's)",
-      "", "lines|blocks|csv|stanzas|whole|file"},
+      "fixed:N, file or rows. With csv, tables are CSV whatever their names (default: the "
+      "plugin's)",
+      "", "lines|blocks|csv|stanzas|whole|file|rows"},
      {.json = "input_format", .first_stage_only = true}},
+    {{"columns", 0, kValue, "NAME",
+      "for a job that reads lines: take each value of this text column as a record, from Parquet, "
+      "JSON lines or CSV"},
+     {.field = &JobConfig::column, .json = "columns", .first_stage_only = true}},
     {{"skip-header", 0, kValue, "N", "skip this many records at the beginning of each file", "0",
       "", Count(0, kMaxHeaderRecords)},
      {.field = &JobConfig::skip_header, .json = "skip_header", .first_stage_only = true}},
@@ -106,12 +111,16 @@ constexpr JobOption kJobOptions[] = {
      {.first_stage_only = true}},
     // Does not change what maps write for reduces.
     {{"output-format", 0, kValue, "FORMAT",
-      "how to write output records: tsv or jsonl (default: tsv, or raw if the plugin writes bytes)",
-      "", "tsv|jsonl|raw"},
+      "how to write output records: tsv, jsonl, or parquet for rows (default: tsv, parquet if the "
+      "plugin writes rows, raw if it writes bytes)",
+      "", "tsv|jsonl|parquet|raw"},
      {.field = &JobConfig::output_format,
       .json = "output_format",
       .words = kOutputFormats,
       .maps = false}},
+    {{"row-group-size", 0, kValue, "SIZE", "size of a row group of Parquet output, uncompressed",
+      "64Mi", "", Bytes(1)},
+     {.field = &JobConfig::row_group_bytes, .json = "row_group_bytes", .maps = false}},
     // --resume compares the splits themselves, not the options that shaped them.
     {{"split-size", 0, kValue, "SIZE",
       "how much input each map task reads; auto gives each slot three tasks of 1Mi to 64Mi", "auto",
@@ -139,6 +148,9 @@ constexpr JobOption kJobOptions[] = {
       .json = "task_per_split",
       .maps = false,
       .first_stage_only = true}},
+    {{"per-file", 0, kFlag, "",
+      "for a job without reduce tasks: one task and one part for each input file"},
+     {.field = &JobConfig::per_file, .json = "per_file", .maps = false, .first_stage_only = true}},
     {{"max-splits", 0, kValue, "N", "maximum number of map tasks; splits grow to fit", "100000", "",
       Count(1, kMaxMapTasks)},
      {.field = &JobConfig::max_splits, .json = "max_splits", .maps = false}},
@@ -157,9 +169,11 @@ constexpr JobOption kJobOptions[] = {
       "else lz4)",
       "auto", "auto|lz4|zstd|none"},
      {.field = &JobConfig::shuffle_codec, .json = "shuffle_codec", .words = kCompressions}},
+    // For Parquet, it sets page_compression instead: see OutputCodecText().
     {{"compress-output", 0, kValue, "CODEC",
-      "how to compress the output files: none, gzip, bgzf (gzip that can be split) or zstd", "none",
-      "none|gzip|bgzf|zstd"},
+      "how to compress the output files: none, gzip, bgzf (gzip that can be split) or zstd; the "
+      "pages of Parquet: none, gzip, zstd or snappy (default: none, and zstd for Parquet)",
+      "", "none|gzip|bgzf|zstd|snappy"},
      {.field = &JobConfig::output_compression,
       .json = "output_compression",
       .words = kCompressions,
@@ -300,6 +314,20 @@ void ResetField(const JobOption& row, JobConfig& config) {
       row.job.field);
 }
 
+// The value of --compress-output that gives the job's codecs for text and for pages. A job that
+// keeps rows may write both, and no value means their two defaults.
+std::string_view OutputCodecText(const JobConfig& config) {
+  const bool is_default = HasDefaultCompression(config);
+  const bool may_keep_rows = config.per_file && config.input_format == wire::InputFormat::kRows &&
+                             config.output_format == wire::OutputFormat::kPlugins;
+  if (is_default && may_keep_rows) return "";
+  const bool is_for_pages = config.output_format == wire::OutputFormat::kParquet ||
+                            (!is_default && config.output_compression == wire::Compression::kNone);
+  const auto codec =
+      static_cast<size_t>(is_for_pages ? config.page_compression : config.output_compression);
+  return codec < std::size(kCompressions) ? kCompressions[codec] : "";
+}
+
 }  // namespace
 
 std::span<const JobOption> JobOptions() { return kJobOptions; }
@@ -359,7 +387,9 @@ std::vector<std::string> TextsOf(const JobOption& row, const JobConfig& config) 
     for (const auto& [name, value] : config.**pairs) texts.push_back(StrCat(name, "=", value));
     return texts;
   }
-  if (row.option.name == "input-format") return one_unless_empty(InputFormatText(config));
+  if (row.option.name == "input-format")
+    return one_unless_empty(config.all_csv ? "csv" : InputFormatText(config));
+  if (row.option.name == "compress-output") return one_unless_empty(OutputCodecText(config));
   const std::optional<uint64_t> number = NumberOf(row, config);
   if (!number) return {};
   if (row.option.kind == kFlag) return one_unless_empty(*number > 0 ? "true" : "");
@@ -369,7 +399,17 @@ std::vector<std::string> TextsOf(const JobOption& row, const JobConfig& config) 
   return one_unless_empty(range.Contains(*number) ? FormatNumber(range.unit, *number) : "");
 }
 
+bool HasDefaultCompression(const JobConfig& config) {
+  return config.output_compression == Defaults().output_compression &&
+         config.page_compression == Defaults().page_compression;
+}
+
 Status CheckJobOptions(const JobConfig& config) {
+  if (config.output_compression == wire::Compression::kSnappy) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "--compress-output snappy is only for the pages of Parquet; for text, use gzip, "
+                "bgzf or zstd");
+  }
   for (const JobOption& row : kJobOptions) {
     const std::optional<uint64_t> number = NumberOf(row, config);
     // The default may lie outside the range: it means that the option was not given.
@@ -390,6 +430,9 @@ JobConfig OnlyWhatMapsSee(JobConfig config) {
   for (const JobOption& row : kJobOptions) {
     if (!row.job.maps) ResetField(row, config);
   }
+  // These follow from --compress-output and --output-format.
+  config.page_compression = Defaults().page_compression;
+  config.needs_parquet = Defaults().needs_parquet;
   return config;
 }
 
@@ -401,6 +444,7 @@ JobConfig WithoutFirstStageOptions(JobConfig config) {
   config.input_format = Defaults().input_format;
   config.record_bytes = Defaults().record_bytes;
   config.delimiter = Defaults().delimiter;
+  config.all_csv = Defaults().all_csv;
   config.resume_from = {};
   return config;
 }

@@ -31,9 +31,9 @@ constexpr Heading kJobHeadings[] = {
      "reporter-prefix"},
     {"Hadoop compatibility", "define as-hadoop trailing-tab no-trailing-tab split-per-file"},
     {"input",
-     "input input-list input-list0 input-format input-compression skip-header csv-separator "
-     "growing-inputs"},
-    {"output", "output-format compress-output"},
+     "input input-list input-list0 input-format columns input-compression skip-header "
+     "csv-separator growing-inputs"},
+    {"output", "output-format compress-output row-group-size per-file"},
     {"what tasks can use", "param-file file ship ship-archive env job-dir workdir seed sandbox"},
     {"naming and repeating a job", "name labels spec like resume"},
     {"chains of jobs", "then then-param then-reducers keep-stages"},
@@ -50,7 +50,7 @@ constexpr Heading kJobHeadings[] = {
 
 constexpr Heading kTestHeadings[] = {
     {"common options", "param input file expect update"},
-    {"reading the input", "skip-header csv-separator"},
+    {"reading the input", "columns input-format skip-header csv-separator"},
     {"random rounds", "rounds seed sample timeout failing-input"},
 };
 
