@@ -126,9 +126,10 @@ std::vector<Finding> JudgeMembers(const wire::ClusterResponse& cluster) {
 std::string WorkerProblem(const wire::WorkerView& worker, const std::string& own_version) {
   if (std::string why = WhyIdle(worker); !why.empty()) return why;
   if (!worker.note.empty()) return Printable(worker.note);
-  if (worker.abi_major != MR_ABI_MAJOR || worker.abi_minor < MR_ABI_MINOR)
+  // Only plugins with rows need more, and their jobs are refused with the reason.
+  if (worker.abi_major != MR_ABI_MAJOR || worker.abi_minor < MR_ABI_MINOR_WITHOUT_ROWS)
     return StrCat("runs plugins of ABI ", worker.abi_major, ".", worker.abi_minor,
-                  ", but here they are built for ", MR_ABI_MAJOR, ".", MR_ABI_MINOR);
+                  ", but here they are built for ", MR_ABI_MAJOR, ".", MR_ABI_MINOR_WITHOUT_ROWS);
   if (worker.version != own_version) return StrCat("has version ", worker.version);
   return "";
 }

@@ -9,6 +9,7 @@
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/io/control_group.h"
+#include "common/io/parquet_module.h"
 #include "common/options/version.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
@@ -70,6 +71,13 @@ Finding CheckPlugins(Env& env) {
     return Failed(StrCat("mrtask cannot load ", *plugin, ": ", Trim(ran->err)),
                   "install Millrace and its plugins from the same build");
   return Ok(StrCat("mrtask loads ", *plugin));
+}
+
+Finding CheckParquetModule() {
+  const Result<std::string> module = FindParquetModule();
+  if (module) return Ok(StrCat("the module is ", *module));
+  return Warning("the module is missing: jobs cannot read or write Parquet",
+                 "install millrace-parquet; in a clone, run scripts/setup and build again");
 }
 
 // A program that some commands call. `use`: what does not work without it.
@@ -183,6 +191,7 @@ std::vector<HealthCheck> ChecksOfThisMachine(const Here& here) {
   return {
       {"programs", CheckPrograms},
       {"plugins", [&env] { return CheckPlugins(env); }},
+      {"parquet", CheckParquetModule},
       {"scratch", [&env, tmp] { return CheckScratch(env, tmp); }},
       {"socket paths", [tmp] { return CheckSocketPaths(tmp); }},
       {"memory", CheckMemory},
