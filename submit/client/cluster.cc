@@ -14,6 +14,7 @@
 #include "common/socket/endpoint.h"
 #include "common/wire/codec.h"
 #include "common/wire/request_size.h"
+#include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/request/inputs/input_pages.h"
@@ -38,6 +39,9 @@ Result<net::Security> ReadKeys(const std::string& path) {
 std::string_view PartOfProtocol1(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   if (config.task_per_split || config.split_lines > 0) return "Hadoop's way of splitting inputs";
+  if (wire::ReadsTables(config)) return "reading tables";
+  if (config.output_format == wire::OutputFormat::kParquet) return "output in Parquet";
+  if (config.per_file) return "--per-file";
   if (!config.csv_separator.empty()) return "--csv-separator";
   for (const wire::S3Settings& s3 : config.stores.s3) {
     if (s3.anonymous || s3.requester_pays || !s3.encryption.empty() || !s3.kms_key.empty())

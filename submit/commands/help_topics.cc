@@ -80,7 +80,8 @@ constexpr const char* kFormatsText =
     "                 (\\0 \\t \\n \\r \\\\ \\xHH; up to 16 bytes)\n"
     "  whole          one record per file\n"
     "  fixed:N        records of N bytes\n"
-    "  file           no records: the job reads the file itself\n\n"
+    "  file           no records: the job reads the file itself\n"
+    "  rows           typed rows of Parquet, JSON lines or CSV: see mrsubmit help tables\n\n"
     "--skip-header 1 leaves out the first record of each file.\n"
     "--csv-separator ';' (or tab) sets the separator of CSV; without it, , ; | and tab are "
     "detected.\n"
@@ -92,7 +93,7 @@ constexpr const char* kFormatsText =
     "bgzip\n"
     "wrote are split like plain text: bgzip FILE makes a .gz that every gzip reads.\n"
     "Hadoop's .deflate and .snappy files are read, too.\n"
-    "Other compressed files, archives, Parquet, UTF-16 … are refused; --input-compression none "
+    "Other compressed files, archives, Avro, UTF-16 … are refused; --input-compression none "
     "reads them\n"
     "as they are. For whole and fixed:N, the file name decides: .gz, .bz2, … For "
     "file, nothing is\n"
@@ -104,6 +105,27 @@ constexpr const char* kFormatsText =
     "gzip|bgzf|zstd\n"
     "adds .gz or .zst; with bgzf, the next job can split the files.\n"
     "`mrsubmit cat OUTPUT` prints all parts in order, decompressed.\n";
+
+constexpr const char* kTablesText =
+    R"(tables: Parquet, JSON lines and CSV
+
+  mrsubmit describe sales.parquet                   rows, columns, and a struct to paste
+  mrsubmit run traffic.so logs/ old/*.jsonl.gz -o out    a job with mr::Rows finds its columns
+  mrsubmit run wordcount docs/ --columns text -o words   any job that reads lines; stream too
+  mrsubmit cat out --columns host --limit 5         prints rows as JSON lines
+
+The content tells Parquet from JSON lines, and one job may mix them. A file is CSV with a header row
+if its name ends in .csv or .tsv, or with --input-format csv. --csv-separator and --skip-header
+apply to text files. --columns leaves out nulls, and counts them in mr.null_values.
+
+  --output-format parquet|jsonl     for a job that writes rows; the default is parquet
+  --compress-output CODEC           of the pages: zstd (the default), snappy, gzip or none
+  --row-group-size 64Mi             before compression
+  --per-file                        without reduce tasks: one task and one part for each file
+
+An mr::Filter writes each row in the format of its input, and implies --per-file.
+In a chain, a stage that writes rows passes on JSON lines if the next stage reads text.
+)";
 
 constexpr const char* kJsonText =
     R"(--json: for scripts
@@ -211,12 +233,12 @@ struct Topic {
 const std::vector<Topic>& Topics() {
   const auto fixed = [](const char* text) { return [text] { return std::string(text); }; };
   static const std::vector<Topic> topics = {
-      {"exit-codes", ExitCodesText},   {"errors", ErrorCodesText},
-      {"api", fixed(kApiText)},        {"config", fixed(kConfigText)},
-      {"findings", FindingsText},      {"formats", fixed(kFormatsText)},
-      {"json", fixed(kJsonText)},      {"keys", fixed(kKeysText)},
-      {"local", fixed(kLocalText)},    {"metrics", fixed(kMetricsText)},
-      {"signals", fixed(kSignalsText)}};
+      {"exit-codes", ExitCodesText},    {"errors", ErrorCodesText},
+      {"api", fixed(kApiText)},         {"config", fixed(kConfigText)},
+      {"findings", FindingsText},       {"formats", fixed(kFormatsText)},
+      {"json", fixed(kJsonText)},       {"keys", fixed(kKeysText)},
+      {"local", fixed(kLocalText)},     {"metrics", fixed(kMetricsText)},
+      {"signals", fixed(kSignalsText)}, {"tables", fixed(kTablesText)}};
   return topics;
 }
 

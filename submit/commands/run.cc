@@ -2,6 +2,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
+#include "common/options/job_options.h"
 #include "submit/commands/run_chain.h"
 #include "submit/commands/run_job.h"
 #include "submit/request/leftovers.h"
@@ -41,6 +42,12 @@ Status AddEarlierJob(RunSite& site) {
   const bool new_inputs =
       site.in.arguments.size() > 1 || settings.Has("inputs") || NamesInputs(settings);
   auto layer = SettingsOf(site.like->spec, ToString(job));
+  // Another format has another default codec.
+  const wire::JobConfig& config = site.like->spec.config;
+  const bool was_parquet = config.output_format == wire::OutputFormat::kParquet;
+  if (HasDefaultCompression(config) && settings.Has("output-format") &&
+      was_parquet != (settings.Get("output-format") == "parquet"))
+    layer.erase("compress-output");
   if (new_inputs)
     layer.erase("input");
   else

@@ -13,6 +13,7 @@
 #include "submit/request/chain.h"
 #include "submit/request/output_hold.h"
 #include "submit/request/shell_text.h"
+#include "submit/request/table_job.h"
 #include "submit/views/json_views.h"
 
 namespace mr::submit {
@@ -60,8 +61,33 @@ void TellStage(const RunSite& site, const RunOptions& options) {
     console.Out(line);
 }
 
-RunEnd RunStage(RunSite& site, const RunOptions& whole, uint32_t stage, JobId before, Time begin) {
-  RunOptions options = StageRunOptions(whole, stage);
+// Returns the options of all stages. Before anything runs, it checks that every stage has a plugin
+// that accepts its parameters and options, and can read what the previous one writes.
+Step<std::vector<RunOptions>> PlanStages(const RunSite& site, const RunOptions& whole) {
+  const size_t count = whole.then.size() + 1;
+  std::vector<RunOptions> stages(count);
+  std::vector<PluginJob> jobs(count);
+  for (size_t i = count; i-- > 0;) {
+    stages[i] = StageRunOptions(whole, static_cast<uint32_t>(i + 1));
+    Step<CheckedPlugin> plugin = CheckPlugin(site, stages[i]);
+    if (!plugin) return tl::unexpected(plugin.error());
+    jobs[i] = std::move(plugin->job);
+  }
+  if (const Status connected = ConnectStages(jobs, stages); !connected)
+    return StopBefore(site.in, connected.error());
+  for (size_t i = 1; i < count; ++i) {
+    const Result<wire::JobSpec> spec = BuildSpec(stages[i], jobs[i], "", "", {}, {});
+    const Status valid = spec ? CheckHasParquet(spec->config) : Status(Fail(spec.error()));
+    if (!valid)
+      return StopBefore(site.in,
+                        {valid.error().code, StrCat("stage ", i + 1, ": ", valid.error().text)});
+  }
+  return stages;
+}
+
+RunEnd RunStage(RunSite& site, const RunOptions& whole, RunOptions options, JobId before,
+                Time begin) {
+  const uint32_t stage = options.config.stage;
   const bool last = stage > whole.then.size();
   const uint64_t nonce = site.hold != nullptr && last ? site.hold->nonce() : RandomSeed();
   if (const Status taken = HoldOutputOf(site, whole, options, nonce, before); !taken)
@@ -132,14 +158,11 @@ int RunChain(RunSite& site, const RunOptions& whole) {
   const auto stages = static_cast<uint32_t>(whole.then.size() + 1);
   const Time begin = std::chrono::steady_clock::now();
   const bool makes_output = !site.in.env.Exists(whole.config.output_dir);
-  // Before anything runs, check that every stage has a plugin that accepts its parameters.
-  for (uint32_t stage = stages; stage > 1; --stage) {
-    const auto plugin = CheckPlugin(site, StageRunOptions(whole, stage));
-    if (!plugin) return plugin.error();
-  }
+  const Step<std::vector<RunOptions>> planned = PlanStages(site, whole);
+  if (!planned) return planned.error();
   JobId before;
   for (uint32_t stage = 1; stage <= stages; ++stage) {
-    const RunEnd end = RunStage(site, whole, stage, before, begin);
+    const RunEnd end = RunStage(site, whole, (*planned)[stage - 1], before, begin);
     before = end.job;
     if (whole.dry_run && end.exit_code == kExitDone) {
       site.in.console.Note(

@@ -17,6 +17,7 @@
 #include "common/options/job_command.h"
 #include "common/output/place_mark.h"
 #include "common/store/hdfs_blocks.h"
+#include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
@@ -25,6 +26,7 @@
 #include "submit/request/inputs/input_receipts.h"
 #include "submit/request/output_factor.h"
 #include "submit/request/sampling.h"
+#include "submit/request/table_job.h"
 #include "submit/views/json_views.h"
 #include "submit/views/output_reader.h"
 #include "submit/watch/job_watch.h"
@@ -231,12 +233,19 @@ Step<ReadyJob> BuildJob(RunSite& site, const RunOptions& options, CheckedPlugin 
       config.stage > 1 ? InputCompression(wire::Compression::kNone) : options.input_compression;
   std::string looks_like;
   std::vector<std::string> warnings;
-  if (const Status read = JudgeInputs(env, compression, *spec, &looks_like, &warnings); !read)
-    return StopBefore(site.in, read.error(), looks_like);
+  if (const Status read = JudgeInputs(env, compression, *spec, &looks_like, &warnings); !read) {
+    const bool is_parquet = looks_like == "Parquet" && !wire::ReadsTables(config);
+    return StopBefore(site.in, is_parquet ? WithTextColumns(*spec, read.error()) : read.error(),
+                      looks_like);
+  }
+  const Result<TableCheck> tables = CheckTableJob(options, plugin.job, *spec);
+  if (!tables) return StopBefore(site.in, tables.error());
   WarnOfInputs(site.in.console, warnings);
+  WarnOfInputs(site.in.console, tables->warnings);
   // The split size has decided which files to inspect. Their compression decides the reduces.
-  Sizing sizing = SizeJob(options, plugin.job, target->size,
-                          FindOutputFactor(site, options, config, stage_input), *spec);
+  Sizing sizing =
+      SizeJob(options, plugin.job, target->size,
+              FindOutputFactor(site, options, config, stage_input), *spec, tables->parquet_bytes);
   if (const Status marked = MarkInputs(env, *spec); !marked)
     return StopBefore(site.in, marked.error());
   // --like copies a split size, also from a job that did not split its CSV files.
@@ -424,11 +433,10 @@ Result<WatchOptions> MakeWatchOptions(const RunSite& site, const RunOptions& opt
 int PrintOutput(const RunSite& site, const std::string& output_dir) {
   const Result<std::vector<std::string>> parts = OutputParts(site.in.env, output_dir, std::nullopt);
   if (!parts) return StopWith(site.in, parts.error());
-  for (const std::string& path : *parts) {
-    const Status read = ReadOutputFile(
-        site.in.env, path, [&](std::string_view bytes) { return site.in.console.OutBytes(bytes); });
-    if (!read) return StopWith(site.in, read.error());
-  }
+  const Status read = ReadOutput(site.in.env, *parts, {}, [&](std::string_view bytes) {
+    return site.in.console.OutBytes(bytes);
+  });
+  if (!read) return StopWith(site.in, read.error());
   if (const std::vector<std::string> names = NamedOutputs(site.in.env, output_dir); !names.empty())
     site.in.console.Warn(StrCat("-o - drops named outputs (", NameSome(names), "); use -o DIR"));
   return kExitDone;

@@ -21,6 +21,8 @@ inline constexpr std::string_view kCodeParameterValue = ExplainedCode("MR0305");
 inline constexpr std::string_view kCodeNoMatch = ExplainedCode("MR0311");
 inline constexpr std::string_view kCodeSideFile = ExplainedCode("MR0312");
 inline constexpr std::string_view kCodeInputContent = ExplainedCode("MR0313");
+inline constexpr std::string_view kCodeTable = ExplainedCode("MR0314");
+inline constexpr std::string_view kCodeNoParquet = ExplainedCode("MR0315");
 inline constexpr std::string_view kCodeUnreachable = ExplainedCode("MR0401");
 
 using wire::CodeOf;  // of a FailureCause

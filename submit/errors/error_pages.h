@@ -93,12 +93,33 @@ inline constexpr ErrorCodeRow kErrorCodeRows[] = {
     {"MR0313", "An input has a format that Millrace does not read.",
      R"(mrsubmit checks what the inputs contain, so that no job reads binary data as lines of text.
 
-  input data.tsv looks like Parquet, which cannot be read as lines
+  input data.tsv looks like Avro, which cannot be read as lines
 
 - gzip, bgzf, zstd, bzip2, xz, lz4 and Hadoop's .deflate and .snappy are decompressed while
   reading. Unpack other files first.
+- A job that reads lines can read a text column of Parquet files: --columns NAME
 - If the guess is wrong, --input-compression none reads the file as it is.
 - For binary records, choose --input-format whole or fixed:N. See mrsubmit help formats
+)"},
+    {"MR0314", "A table does not have the job's columns, or is damaged.",
+     R"(mrsubmit compares the columns that a job reads with its first 300 inputs, and in a chain with
+those that the previous stage writes. Tasks check the other files.
+
+  a.parquet has no column 'hots'; it has host, bytes, user
+
+- mrsubmit describe FILE lists the columns and their types, and prints a struct to paste.
+- Names must match exactly. Declare a column as std::optional if some files lack it.
+- Integers of any width match, and integers and float match double. Other types must be equal.
+- A truncated Parquet file has lost the index at its end. Copy or write it again.
+)"},
+    {"MR0315", "The job reads or writes Parquet, but the module for it is not installed.",
+     R"(Parquet is read and written by a module that contains Apache Arrow. Other jobs do not load it.
+
+  Parquet needs the module /usr/lib/millrace/parquet/parquet.so, which is missing.
+
+- Install the package millrace-parquet here and on the workers. In a clone of the sources, run
+  scripts/setup and build again. mrsubmit doctor says whether the module is there.
+- Rows in JSON lines and CSV need no module: --output-format jsonl
 )"},
 
     // ---- MR04xx: the cluster
@@ -184,6 +205,8 @@ to --max-attempts times, before the job fails.
 
   mr::BadRecord: 3 fields instead of 5
 
+- In a table, a row is bad if a value does not fit its declared type. Declare a column that has
+  nulls as std::optional.
 - Correct the input, and run the job again.
 - --skip-bad-records N skips up to N such records in each task. The job's output then has
   them in _bad/.
@@ -215,6 +238,7 @@ to --max-attempts times, before the job fails.
 - If only some workers fail, the directory is not the same there:
   mrsubmit doctor --paths DIR
 - Check compressed files with gzip -t, zstd -t, bzip2 -t, xz -t or lz4 -t.
+- mrsubmit describe FILE shows whether a table has the columns that the job reads.
 )"},
     {"MR1011", "A parameter or an option does not fit the job.",
      R"(The value could not be used when the task began. A retry would not help.

@@ -1,10 +1,14 @@
 #include "submit/request/chain.h"
 
+#include <algorithm>
 #include <charconv>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/options/job_options.h"
+#include "submit/errors/error_codes.h"
+#include "submit/request/table_job.h"
 
 namespace mr::submit {
 namespace {
@@ -97,9 +101,47 @@ RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage) {
     // The next stage reads this output at once, and compressed files cannot be split.
     config.output_dir = StageDirectory(whole.config.output_dir, stage);
     config.output_compression = wire::Compression::kNone;
+    options.compression_given = false;
     options.output = whole.output == "-" ? config.output_dir : StageDirectory(whole.output, stage);
   }
   return options;
+}
+
+Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stages) {
+  CHECK_EQ(jobs.size(), stages.size());
+  // A filter passes on the format and the columns that it gets. So what counts for a stage is the
+  // nearest one before it, and the nearest one after it, that is no filter.
+  std::optional<size_t> writer;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const PluginJob& job = jobs[i];
+    RunOptions& options = stages[i];
+    if (writer) {
+      const std::string why = WhyColumnsDiffer(jobs[*writer].output_columns, job.input_columns);
+      if (!why.empty()) {
+        return Refuse(kCodeTable, ErrorCode::kInvalidArgument,
+                      StrCat("stage ", i + 1, " (", job.name, ") cannot read the output of stage ",
+                             *writer + 1, " (", jobs[*writer].name, "), which ", why));
+      }
+    } else if (ReadsRows(job)) {
+      options.config.csv_separator = stages.front().config.csv_separator;
+    }
+    const std::span<const PluginJob> later = jobs.subspan(i + 1);
+    const auto reader = std::ranges::find(later, false, &PluginJob::keeps_rows);
+    options.next_stage_reads_text = reader != later.end() && ReadsText(*reader);
+    // --output-format is for the result. Other stages follow it as far as they can.
+    std::string& format = options.output_format;
+    if (job.keeps_rows) {
+      if (!later.empty() || writer) format.clear();
+      continue;
+    }
+    writer = i;
+    if (reader == later.end()) continue;
+    if (WritesRows(job))
+      format = options.next_stage_reads_text || format == "jsonl" ? "jsonl" : "";
+    else if (format == "parquet")
+      format.clear();
+  }
+  return {};
 }
 
 }  // namespace mr::submit

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -24,5 +25,10 @@ std::string StageDirectory(const std::string& output_dir, uint32_t stage);
 // are known when the previous stage has ended. `whole` holds the user's options; the last stage is
 // whole.then.size() + 1.
 RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage);
+
+// Gives each stage an output format that its job can write and the next job can read. `stages` are
+// those of StageRunOptions(), and `jobs` are their jobs. Errors: kInvalidArgument if a stage reads
+// columns that the stage before it does not write.
+Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stages);
 
 }  // namespace mr::submit

@@ -5,6 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
+#include "common/wire/tables.h"
 
 namespace mr::submit {
 namespace {
@@ -35,15 +36,18 @@ Result<UnsplitCsv> DecideCsvSplits(Env& env, bool reads_header, bool has_own_siz
                                    wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
   config.split_csv = false;
-  if (config.input_format != wire::InputFormat::kCsv) return UnsplitCsv();
+  const bool reads_tables = wire::ReadsTables(config);
+  if (config.per_file || (config.input_format != wire::InputFormat::kCsv && !reads_tables))
+    return UnsplitCsv();
   std::string why;
   if (!MaySplitCsv(config)) why = "the job has --max-failed-tasks or --task-per-split";
-  const bool is_safe = reads_header || has_own_size || config.skip_header > 0;
+  const bool is_safe = reads_header || reads_tables || has_own_size || config.skip_header > 0;
   const uint64_t whole_bytes = std::max(config.split_bytes, has_own_size ? 0 : kWholeCsvBytes);
   const wire::InputFile* largest = nullptr;
   size_t inspected = 0;
   for (const wire::InputFile& file : spec.inputs) {
     if (file.compression != wire::Compression::kNone || file.size_bytes <= whole_bytes) continue;
+    if (FormatOfFile(config, file.path) != wire::InputFormat::kCsv) continue;
     if (largest == nullptr || file.size_bytes > largest->size_bytes) largest = &file;
     if (!why.empty() || is_safe || ++inspected > kInspectedCsvFiles) continue;
     MR_ASSIGN_OR_RETURN(const bool has_header, MayBeginWithHeader(env, file.path));

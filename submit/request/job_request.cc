@@ -16,11 +16,13 @@
 #include "common/options/job_command.h"
 #include "common/options/job_options.h"
 #include "common/output/contents.h"
+#include "common/wire/tables.h"
 #include "submit/config/config_files.h"
 #include "submit/config/store_settings.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/chain.h"
 #include "submit/request/output_factor.h"
+#include "submit/request/table_job.h"
 
 namespace mr::submit {
 namespace {
@@ -162,6 +164,12 @@ Status ReadNumbers(const Settings& settings, wire::JobConfig& config) {
 // Call it after the numbers and the labels have been read.
 Status ReadSizingOptions(const Settings& settings, RunOptions& options) {
   options.split_given = settings.Get("split-size", "auto") != "auto";
+  // Files and --like give a split size to any job, and a chain has other stages that need one.
+  if (options.config.per_file && options.split_given && options.then.empty() &&
+      settings.values().at("split-size").origin == "--split-size") {
+    return Fail(ErrorCode::kInvalidArgument,
+                "--per-file and --split-size cannot be combined: each task reads one whole file");
+  }
   if (settings.Get("reducers", "auto") != "auto") options.reducers = options.config.reducers;
   if (settings.Has("part-size")) {
     MR_ASSIGN_OR_RETURN(const uint64_t bytes, settings.Number(JobOptionNamed("part-size").option));
@@ -292,6 +300,7 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("isolation").option));
   options.combiner = settings.Get("combiner", "auto");
   options.output_format = settings.Get("output-format");
+  options.compression_given = settings.Has("compress-output");
   MR_RETURN_IF_ERROR(ReadWatching(settings, options));
   MR_ASSIGN_OR_RETURN(options.then, ReadStages(settings));
   MR_RETURN_IF_ERROR(CheckCombinations(options));
@@ -301,6 +310,7 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
     MR_RETURN_IF_ERROR(ParseInputFormat(settings.Get("input-format"), config));
     options.input_format_given = true;
   }
+  config.column = settings.Get("columns");
   config.csv_separator = settings.Get("csv-separator");
   if (const Result<char> separator = CsvSeparatorOf(config); !separator)
     return Fail(separator.error());
@@ -389,17 +399,22 @@ Status CheckOutput(Env& env, const std::string& output_dir, bool overwrite, uint
 }
 
 Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize cluster,
-               std::optional<OutputFactor> measured, wire::JobSpec& spec) {
+               std::optional<OutputFactor> measured, wire::JobSpec& spec, uint64_t parquet_bytes) {
   wire::JobConfig& config = spec.config;
   SizingFacts facts;
+  uint64_t named_parquet_bytes = 0;
   for (const wire::InputFile& file : spec.inputs) {
     const wire::Compression compression = file.compression == wire::Compression::kAuto
                                               ? CompressionFor(ExpectedContent(file.path).kind)
                                               : file.compression;
     facts.input_bytes += file.size_bytes;
     if (compression != wire::Compression::kNone) facts.compressed_bytes += file.size_bytes;
+    if (compression == wire::Compression::kNone && HasParquetSuffix(file.path))
+      named_parquet_bytes += file.size_bytes;
     if (PlaceOf(file.path) != Scheme::kFile) facts.store_bytes += file.size_bytes;
   }
+  facts.compressed_bytes += std::min(std::max(parquet_bytes, named_parquet_bytes),
+                                     facts.input_bytes - facts.compressed_bytes);
   const uint32_t slots =
       options.expected_slots.value_or(cluster.slots > 0 ? cluster.slots : kAssumedSlots);
   facts.slots = std::max(slots / config.slots_per_task, 1u);
@@ -409,12 +424,16 @@ Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize clus
   facts.measured = std::move(measured);
   facts.part_bytes = PartBytesOf(config);
   if (options.split_given) facts.split_bytes = options.config.split_bytes;
+  if (config.per_file) facts.split_bytes = wire::JobConfig().split_bytes;  // without effect
   facts.reducers = options.reducers;
   Sizing sizing = ChooseSizing(facts);
   config.split_bytes = sizing.split_bytes;
   config.reducers = sizing.reducers;
   // These options make the coordinator cut the input by other rules.
-  if (config.split_lines > 0) {
+  if (config.per_file) {
+    sizing.maps_reason = job.keeps_rows ? "one for each file, as the job is a filter"
+                                        : "one for each file, as given";
+  } else if (config.split_lines > 0) {
     sizing.maps_reason = StrCat(Counted(config.split_lines, "line"), " each, as given");
   } else if (config.splits_per_file > 1) {
     sizing.maps_reason = StrCat(config.splits_per_file, " per file, as given");
@@ -428,9 +447,18 @@ Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize clus
 namespace {
 
 // The plugin decides whether the engine or the job's own code formats keys and values.
-Status SetOutputFormat(const std::string& format, const PluginJob& job, wire::JobConfig& config) {
+Status SetOutputFormat(const RunOptions& options, const PluginJob& job, wire::JobConfig& config) {
+  if (WritesRows(job)) return SetRowOutput(options, job, config);
+  const std::string& format = options.output_format;
   if (format.empty()) return {};
   const bool raw = job.output_format == "raw";
+  if (format == "parquet") {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("--output-format parquet: job ", job.name, " writes ",
+                       raw ? "its own bytes" : "keys and values",
+                       ", not rows. Declare its columns with `using Output = mr::Rows<…>`, or ",
+                       raw ? "leave the option out" : "use tsv or jsonl"));
+  }
   if (raw != (format == "raw")) {
     return Fail(ErrorCode::kInvalidArgument,
                 raw ? StrCat("--output-format ", format, ": job ", job.name,
@@ -476,6 +504,7 @@ Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,
   config.plugin_name = BaseName(plugin_path);
   MR_ASSIGN_OR_RETURN(config.params, CheckParams(job, options.params));
   if (!options.input_format_given) MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config));
+  MR_RETURN_IF_ERROR(SetTableInput(job, config));
   const bool rows = config.input_format == wire::InputFormat::kCsv ||
                     config.input_format == wire::InputFormat::kLines;
   if (job.input_format == kCsv && !rows) {
@@ -485,14 +514,14 @@ Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,
                        "contains a line break"));
   }
   if (!config.csv_separator.empty() && job.input_format != kCsv &&
-      config.input_format != wire::InputFormat::kCsv) {
+      config.input_format != wire::InputFormat::kCsv && !wire::ReadsTables(config)) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--csv-separator: job ", job.name,
                        " does not read CSV rows: omit the option, or add --input-format csv"));
   }
   MR_RETURN_IF_ERROR(CheckInputFormat(config));
   MR_RETURN_IF_ERROR(CheckFileAccess(job, config));
-  MR_RETURN_IF_ERROR(SetOutputFormat(options.output_format, job, config));
+  MR_RETURN_IF_ERROR(SetOutputFormat(options, job, config));
   if (job.map_only && options.reducers.value_or(0) > 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("job ", job.name, " has no reduce: leave -r out, or give -r 0"));
@@ -502,7 +531,10 @@ Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,
                 StrCat("--combiner on: job ", job.name, " has no combiner"));
   }
   config.combine = config.combine && job.has_combine;
+  config.per_file = config.per_file || job.keeps_rows;
   SizeJob(options, job, cluster, std::nullopt, spec);
+  MR_RETURN_IF_ERROR(CheckPerFile(job, spec));
+  MR_RETURN_IF_ERROR(CheckJobOptions(config));
   return spec;
 }
 

@@ -55,6 +55,8 @@ struct RunOptions {
   std::optional<int64_t> wait_timeout_ms;
   OnInterrupt on_interrupt = OnInterrupt::kAsk;
   std::string output_format;  // empty: the plugin's
+  bool compression_given = false;
+  bool next_stage_reads_text = false;  // in a chain: so the output must not be Parquet
   bool open_page = false;
   std::optional<uint32_t> local_slots;  // --local; 0 = one per processor
   std::optional<EchoWhat> echo;         // none: not given
@@ -86,9 +88,10 @@ struct ClusterSize {
   bool local = false;
 };
 // Sets the split size and the number of reduce tasks in `spec`; see ChooseSizing. A file whose
-// compression is not known yet is judged by its name.
+// compression is not known yet is judged by its name. `parquet_bytes`: of the input, if it is known.
 Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize cluster,
-               std::optional<OutputFactor> measured, wire::JobSpec& spec);
+               std::optional<OutputFactor> measured, wire::JobSpec& spec,
+               uint64_t parquet_bytes = 0);
 
 // Builds the complete spec once inputs and plugin are known. Sizes it without an earlier run.
 Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,

@@ -20,7 +20,7 @@ struct OutputFactor {
 
 struct SizingFacts {
   uint64_t input_bytes = 0;       // as stored
-  uint64_t compressed_bytes = 0;  // the part of the input that is compressed
+  uint64_t compressed_bytes = 0;  // the part of the input that is compressed, or in Parquet
   uint64_t store_bytes = 0;       // the part of the input that is in S3 or HDFS
   uint32_t slots = 1;             // how many tasks of the job can run at once
   bool local = false;

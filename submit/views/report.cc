@@ -102,6 +102,13 @@ std::string SkippedLine(const wire::JobView& job, const ReportContext& context) 
                 where, "\n");
 }
 
+// The values that --columns left out.
+std::string NullsLine(const wire::JobView& job) {
+  const auto count = static_cast<uint64_t>(Counter(job, "mr.null_values"));
+  if (count == 0) return "";
+  return StrCat("  nulls     ", FormatCounted(count, "null value"), " left out (mr.null_values)\n");
+}
+
 // "25.7 GiB read → 41.0 GiB mapped → 5.2 GiB shuffled (7.9× less) → 312.4 MiB written; 12 spills"
 std::string DataLine(const wire::JobView& job, const Style& style) {
   const auto mapped = static_cast<uint64_t>(Counter(job, "mr.map_output_bytes"));
@@ -162,7 +169,7 @@ std::string LocalSuccess(const wire::JobView& job, const ReportContext& context)
     text += StrCat("   ", context.output, context.output.ends_with('/') ? " " : "/ ",
                    Counted(job.files.size(), "file"), ", ", FormatSize(SizeOf(job).bytes));
   }
-  text += "\n" + MissingLine(job, style) + SkippedLine(job, context);
+  text += "\n" + MissingLine(job, style) + SkippedLine(job, context) + NullsLine(job);
   if (context.verbose || (context.hints && WallMs(job) >= kSmallJobMs))
     text += WorkLines(job, style);
   text += FindingLines(job);
@@ -204,8 +211,15 @@ std::string Label(std::string_view label) {
 
 // "path line 1,402,117, byte 201,337,012   (record 88,214 of its split)"
 // "path, block at byte 1,048,613, its byte 1,234   (record 88,214 of its split)"
+// "a.parquet row 1,402,117, column bytes: null"
 std::string RecordPlace(const wire::Failure& failure) {
   std::string place = failure.input_path;
+  if (failure.row > 0) {
+    place += StrCat(" row ", FormatCount(failure.row));
+    const bool names_column =
+        failure.cause == wire::FailureCause::kBadRecord && failure.message.starts_with("column ");
+    return names_column ? StrCat(place, ", ", Printable(failure.message)) : place;
+  }
   if (failure.line_no > 0) place += StrCat(" line ", FormatCount(failure.line_no), ",");
   const wire::RecordPlace at = wire::RecordPlaceOf(failure.record_offset);
   if (at.block > 0) place += StrCat(", block at byte ", FormatCount(at.block), ", its");
@@ -463,7 +477,7 @@ std::string SuccessReport(const wire::JobView& job, const ReportContext& context
                             FormatElapsed(WallMs(job)), "\n");
   text += StrCat("  output    ", OutputOf(job), "   ", Counted(job.files.size(), "file"), ", ",
                  FormatSize(size.bytes), ", ", FormatCounted(size.records, "record"), "\n");
-  text += MissingLine(job, style) + SkippedLine(job, context);
+  text += MissingLine(job, style) + SkippedLine(job, context) + NullsLine(job);
   text += WorkLines(job, style) + FindingLines(job);
   const std::string counters = UserCounters(job.counters, style);
   if (!counters.empty()) text += StrCat("  counters  ", counters, "\n");

@@ -8,6 +8,8 @@
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
 #include "common/options/input_format.h"
+#include "common/wire/file_cuts.h"
+#include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_files.h"
 
@@ -54,6 +56,30 @@ std::string_view LooksLike(const Ends& ends) {
   if (found.kind != ContentKind::kPlain) return found.name;
   if (FindTextFlaw(ends.head, "\n") == TextFlaw::kBinary) return "binary data";
   return ends.head.empty() ? "an empty file" : "text";
+}
+
+// Whether a table is in Parquet. Errors: kInvalidArgument if it is, but cannot be read as such.
+Result<bool> IsParquetTable(const wire::JobConfig& config, const wire::InputFile& file,
+                            const Ends& ends) {
+  constexpr uint64_t kMagicBytes = 4;
+  constexpr uint64_t kSmallestBytes = kMagicBytes + kContentTailBytes;
+  if (wire::IsCsvTable(config, file.path)) {
+    if (LooksLike(ends) != "Parquet") return false;
+    return Refuse(kCodeInputContent, ErrorCode::kInvalidArgument,
+                  StrCat("input ", file.path, " looks like Parquet, but ",
+                         config.all_csv ? "--input-format csv says that it is CSV. Omit the option"
+                                        : "its name says that it is CSV. Rename it"));
+  }
+  const bool is_stub = file.size_bytes < kMagicBytes && HasParquetSuffix(file.path);
+  if (!is_stub && !BeginsAsParquet(ends.head)) return false;
+  // An encrypted file has other marks. Its reader refuses it by name.
+  if (ends.head.starts_with("PARE")) return true;
+  if (file.size_bytes >= kSmallestBytes && ends.tail.ends_with("PAR1")) return true;
+  return Refuse(kCodeTable, ErrorCode::kInvalidArgument,
+                StrCat("input ", file.path, " is truncated: it ends after ",
+                       FormatCounted(file.size_bytes, "byte"),
+                       ", without the footer of a Parquet file. Wait until it is written, or copy "
+                       "it again"));
 }
 
 // Workers check all files, and for more flaws, but a warning before the job starts saves its time.
@@ -115,6 +141,8 @@ std::string_view GivenCompression(Env& env, const wire::JobSpec& spec) {
 Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::string* looks_like,
                    std::vector<std::string>* warnings) {
   const bool text = IsText(spec.config.input_format);
+  const bool may_be_parquet = wire::ReadsTables(spec.config) &&
+                              given.value_or(wire::Compression::kNone) == wire::Compression::kNone;
   size_t small_files = 0;
   for (wire::InputFile& file : spec.inputs) {
     const bool small = file.size_bytes <= spec.config.split_bytes;
@@ -122,6 +150,18 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::s
     Ends ends;
     if (look) {
       MR_ASSIGN_OR_RETURN(ends, ReadEnds(env, file));
+    }
+    if (may_be_parquet && !look && HasParquetSuffix(file.path)) spec.config.needs_parquet = true;
+    if (may_be_parquet && look) {
+      const Result<bool> is_parquet = IsParquetTable(spec.config, file, ends);
+      if (!is_parquet && looks_like != nullptr) *looks_like = LooksLike(ends);
+      if (!is_parquet) return Fail(is_parquet.error());
+      if (*is_parquet) {
+        // Whatever its name says: sales.parquet.gzip has compressed pages.
+        file.compression = wire::Compression::kNone;
+        spec.config.needs_parquet = true;
+        continue;
+      }
     }
     if (spec.config.input_format == wire::InputFormat::kFile) {
       file.compression = given.value_or(wire::Compression::kNone);
@@ -142,20 +182,24 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::s
 }
 
 std::vector<std::string> TellCompression(const wire::JobSpec& spec) {
-  const wire::InputFormat format = spec.config.input_format;
   std::vector<std::string> lines;
   for (const auto& [name, compression] : kCompressions) {
-    const auto count =
-        std::count_if(spec.inputs.begin(), spec.inputs.end(),
-                      [&](const wire::InputFile& file) { return file.compression == compression; });
-    if (count == 0 || compression == wire::Compression::kNone) continue;
-    std::string line = StrCat(name, ": ", FormatCounted(static_cast<uint64_t>(count), "file"));
-    if (IsCuttable(compression, format)) {
+    if (compression == wire::Compression::kNone) continue;
+    uint64_t count = 0;
+    bool has_cuts = false;  // the format of one of these files could be split in bgzf
+    for (const wire::InputFile& file : spec.inputs) {
+      if (file.compression != compression) continue;
+      ++count;
+      has_cuts |= !spec.config.per_file &&
+                  IsCuttable(wire::Compression::kBgzf, FormatOfFile(spec.config, file.path));
+    }
+    if (count == 0) continue;
+    std::string line = StrCat(name, ": ", FormatCounted(count, "file"));
+    if (has_cuts && wire::HasBlocks(compression)) {
       line += ", split like plain text";
     } else {
       line += "; 1 file = 1 task";
-      if (IsCuttable(wire::Compression::kBgzf, format))
-        line += "; bgzip FILE makes it splittable, and every gzip reads it";
+      if (has_cuts) line += "; bgzip FILE makes it splittable, and every gzip reads it";
     }
     lines.push_back(std::move(line));
   }

@@ -25,7 +25,8 @@ std::string_view GivenCompression(Env& env, const wire::JobSpec& spec);
 // name decides and no content is refused; a job that reads files itself gets them as they are,
 // unless a compression is given. `warnings` gets a line for each inspected file that seems to be
 // something else than what the job takes it for.
-// Errors: kInvalidArgument if lines cannot be read from a file, naming the file and what to do.
+// A job that reads tables also takes Parquet files, and then gets JobConfig::needs_parquet.
+// Errors: kInvalidArgument if the job cannot read a file, naming the file and what to do.
 // `looks_like` then gets the apparent content in a form for programs: "Parquet", "text".
 Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec,
                    std::string* looks_like = nullptr, std::vector<std::string>* warnings = nullptr);

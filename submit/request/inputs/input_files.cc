@@ -37,7 +37,7 @@ class ShellMarkers {
     for (const InputPattern& pattern : patterns) {
       const auto [directory, name] = Cut(pattern.text);
       if (name != kManifestFile) with_data_.insert(directory);
-      if (name.starts_with("part-")) with_parts_.insert(directory);
+      if (name.starts_with("part-") || HasParquetSuffix(name)) with_parts_.insert(directory);
     }
   }
 
@@ -46,8 +46,10 @@ class ShellMarkers {
     if (name == kManifestFile)
       return with_data_.contains(directory) &&
              IsManifestAt(env, DataPath(pattern.text).value_or(""));
-    // Hadoop and Spark keep uncommitted output in _temporary.
+    // Hadoop and Spark keep uncommitted output in _temporary. Writers of Parquet sum up the footers
+    // of their parts in _metadata and _common_metadata.
     const bool is_marker = name == kSuccessFile || name == kBadDirectory || name == "_temporary" ||
+                           name == "_metadata" || name == "_common_metadata" ||
                            (name.starts_with("_stage") && ParseAs<uint32_t>(name.substr(6)));
     return is_marker && with_parts_.contains(directory);
   }

@@ -6,10 +6,12 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/content.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
 #include "common/io/file_sample.h"
 #include "common/options/input_format.h"
+#include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 
 namespace mr::submit {
@@ -21,12 +23,13 @@ constexpr size_t kSampledMax = 300;  // each costs a round trip on a network dis
 // rarely have a header, so it is not worth a search: one task reads them. In a CSV file, the first
 // task tells the next one where to begin.
 bool NeedsDataBegin(const wire::JobConfig& config, const wire::InputFile& file) {
-  const InputFormatRow& format = FormatRow(config.input_format);
+  if (config.skip_header == 0 || config.per_file) return false;
+  const InputFormatRow& format = FormatRow(FormatOfFile(config, file.path));
   const bool has_cheap_ends = format.cuts != InputFormatRow::Cuts::kNever &&
                               format.cuts != InputFormatRow::Cuts::kGuessed &&
                               format.end != InputFormatRow::End::kNone &&
                               format.end != InputFormatRow::End::kBlankLine;
-  return config.skip_header > 0 && has_cheap_ends && file.size_bytes > config.split_bytes &&
+  return has_cheap_ends && file.size_bytes > config.split_bytes &&
          file.compression == wire::Compression::kNone;
 }
 
@@ -42,6 +45,8 @@ Result<uint64_t> FindDataBegin(const ReadableFile& file, uint64_t size,
   std::string head(std::min(size, kHeaderBytesMax), '\0');
   MR_ASSIGN_OR_RETURN(const size_t got, file.ReadAt(0, head));
   head.resize(got);
+  // Parquet has no header to skip, and its first row group follows the four bytes of its mark.
+  if (wire::ReadsTables(config) && BeginsAsParquet(head)) return unless_empty(4);
   size_t begin = 0;
   for (uint64_t i = 0; i < count; ++i) {
     const size_t found = head.find(end, begin);

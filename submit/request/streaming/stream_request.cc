@@ -56,7 +56,9 @@ void ApplyDefinitions(const HadoopDefinitions& read, Settings& settings) {
     if (!IsTyped(settings, "reducers") && !read.options.contains("reducers"))
       settings.Replace("reducers", Setting{{"1"}, "--as-hadoop"});
     settings.AddWeaker("split-size", Setting{{"32Mi"}, "--as-hadoop"});  // its block in a file
-    for (const char* const flag : {"task-per-split", "split-per-file", "trailing-tab"})
+    if (!settings.Flag("per-file"))
+      settings.AddWeaker("task-per-split", Setting{{"true"}, "--as-hadoop"});
+    for (const char* const flag : {"split-per-file", "trailing-tab"})
       settings.AddWeaker(flag, Setting{{"true"}, "--as-hadoop"});
   }
   const std::string given = settings.Get("split-size", "auto");

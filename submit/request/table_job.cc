@@ -1,0 +1,221 @@
+#include "submit/request/table_job.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/base/strings.h"
+#include "common/io/parquet_module.h"
+#include "common/json/json.h"
+#include "common/options/input_format.h"
+#include "common/wire/tables.h"
+#include "submit/errors/error_codes.h"
+
+namespace mr::submit {
+namespace {
+
+tl::unexpected<Error> WrongTableOption(std::string text) {
+  return Fail(ErrorCode::kInvalidArgument, std::move(text));
+}
+
+bool HasLines(wire::InputFormat format) {
+  return format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks;
+}
+
+bool IsIntegerFormat(std::string_view format) {
+  return format.size() == 1 && std::string_view("cCsSiIlL").find(format) != std::string_view::npos;
+}
+
+// The rules of MatchColumns() in worker/table/convert.h, for the types that jobs can declare.
+bool DeclaredFormatsMatch(std::string_view written, std::string_view declared) {
+  if (IsIntegerFormat(written)) return IsIntegerFormat(declared) || declared == "g";
+  if (written == "f") return declared == "f" || declared == "g";
+  if (written.starts_with("ts")) return declared.starts_with("ts");
+  if (written.starts_with("d:") && declared.starts_with("d:"))  // d:PRECISION,SCALE
+    return written.substr(written.find(',') + 1) == declared.substr(declared.find(',') + 1);
+  return written == declared;
+}
+
+// `by_name`: false for the parts of lists and maps. `path`: of the column that has these children,
+// with a dot at its end.
+std::string WhyChildrenDiffer(const Json& written, const Json& declared, bool by_name,
+                              const std::string& path) {
+  std::vector<std::string> names;
+  names.reserve(written.size());
+  for (const Json& column : written) names.push_back(path + column.value("name", ""));
+  for (size_t i = 0; i < declared.size(); ++i) {
+    const Json& wanted = declared[i];
+    const std::string name = path + wanted.value("name", "");
+    const size_t at = by_name ? std::ranges::find(names, name) - names.begin() : i;
+    if (at >= names.size() && wanted.value("nullable", false)) continue;
+    if (at >= names.size()) return StrCat("has no column '", name, "'; it has ", Join(names, ", "));
+    const Json& found = written[at];
+    const std::string format = wanted.value("format", "");
+    if (!DeclaredFormatsMatch(found.value("format", ""), format)) {
+      return StrCat("has column '", name, "' of type ", found.value("type", ""),
+                    ", but the job reads it as ", wanted.value("type", ""));
+    }
+    std::string why = WhyChildrenDiffer(found.value("children", Json::array()),
+                                        wanted.value("children", Json::array()), format == "+s",
+                                        by_name ? name + "." : path);
+    if (!why.empty()) return why;
+  }
+  return "";
+}
+
+}  // namespace
+
+bool ReadsText(const PluginJob& job) {
+  wire::JobConfig config;
+  return !ReadsRows(job) && ParseInputFormat(job.input_format, config) &&
+         IsText(config.input_format);
+}
+
+Status SetTableInput(const PluginJob& job, wire::JobConfig& config) {
+  const bool has_column = !config.column.empty();
+  if (ReadsRows(job) && has_column) {
+    return WrongTableOption(StrCat("--columns: job ", job.name,
+                                   " declares its own columns (mr::Rows): leave the option out"));
+  }
+  if (config.input_format == wire::InputFormat::kCsv && (ReadsRows(job) || has_column)) {
+    config.all_csv = true;
+    MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config));
+  }
+  if (ReadsRows(job) != (config.input_format == wire::InputFormat::kRows)) {
+    return WrongTableOption(StrCat(
+        "--input-format ", InputFormatText(config), ": job ", job.name,
+        ReadsRows(job) ? " reads rows: leave the option out, or use csv for CSV files of any name"
+                       : " declares no columns. Choose a text column with --columns NAME instead"));
+  }
+  if (has_column && (!HasLines(config.input_format) || job.input_format == "csv")) {
+    return WrongTableOption(
+        StrCat("--columns is for jobs that read lines or blocks, but the input format of job ",
+               job.name, " is ", job.input_format == "csv" ? "csv" : InputFormatText(config)));
+  }
+  if (wire::ReadsTables(config) && config.split_lines > 0)
+    return WrongTableOption("--split-lines cannot divide tables; use --split-size");
+  return {};
+}
+
+Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobConfig& config) {
+  using enum wire::Compression;
+  const std::string& format = options.output_format;
+  if (job.keeps_rows && !format.empty()) {
+    return WrongTableOption(
+        StrCat("--output-format ", format, ": job ", job.name,
+               " is a filter, which writes each row in the format of its input; leave the option "
+               "out. mrsubmit cat prints Parquet as JSON lines"));
+  }
+  if (!format.empty() && format != "parquet" && format != "jsonl") {
+    return WrongTableOption(StrCat("--output-format ", format, ": job ", job.name,
+                                   " writes rows; use parquet or jsonl"));
+  }
+  // Standard output gets JSON lines in any case.
+  if (!job.keeps_rows && (format == "jsonl" || (format.empty() && options.output == "-"))) {
+    config.output_format = wire::OutputFormat::kJsonLines;
+    return {};
+  }
+  const wire::Compression codec = config.output_compression;
+  if (options.compression_given) config.page_compression = codec == kBgzf ? kGzip : codec;
+  if (job.keeps_rows) {
+    config.output_format = wire::OutputFormat::kPlugins;
+    if (codec == kSnappy) config.output_compression = kNone;  // only pages can have it
+    return {};
+  }
+  if (codec == kBgzf) {
+    return WrongTableOption(
+        "--compress-output bgzf is for text. Parquet can be split with any codec: use zstd, "
+        "snappy, gzip or none");
+  }
+  config.output_format = wire::OutputFormat::kParquet;
+  config.output_compression = kNone;
+  config.needs_parquet = true;
+  return {};
+}
+
+Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec) {
+  const wire::JobConfig& config = spec.config;
+  if (!config.per_file) return {};
+  const auto refuse = [&](const std::string& conflict) {
+    return WrongTableOption(
+        StrCat(job.keeps_rows ? StrCat("job ", job.name, " is a filter, and so") : "--per-file",
+               " has one task and one part for each input file, but ", conflict));
+  };
+  if (config.reducers > 0) return refuse("the job has reduce tasks: give -r 0, or leave it out");
+  if (config.split_lines > 0) return refuse("--split-lines divides files: leave that option out");
+  if (config.task_per_split) return refuse("--task-per-split divides files: leave that option out");
+  if (config.splits_per_file > 1)
+    return refuse("--splits-per-file divides files: leave that option out");
+  if (spec.inputs.size() <= config.max_splits) return {};
+  return refuse(StrCat("there are ", FormatCount(spec.inputs.size()),
+                       " files, and --max-splits is ", FormatCount(config.max_splits),
+                       ": give fewer files to each job"));
+}
+
+Status CheckHasParquet(const wire::JobConfig& config) {
+  if (!config.needs_parquet) return {};
+  const Result<std::string> module = FindParquetModule();
+  if (module) return {};
+  const bool writes_parquet = config.output_format == wire::OutputFormat::kParquet;
+  return Refuse(kCodeNoParquet, module.error().code,
+                StrCat(module.error().text,
+                       writes_parquet ? ". --output-format jsonl writes rows without it" : ""));
+}
+
+Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job,
+                                 const wire::JobSpec& spec) {
+  const wire::JobConfig& config = spec.config;
+  MR_RETURN_IF_ERROR(CheckHasParquet(config));
+  if (!wire::ReadsTables(config)) return TableCheck();
+  if (job.keeps_rows && config.needs_parquet && options.next_stage_reads_text) {
+    return Refuse(kCodeInputContent, ErrorCode::kInvalidArgument,
+                  StrCat("job ", job.name,
+                         " keeps rows of Parquet files as Parquet, but a later stage reads text. "
+                         "Run that stage as a job of its own, with --columns NAME"));
+  }
+  Result<TableCheck> check = CheckTables(spec, job.input_columns);
+  if (check) return check;
+  const Error& error = check.error();
+  const bool is_about_table = error.code == ErrorCode::kInvalidArgument ||
+                              error.code == ErrorCode::kDataLoss ||
+                              error.code == ErrorCode::kUnsupported;
+  if (!is_about_table) return check;
+  const bool names_several = config.column.find(',') != std::string::npos;
+  return Refuse(kCodeTable, error.code,
+                StrCat(error.text, names_several ? ". --columns takes one name; to read several "
+                                                   "columns, declare them with mr::Rows"
+                                                 : ""));
+}
+
+Error WithTextColumns(const wire::JobSpec& spec, Error refusal) {
+  const auto file = std::ranges::find_if(spec.inputs, [&](const wire::InputFile& input) {
+    return refusal.text.starts_with(StrCat("input ", input.path, " looks like"));
+  });
+  if (file == spec.inputs.end()) return refusal;
+  wire::JobSpec one{spec.config, {*file}};
+  one.config.input_format = wire::InputFormat::kRows;
+  one.inputs.front().compression = wire::Compression::kNone;
+  const Result<Json> tables = DescribeTables(one);
+  if (!tables || tables->empty()) return refusal;
+  std::vector<std::string> names;
+  for (const Json& column : tables->front().value("columns", Json::array())) {
+    if (column.value("type", "") == "text") names.push_back(column.value("name", ""));
+  }
+  constexpr size_t kListBytesMax = 600;
+  constexpr std::string_view kOption = "--columns NAME";
+  const size_t option = refusal.text.rfind(kOption);
+  if (option == std::string::npos) return refusal;
+  refusal.text.insert(
+      option + kOption.size(),
+      StrCat(" (it has ", names.empty() ? "none" : Printable(Join(names, ", "), kListBytesMax),
+             ")"));
+  return refusal;
+}
+
+std::string WhyColumnsDiffer(const std::string& written, const std::string& declared) {
+  const Json found = ParseJson(written), wanted = ParseJson(declared);
+  return found.is_array() && wanted.is_array() ? WhyChildrenDiffer(found, wanted, true, "") : "";
+}
+
+}  // namespace mr::submit

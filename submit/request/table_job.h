@@ -1,0 +1,47 @@
+// The rules of submission for jobs that read or write tables.
+#pragma once
+
+#include <string>
+
+#include "common/base/result.h"
+#include "common/wire/job.h"
+#include "submit/request/job_request.h"
+#include "submit/request/plugin/plugin_info.h"
+#include "submit/request/table_tool.h"
+
+namespace mr::submit {
+
+inline bool ReadsRows(const PluginJob& job) { return job.input_format == "rows"; }
+inline bool WritesRows(const PluginJob& job) { return job.output_format == "rows"; }
+// Whether the job takes its input for text, so that it cannot read Parquet without --columns.
+bool ReadsText(const PluginJob& job);
+
+// ---- parts of BuildSpec(). Errors: kInvalidArgument naming the option and the remedy.
+
+// Checks --columns and --input-format, whose value is in `config`. For tables, csv describes the
+// files, and the job keeps its own format.
+Status SetTableInput(const PluginJob& job, wire::JobConfig& config);
+// Applies --output-format and --compress-output to a job that writes rows.
+Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobConfig& config);
+// Checks that a job with JobConfig::per_file can have one task and one part for each file.
+Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec);
+
+// ---- checks of the data
+
+// Errors: kUnsupported with the remedy, if the job needs the Parquet module and it is missing here.
+Status CheckHasParquet(const wire::JobConfig& config);
+
+// Compares the job's columns with its inputs. Starts no process unless the job reads tables. Call
+// it after JudgeInputs(). Errors: those of CheckHasParquet() and CheckTables().
+Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job,
+                                 const wire::JobSpec& spec);
+
+// `refusal` says that a job for lines cannot read one of its inputs, which is in Parquet. Adds the
+// names of that file's text columns, if they can be found out.
+Error WithTextColumns(const wire::JobSpec& spec, Error refusal);
+
+// Why rows with the columns `written` cannot be read as `declared`: "has no column 'hots'; it has
+// host, bytes". Both are as in PluginJob. Empty if they fit, or if one of them is unknown.
+std::string WhyColumnsDiffer(const std::string& written, const std::string& declared);
+
+}  // namespace mr::submit
