@@ -5,6 +5,7 @@
 #include <link.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/dll/shared_library.hpp>
 #include <cctype>
 #include <cstdlib>
@@ -13,6 +14,7 @@
 
 #include "common/base/strings.h"
 #include "worker/plugin/plugin_gate.h"
+#include "worker/table/schema.h"
 #include "worker/userjob/stack_record.h"
 
 namespace mr::worker {
@@ -20,6 +22,7 @@ namespace {
 
 constexpr uint32_t kJobsMax = 1000;
 constexpr uint32_t kParamsMax = 1000;
+constexpr uint16_t kAbiMinorOfRows = 2;
 // A few more letters in a mangled name can double the length of the demangled one.
 constexpr size_t kMangledBytesMax = 256;
 constexpr size_t kPlainBytesMax = 1024;
@@ -89,7 +92,42 @@ Status CheckSideFileDefs(const mr_job_def& job) {
   return Broken(StrCat("has a job '", job.name, "' with a broken table of side files"));
 }
 
+bool IsRowFormat(std::string_view format) { return format == "rows"; }
+
+// `side`: "input" or "output".
+Status CheckDeclaredColumns(const mr_job_def& job, const char* side, const char* format,
+                            const ArrowSchema* schema) {
+  if (schema == nullptr) return {};
+  if (!IsRowFormat(format)) {
+    return Broken(StrCat("has a job '", job.name, "' with ", side, " columns, but its ", side,
+                         " format is '", format, "': set it to 'rows'"));
+  }
+  const auto columns = table::ImportSchema(*schema);
+  const Status status = columns ? table::CheckDeclarable(*columns) : Fail(columns.error());
+  if (status) return {};
+  return Broken(StrCat("has a job '", job.name, "' whose ", side,
+                       " columns cannot be used: ", status.error().text));
+}
+
+Status CheckRowDefs(const mr_job_def& job) {
+  const bool reads_and_writes = IsRowFormat(job.input_format) && IsRowFormat(job.output_format);
+  if ((job.flags & MR_JOB_KEEPS_ROWS) != 0 &&
+      (!reads_and_writes || (job.flags & MR_JOB_MAP_ONLY) == 0)) {
+    return Broken(StrCat("has a job '", job.name,
+                         "' with MR_JOB_KEEPS_ROWS, which is only for map-only jobs whose input "
+                         "and output formats are 'rows'"));
+  }
+  MR_RETURN_IF_ERROR(CheckDeclaredColumns(job, "input", job.input_format, job.input_schema));
+  return CheckDeclaredColumns(job, "output", job.output_format, job.output_schema);
+}
+
 }  // namespace
+
+mr_job_def WithAllFields(const mr_job_def& job) {
+  mr_job_def whole{};
+  std::memcpy(&whole, &job, std::min<size_t>(job.size, sizeof whole));
+  return whole;
+}
 
 std::string DemangleAll(std::string_view text) {
   std::string out;
@@ -158,7 +196,8 @@ Status CheckJobDef(const mr_job_def& job) {
       return Broken(StrCat("has a job '", name, "' whose parameter ", i, " is incomplete"));
     }
   }
-  return CheckSideFileDefs(job);
+  MR_RETURN_IF_ERROR(CheckSideFileDefs(job));
+  return CheckRowDefs(WithAllFields(job));
 }
 
 Result<std::unique_ptr<AppLibrary>> AppLibrary::Load(Env& env, const std::string& path,
@@ -182,6 +221,12 @@ Result<std::unique_ptr<AppLibrary>> AppLibrary::Load(Env& env, const std::string
                          "() that returns no table of plugin ABI ", MR_ABI_MAJOR,
                          ": rebuild it with mr/mr.hpp"));
   }
+  if (plugin->abi_minor > MR_ABI_MINOR) {
+    return refuse(StrCat("needs plugin ABI ", MR_ABI_MAJOR, ".", plugin->abi_minor,
+                         ", this Millrace speaks ", MR_ABI_MAJOR, ".", MR_ABI_MINOR,
+                         ": upgrade Millrace"));
+  }
+  app->abi_minor_ = std::max(app->tag_.abi_minor, plugin->abi_minor);
   if (plugin->job_count == 0 || plugin->job_count > kJobsMax || plugin->jobs == nullptr) {
     return refuse(StrCat("declares ", plugin->job_count, " jobs, but must have 1 to ", kJobsMax,
                          ": is MR_JOB(...) missing?"));
@@ -191,6 +236,8 @@ Result<std::unique_ptr<AppLibrary>> AppLibrary::Load(Env& env, const std::string
     if (const Status status = CheckJobDef(*plugin->jobs[i]); !status)
       return refuse(status.error().text);
     app->jobs_.push_back(plugin->jobs[i]);
+    if (IsRowFormat(plugin->jobs[i]->input_format) || IsRowFormat(plugin->jobs[i]->output_format))
+      app->abi_minor_ = std::max(app->abi_minor_, kAbiMinorOfRows);
   }
   return app;
 }

@@ -30,6 +30,9 @@ class AppLibrary {
   AppLibrary() = default;  // holds no job; use Load
 
   const mr_abi_tag& tag() const { return tag_; }
+  // The version that a host needs for all jobs. It may be higher than that of the tag, a constant
+  // that cannot know the jobs of other source files.
+  uint16_t abi_minor() const { return abi_minor_; }
   const std::vector<const mr_job_def*>& jobs() const { return jobs_; }
   // Returns the job called `name`, or the only job if `name` is empty. Errors: kNotFound with the
   // list of jobs and the most similar name.
@@ -38,6 +41,7 @@ class AppLibrary {
  private:
   std::string shown_name_;
   mr_abi_tag tag_{};
+  uint16_t abi_minor_ = 0;
   std::vector<const mr_job_def*> jobs_;
 };
 
@@ -45,6 +49,9 @@ class AppLibrary {
 // longer than 256 bytes stay as they are, and demangled ones are cut at 1 KiB. Demangling a hostile
 // name can use up all memory: do not call this in mrworker.
 std::string DemangleAll(std::string_view text);
+
+// A plugin built for an earlier minor version has a shorter table: the missing fields become null.
+mr_job_def WithAllFields(const mr_job_def& job);
 
 // Checks one job's table. Errors continue the sentence "PLUGIN …". Separate from Load() for tests.
 Status CheckJobDef(const mr_job_def& job);

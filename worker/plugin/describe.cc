@@ -1,11 +1,10 @@
 #include "worker/plugin/describe.h"
 
-#include <algorithm>
-#include <cstring>
-
+#include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/wire/contract.h"
+#include "worker/table/schema.h"
 
 namespace mr::worker {
 namespace {
@@ -65,6 +64,34 @@ std::string CombinerName(const mr_job_def& job) {
   return RuleName(job.combine_name, job.fold == MR_FOLD_NONE, FoldName(job.fold));
 }
 
+Json ChildColumnsJson(const table::Column& parent) {
+  Json columns = Json::array();
+  for (const table::Column& column : parent.children) {
+    columns.push_back({{"name", column.name},
+                       {"format", column.format},
+                       {"type", table::TypeText(column)},
+                       {"nullable", column.nullable},
+                       {"children", ChildColumnsJson(column)}});
+  }
+  return columns;
+}
+
+// CheckJobDef() has accepted the schema.
+Json DeclaredColumnsJson(const ArrowSchema* schema) {
+  if (schema == nullptr) return nullptr;
+  const auto columns = table::ImportSchema(*schema);
+  return columns ? ChildColumnsJson(*columns) : Json(nullptr);
+}
+
+// All parts of an output must have the same columns. The term has a checksum instead of their
+// names, because a name such as "customer" would count as the plugin's own code.
+std::string OutputColumnsTerm(const mr_job_def& job) {
+  if ((job.flags & MR_JOB_KEEPS_ROWS) != 0) return "those of the input";
+  const Json columns = DeclaredColumnsJson(job.output_schema);
+  if (columns.is_null()) return "custom";
+  return StrCat(columns.size(), " with checksum ", ToHex64(Hash64(DumpJson(columns, -1))));
+}
+
 // The contract that wire::ContractDifference compares.
 Json ContractJson(const mr_job_def& job) {
   const bool map_only = (job.flags & MR_JOB_MAP_ONLY) != 0 || job.reduce == nullptr;
@@ -82,16 +109,14 @@ Json ContractJson(const mr_job_def& job) {
   out[wire::term::kCombiner] = CombinerName(job);
   out[wire::term::kParameters] = params.empty() ? "none" : Join(params, ", ");
   out[wire::term::kInput] = Text(job.input_format);
-  out[wire::term::kReduce] = map_only ? "none" : "one";
+  const bool writes_rows = Text(job.output_format) == "rows";
+  const char* const rows = (job.flags & MR_JOB_KEEPS_ROWS) != 0 ? ", keeps rows"
+                           : writes_rows                        ? ", writes rows"
+                                                                : "";
+  out[wire::term::kReduce] = StrCat(map_only ? "none" : "one", rows);
+  if (writes_rows) out["output columns"] = OutputColumnsTerm(job);
   out[wire::term::kOrder] = range ? "total" : "by part";
   return out;
-}
-
-// A plugin built for an earlier minor version has a shorter table: the missing fields become null.
-mr_job_def WithAllFields(const mr_job_def& job) {
-  mr_job_def whole{};
-  std::memcpy(&whole, &job, std::min<size_t>(job.size, sizeof whole));
-  return whole;
 }
 
 Json JobJson(const mr_job_def& job) {
@@ -102,6 +127,9 @@ Json JobJson(const mr_job_def& job) {
   out["value_type"] = Text(job.value_type);
   out["input_format"] = Text(job.input_format);
   out["output_format"] = Text(job.output_format);
+  out["input_columns"] = DeclaredColumnsJson(job.input_schema);
+  out["output_columns"] = DeclaredColumnsJson(job.output_schema);
+  out["keeps_rows"] = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
   out["map_only"] = (job.flags & MR_JOB_MAP_ONLY) != 0;
   out["splits_files"] = (job.flags & MR_JOB_SPLITS_FILES) != 0;
   out["reads_header"] = (job.flags & MR_JOB_HEAD_ROW) != 0;
@@ -130,7 +158,7 @@ std::string DescribeJson(const AppLibrary& app, const std::string& path,
   out["plugin"] = path;
   out["build_id"] = build_id;
   out["abi"] = {{"major", tag.abi_major},
-                {"minor", tag.abi_minor},
+                {"minor", app.abi_minor()},
                 {"sdk_version", Text(tag.sdk_version)},
                 {"compiler", Text(tag.compiler)},
                 {"stdlib", Text(tag.stdlib)},

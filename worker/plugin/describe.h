@@ -10,12 +10,15 @@ namespace mr::worker {
 // {"plugin", "build_id",
 //  "abi": {"major", "minor", "sdk_version", "compiler", "stdlib", "flags": [...]},
 //  "jobs": [{"name", "help", "key_type", "value_type", "input_format", "output_format",
-//            "map_only", "has_combine", "has_reduce", "fold",
+//            "input_columns", "output_columns": null, or
+//              [{"name", "format", "type", "nullable", "children": [...]}],
+//            "keeps_rows", "map_only", "has_combine", "has_reduce", "fold",
 //            "partition": "hash" | "range" | "custom", "range_partition",
 //            "contract": {TERM: TEXT},
 //            "params": [{"name", "type", "default" (null if required), "required", "help"}],
 //            "side_files": [{"name", "required", "help"}]}]}
-// The terms are listed in common/wire/contract.h.
+// "minor" is AppLibrary::abi_minor(). The terms are listed in common/wire/contract.h; a job that
+// writes rows also has "output columns".
 std::string DescribeJson(const AppLibrary& app, const std::string& path,
                          const std::string& build_id, bool indent);
 

@@ -13,6 +13,7 @@
 #include "worker/plugin/app_library.h"
 #include "worker/plugin/describe.h"
 #include "worker/plugin/elf_file.h"
+#include "worker/table/schema.h"
 #include "worker/userjob/stack_record.h"
 
 namespace mr::worker {
@@ -75,12 +76,12 @@ TEST_F(PluginGate, Lesson01_OtherAbiVersionNamesBothSides) {
     tag.abi_minor = 0;
   });
   EXPECT_THAT(Refusal(path), AllOf(HasSubstr("my.so speaks plugin ABI 2.0"),
-                                   HasSubstr("speaks 1.1"), HasSubstr("rebuild it")));
+                                   HasSubstr("speaks 1.2"), HasSubstr("rebuild it")));
 }
 
 TEST_F(PluginGate, Lesson01_NewerMinorIsRefused) {
   const std::string path = WithTag([](mr_abi_tag& tag) { tag.abi_minor = MR_ABI_MINOR + 1; });
-  EXPECT_THAT(Refusal(path), HasSubstr("speaks plugin ABI 1.2"));
+  EXPECT_THAT(Refusal(path), HasSubstr("speaks plugin ABI 1.3"));
 }
 
 TEST_F(PluginGate, Lesson01_OtherStructSizes) {
@@ -237,6 +238,30 @@ TEST(AppLibrary, CheckJobDef_RefusesIncompleteTables) {
   EXPECT_TRUE(CheckJobDef(job)) << "built before there was such a table";
   job.size = 8;
   EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("job table of 8 bytes"));
+}
+
+TEST(AppLibrary, CheckJobDef_RefusesColumnsThatNoJobMayDeclare) {
+  const auto app = AppLibrary::Load(PosixEnv(), PluginPath("test_plugin"), "my.so");
+  ASSERT_TRUE(app);
+  const auto schema_of = [](const char* format) {
+    return table::ExportedSchema(
+        table::Column::Of("", "+s", false, {table::Column::Of("when", format, false)}));
+  };
+  const table::ExportedSchema dates = schema_of("tdD"), durations = schema_of("tDs");
+  mr_job_def job = *(*app)->jobs().front();
+  job.output_schema = &dates.get();
+  EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("its output format is 'raw'"));
+  job.output_format = "rows";
+  EXPECT_TRUE(CheckJobDef(job));
+  job.output_schema = &durations.get();
+  EXPECT_THAT(CheckJobDef(job).error().text,
+              AllOf(HasSubstr("output columns cannot be used"), HasSubstr("when")));
+  job.size = offsetof(mr_job_def, input_schema);
+  EXPECT_TRUE(CheckJobDef(job)) << "a table of ABI 1.1 ends before the schemas";
+  job.flags = MR_JOB_KEEPS_ROWS | MR_JOB_MAP_ONLY;
+  EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("MR_JOB_KEEPS_ROWS"));
+  job.input_format = "rows";
+  EXPECT_TRUE(CheckJobDef(job));
 }
 
 TEST(AppLibrary, DemangleAll_ReplacesNamesInText) {

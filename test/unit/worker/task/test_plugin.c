@@ -185,6 +185,8 @@ static const mr_job_def kJob = {
     .group_name = (const char*)1,
     .partition_name = (const char*)1,
     .combine_name = (const char*)1,
+    .input_schema = (const struct ArrowSchema*)1,
+    .output_schema = (const struct ArrowSchema*)1,
 #else
     .size = sizeof(mr_job_def),
 #endif
