@@ -14,9 +14,9 @@
 __attribute__((section(MR_ABI_TAG_SECTION), used)) static const mr_abi_tag tag = {
     .magic = MR_ABI_MAGIC,
     .abi_major = MR_ABI_MAJOR,
-    .abi_minor = MR_ABI_MINOR,
+    .abi_minor = MR_ABI_MINOR_WITHOUT_ROWS,
     .size = sizeof(mr_abi_tag),
-    .job_def_size = sizeof(mr_job_def),
+    .job_def_size = offsetof(mr_job_def, input_schema), /* its size in that version */
     .task_size = sizeof(mr_task),
     .flags = MR_FLAG_OPTIMIZED,
     .sdk_version = "0.1.0",
@@ -139,6 +139,6 @@ static const mr_job_def job = {.size = sizeof(mr_job_def),
                                .reduce = Reduce};
 static const mr_job_def* const jobs[] = {&job};
 static const mr_plugin plugin = {
-    sizeof(mr_plugin), MR_ABI_MAGIC, MR_ABI_MAJOR, MR_ABI_MINOR, 1, jobs};
+    sizeof(mr_plugin), MR_ABI_MAGIC, MR_ABI_MAJOR, MR_ABI_MINOR_WITHOUT_ROWS, 1, jobs};
 
 MR_EXPORT const mr_plugin* mr_plugin_entry(void) { return &plugin; }

@@ -9,7 +9,8 @@ extern "C" {
 #endif
 #define MR_ABI_MAGIC 0x3150524du
 #define MR_ABI_MAJOR 1
-#define MR_ABI_MINOR 1
+#define MR_ABI_MINOR 2
+#define MR_ABI_MINOR_WITHOUT_ROWS 1
 #define MR_EXPORT __attribute__((visibility("default")))
 #define MR_ABI_TAG_SECTION ".mr_abi_tag"
 #define MR_FLAG_ASAN 1u
@@ -32,6 +33,35 @@ typedef struct mr_bytes {
   const char* data;
   size_t size;
 } mr_bytes;
+#ifndef ARROW_C_DATA_INTERFACE
+#define ARROW_C_DATA_INTERFACE
+#define ARROW_FLAG_DICTIONARY_ORDERED 1
+#define ARROW_FLAG_NULLABLE 2
+#define ARROW_FLAG_MAP_KEYS_SORTED 4
+struct ArrowSchema {
+  const char* format;
+  const char* name;
+  const char* metadata;
+  int64_t flags;
+  int64_t n_children;
+  struct ArrowSchema** children;
+  struct ArrowSchema* dictionary;
+  void (*release)(struct ArrowSchema*);
+  void* private_data;
+};
+struct ArrowArray {
+  int64_t length;
+  int64_t null_count;
+  int64_t offset;
+  int64_t n_buffers;
+  int64_t n_children;
+  const void** buffers;
+  struct ArrowArray** children;
+  struct ArrowArray* dictionary;
+  void (*release)(struct ArrowArray*);
+  void* private_data;
+};
+#endif
 typedef struct mr_input_key {
   uint32_t offset;
   uint32_t size;
@@ -46,6 +76,8 @@ typedef struct mr_sink {
   uint32_t replaced;
   mr_input_key *key_cursor, *key_end;
   uint64_t broken_rows;
+  int (*write_batch)(struct mr_sink*, const struct ArrowSchema*, const struct ArrowArray*);
+  int (*keep)(struct mr_sink*, const uint8_t* bitmap);
 } mr_sink;
 #define MR_OUTPUT_TSV 0u
 #define MR_OUTPUT_JSON_LINES 1u
@@ -89,6 +121,8 @@ typedef struct mr_records {
   uint8_t exact_width;
   void* host;
   int (*leave_out)(void* host, uint32_t index, mr_bytes why);
+  const struct ArrowSchema* schema;
+  const struct ArrowArray* batch;
 } mr_records;
 typedef struct mr_group {
   uint32_t size;
@@ -156,6 +190,7 @@ typedef struct mr_side_file_def {
 #define MR_JOB_PAIR_ROWS 64u
 #define MR_JOB_FOLDS 128u
 #define MR_JOB_PREFIX_GROUPS 256u
+#define MR_JOB_KEEPS_ROWS 512u
 typedef struct mr_job_def {
   uint32_t size;
   uint32_t flags;
@@ -185,6 +220,7 @@ typedef struct mr_job_def {
   int (*check)(void*, mr_bytes lower, mr_bytes key, mr_bytes value);
   const mr_side_file_def* side_files;
   uint32_t side_file_count;
+  const struct ArrowSchema *input_schema, *output_schema;
 } mr_job_def;
 #define MR_VALUE_UNSIGNED 0u
 #define MR_VALUE_SIGNED 1u

@@ -6,8 +6,15 @@
 #include "_cgo_export.h"
 
 __attribute__((section(MR_ABI_TAG_SECTION), used)) static const mr_abi_tag tag = {
-    MR_ABI_MAGIC,    MR_ABI_MAJOR,      MR_ABI_MINOR, sizeof(mr_abi_tag), sizeof(mr_job_def),
-    sizeof(mr_task), MR_FLAG_OPTIMIZED, "0.1.0",      "Go, with cgo",     ""};
+    .magic = MR_ABI_MAGIC,
+    .abi_major = MR_ABI_MAJOR,
+    .abi_minor = MR_ABI_MINOR_WITHOUT_ROWS,
+    .size = sizeof(mr_abi_tag),
+    .job_def_size = offsetof(mr_job_def, input_schema), /* its size in that version */
+    .task_size = sizeof(mr_task),
+    .flags = MR_FLAG_OPTIMIZED,
+    .sdk_version = "0.1.0",
+    .compiler = "Go, with cgo"};
 
 static pid_t loaded_by;
 
@@ -43,7 +50,7 @@ static mr_job_def job = {.size = sizeof(mr_job_def),
                          .finish = Finish};
 static const mr_job_def* const jobs[] = {&job};
 static const mr_plugin plugin = {
-    sizeof(mr_plugin), MR_ABI_MAGIC, MR_ABI_MAJOR, MR_ABI_MINOR, 1, jobs};
+    sizeof(mr_plugin), MR_ABI_MAGIC, MR_ABI_MAJOR, MR_ABI_MINOR_WITHOUT_ROWS, 1, jobs};
 
 MR_EXPORT const mr_plugin* mr_plugin_entry(void) {
   loaded_by = getpid();
