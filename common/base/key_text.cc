@@ -2,6 +2,7 @@
 
 #include <bit>
 #include <charconv>
+#include <chrono>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -42,6 +43,34 @@ size_t NumberInTypeName(std::string_view name, std::string_view prefix) {
   return std::from_chars(name.data() + prefix.size(), end, number).ptr == end ? number : 0;
 }
 
+// With zeros in front, up to `digits`.
+std::string PaddedKeyNumber(unsigned __int128 number, size_t digits) {
+  std::string text;
+  for (; number != 0 || text.size() < digits; number /= 10)
+    text.insert(text.begin(), static_cast<char>('0' + static_cast<int>(number % 10)));
+  return text;
+}
+
+std::string KeyDateText(std::chrono::days days) {
+  // std::chrono has only 16 bits for a year, but the calendar repeats after 400 years.
+  constexpr int64_t kCycleDays = 146'097;
+  const std::chrono::year_month_day date{std::chrono::sys_days(days % kCycleDays)};
+  const int64_t year = static_cast<int>(date.year()) + days.count() / kCycleDays * 400;
+  return StrCat(year < 0 ? "-" : "", PaddedKeyNumber(year < 0 ? -year : year, 4), "-",
+                PaddedKeyNumber(static_cast<unsigned>(date.month()), 2), "-",
+                PaddedKeyNumber(static_cast<unsigned>(date.day()), 2));
+}
+
+std::string KeyTimestampText(int64_t micros) {
+  constexpr int64_t kSecond = 1'000'000, kDay = 86'400 * kSecond;
+  const bool borrows = micros % kDay < 0;
+  const int64_t of_day = micros % kDay + (borrows ? kDay : 0), seconds = of_day / kSecond;
+  return StrCat(KeyDateText(std::chrono::days(micros / kDay - (borrows ? 1 : 0))), "T",
+                PaddedKeyNumber(seconds / 3600, 2), ":", PaddedKeyNumber(seconds / 60 % 60, 2), ":",
+                PaddedKeyNumber(seconds % 60, 2),
+                of_day % kSecond == 0 ? "" : "." + PaddedKeyNumber(of_day % kSecond, 6), "Z");
+}
+
 // Decodes the parts of one key from left to right. Functions return false if they cannot continue.
 // Their argument `last` means that no other part follows, so that a string has no end mark.
 class KeyDecoder {
@@ -52,7 +81,11 @@ class KeyDecoder {
     const std::string_view name = type.name;
     if (name == "tuple") return Parts(type, type.arguments.size(), last);
     if (type.arguments.size() == 1) return Wrapped(name, type.arguments.front(), last);
-    if (name == "string") return Text(last);
+    if (name == "string" || name == "binary") return Text(last);
+    if (name == "decimal" && type.arguments.size() == 2) return Decimal(type.arguments);
+    int64_t time = 0;
+    if (name == "date") return TakeSigned(4, time) && Add(KeyDateText(std::chrono::days(time)));
+    if (name == "timestamp") return TakeSigned(8, time) && Add(KeyTimestampText(time));
     if (name == "count") return Integer(64, false);  // the values of mr::Count
     if (name == "none") return Add("none");
     if (name == "double") return Real<double, uint64_t>();
@@ -104,6 +137,13 @@ class KeyDecoder {
     for (const char byte : rest_.substr(0, size))
       bits = bits << 8 | static_cast<uint8_t>(inverted_ ? ~byte : byte);
     rest_.remove_prefix(size);
+    return true;
+  }
+
+  bool TakeSigned(size_t size, int64_t& number) {
+    uint64_t bits = 0;
+    if (!Take(size, bits)) return false;
+    number = static_cast<int64_t>(bits - (uint64_t{1} << (8 * size - 1)));
     return true;
   }
 
@@ -168,6 +208,21 @@ class KeyDecoder {
     return Add(StrCat(static_cast<int64_t>(bits - (uint64_t{1} << (width - 1)))));
   }
 
+  // The arguments are the precision and the scale. More than 18 digits take 16 bytes.
+  bool Decimal(const std::vector<KeyType>& arguments) {
+    const size_t precision = NumberInTypeName(arguments[0].name, "");
+    const size_t scale = NumberInTypeName(arguments[1].name, "");
+    int64_t high = 0;
+    uint64_t low = 0;
+    if (precision > 38 || scale > precision || !TakeSigned(8, high)) return false;
+    if (precision > 18 && !Take(8, low)) return false;
+    auto bits = static_cast<unsigned __int128>(high);
+    if (precision > 18) bits = bits << 64 | low;
+    std::string digits = PaddedKeyNumber(high < 0 ? -bits : bits, scale + 1);
+    if (scale > 0) digits.insert(digits.size() - scale, 1, '.');
+    return Add(high < 0 ? "-" : "") && Add(digits);
+  }
+
   template <class Float, class Bits>
   bool Real() {
     constexpr Bits kSign = Bits{1} << (sizeof(Bits) * 8 - 1);
@@ -208,7 +263,8 @@ bool IsKeyOfText(std::string_view bytes, bool is_cut) {
 std::optional<std::string> DecodeKey(std::string_view type, std::string_view bytes, bool is_cut) {
   if (type.size() > kKeyTypeBytesMax) return std::nullopt;
   if (type == "ordered") return DecodeOrderedKey(bytes);
-  if ((type == "string" || type.starts_with("bytes")) && !IsKeyOfText(bytes, is_cut))
+  if ((type == "string" || type == "binary" || type.starts_with("bytes")) &&
+      !IsKeyOfText(bytes, is_cut))
     return std::nullopt;
   constexpr std::string_view kOf = " of ";
   const size_t of = type.find(kOf);

@@ -21,6 +21,17 @@ TEST(DecodeKey, Numbers) {
   EXPECT_EQ(DecodeKey("bool", "\x01"), "true");
 }
 
+TEST(DecodeKey, DatesAndDecimals) {
+  EXPECT_EQ(DecodeKey("date", "\x80\0\x28\xe7"s), "1998-09-02");
+  EXPECT_EQ(DecodeKey("desc<date>", "\x80\0\0\0"s), "1969-12-31");
+  EXPECT_EQ(DecodeKey("timestamp", "\x80\0\0\0\0\x0f\x42\x40"s), "1970-01-01T00:00:01Z");
+  EXPECT_EQ(DecodeKey("timestamp", "\x7f" + std::string(7, '\xff')), "1969-12-31T23:59:59.999999Z");
+  EXPECT_EQ(DecodeKey("decimal<15,2>", "\x80\0\0\0\0\0\x04\xe2"s), "12.50");
+  EXPECT_EQ(DecodeKey("tuple<decimal<38,3>,binary>", "\x7f" + std::string(15, '\xff') + "a"),
+            R"((-0.001, "a"))");
+  EXPECT_EQ(DecodeKey("decimal<5,9>", std::string(8, 'a')), std::nullopt);
+}
+
 TEST(DecodeKey, Containers) {
   EXPECT_EQ(DecodeKey("tuple<string,uint8,string>", "ada\0\1\7"s), R"(("ada", 7, ""))");
   EXPECT_EQ(DecodeKey("tuple<string,bytes2>", "a\0\xff\0\1xy"s), R"(("a\x00", "xy"))");
