@@ -55,6 +55,7 @@ if(BUILD_TESTING)
     mr_tree_plugin(${NAME} testing/${NAME}.cc)
   endforeach()
   mr_tree_plugin(bad-output testing/bad_output.cc)
+  mr_tree_plugin(tpch_q1 examples/tpch_q1.cpp)
   # What `mrsubmit new` copies. The test system_new builds the tests of these plugins; a developer
   # can build one with the target template_NAME_test.
   foreach(NAME wordcount join sort csv chain empty)

@@ -26,6 +26,9 @@ add_dependencies(unit_apps plugin_wordcount plugin_indexer plugin_grep plugin_te
   plugin_segv plugin_deep plugin_throw plugin_hang plugin_oom plugin_exit plugin_mtiming plugin_rtiming plugin_jobcount
   plugin_early_exit plugin_slow plugin_identity_worker plugin_bad-output)
 
+# A program of its own, because it replaces operator new, and its plugin has jobs with rows.
+mr_test(unit_apps_rows SOURCES column_types_test.cc rows_test.cc DEPS mr::sdk)
+
 # The scanners, with vector instructions and with the portable code. These are two programs, because
 # MR_PORTABLE_SCAN changes the SDK's inline functions.
 set(SCANNER_TESTS allocations_test.cc csv_python_test.cc csv_row_test.cc fields_test.cc)
@@ -65,14 +68,17 @@ foreach(SUITE COMPILER IN ZIP_LISTS SUITES COMPILERS)
   set_tests_properties(${SUITE}.precompile PROPERTIES LABELS unit TIMEOUT 120 FIXTURES_SETUP ${SUITE})
 endforeach()
 foreach(SOURCE
+    compile_fail/column_type.cc
     compile_fail/combine_type.cc
     compile_fail/constructor.cc
     compile_fail/emit_by_value.cc
+    compile_fail/filter_keep.cc
     compile_fail/group_of_text.cc
     compile_fail/input_format.cc
     compile_fail/map_private.cc
     compile_fail/map_row.cc
     compile_fail/map_signature.cc
+    compile_fail/no_columns.cc
     compile_fail/no_map.cc
     compile_fail/no_reduce.cc
     compile_fail/not_a_job.cc
@@ -81,6 +87,7 @@ foreach(SOURCE
     compile_fail/partition_signature.cc
     compile_fail/partition_tears_groups.cc
     compile_fail/reduce_by_value.cc
+    compile_fail/reduce_columns.cc
     compile_fail/reduce_group.cc
     compile_fail/setup_signature.cc
     compile_fail/simple_signature.cc
@@ -98,7 +105,8 @@ foreach(SOURCE
 endforeach()
 
 # The examples in the guide must compile as they stand.
-foreach(DOCUMENT apps/README docs/guide/chains docs/guide/debugging docs/guide/inputs docs/guide/json docs/guide/reduces)
+foreach(DOCUMENT apps/README docs/guide/chains docs/guide/debugging docs/guide/inputs docs/guide/json docs/guide/reduces
+    docs/guide/tables)
   get_filename_component(NAME ${DOCUMENT} NAME)
   add_test(NAME guide_${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_blocks_test.sh ${CMAKE_CXX_COMPILER}
     ${CMAKE_SOURCE_DIR}/${DOCUMENT}.md ${CMAKE_SOURCE_DIR}/apps/sdk/include ${CMAKE_BINARY_DIR}/sdk)

@@ -360,6 +360,7 @@ TEST(Plugin, Entry_ListsTheJobsOfAllSourceFiles) {
   const mr_plugin* plugin = mr_plugin_entry();
   EXPECT_EQ(plugin->magic, MR_ABI_MAGIC);
   EXPECT_EQ(plugin->size, sizeof(mr_plugin));
+  EXPECT_EQ(plugin->abi_minor, 1) << "no job uses rows";
   std::vector<std::string> names;
   for (uint32_t i = 0; i < plugin->job_count; ++i) names.emplace_back(plugin->jobs[i]->name);
   std::sort(names.begin(), names.end());
@@ -370,7 +371,9 @@ TEST(Plugin, Entry_ListsTheJobsOfAllSourceFiles) {
 TEST(Plugin, Tag_DescribesTheBuild) {
   const mr_abi_tag& tag = mr::detail::kAbiTag;
   EXPECT_EQ(tag.magic, MR_ABI_MAGIC);
-  EXPECT_EQ(tag.job_def_size, sizeof(mr_job_def));
+  // A host of ABI 1.1 accepts only this version, and only with this size.
+  EXPECT_EQ(tag.abi_minor, 1);
+  EXPECT_EQ(tag.job_def_size, 208u);
   EXPECT_STREQ(tag.sdk_version, MR_PROJECT_VERSION);
   EXPECT_NE(View(tag.compiler), "");
   EXPECT_TRUE(View(tag.stdlib).starts_with("libstdc++ "));

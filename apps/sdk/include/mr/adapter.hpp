@@ -53,12 +53,12 @@ inline void Report(const mr_task* task, int kind, View type, View what) {
   return MR_FAILED;
 }
 
-// Converts framed records to text, for a job with a reduce that runs without reduce tasks.
+// Converts framed records to text or rows, for a job with a reduce that runs without reduce tasks.
 template <class K, class V>
 class TextSink : public mr_sink {
  public:
-  TextSink(mr_sink* out, bool raw, Form form)
-      : mr_sink{}, out_(out), raw_(raw), form_(form), buffer_(1 << 16) {
+  TextSink(mr_sink* out, bool raw, Form form, RowSink* rows)
+      : mr_sink{}, out_(out), raw_(raw), form_(form), rows_(rows), buffer_(1 << 16) {
     size = sizeof(mr_sink);
     format = out->format;
     more = [](mr_sink* self, std::size_t need) {
@@ -72,7 +72,13 @@ class TextSink : public mr_sink {
   }
   int Drain(std::size_t need) {
     if constexpr (HasText<K>() && HasText<V>()) {
-      Write();
+      try {
+        Write();
+      } catch (const BadRecord& e) {
+        // The record that has emitted this value is no longer known, so it cannot be skipped.
+        if (form_ == Form::kRows) throw Fatal(e.what());
+        throw;
+      }
     } else {
       throw Fatal("what map emits has no text form: run the job with reduce tasks (-r 1 or more)");
     }
@@ -84,7 +90,7 @@ class TextSink : public mr_sink {
  private:
   void Write() {
     View frames(buffer_.data(), static_cast<std::size_t>(cursor - buffer_.data()));
-    Out out(out_, form_);
+    Out out(out_, form_, rows_);
     while (!frames.empty()) {
       std::uint32_t sizes[2];
       std::memcpy(sizes, frames.data(), 8);
@@ -106,6 +112,7 @@ class TextSink : public mr_sink {
   mr_sink* out_;
   bool raw_;
   Form form_;
+  RowSink* rows_;
   std::vector<char> buffer_;
 };
 
@@ -132,6 +139,14 @@ struct Instance {
   Row<T> row;      // the current record, in formats with a row type
   KeyBytes group;  // the current group's bytes: a record is only valid until the next one
   Arena arena;
+  // For other jobs, this is only the empty tag of their format.
+  std::conditional_t<kWritesRows<T>, RowOutputs, typename OutputOf<T>::type> outputs{
+      typename OutputOf<T>::type()};
+
+  RowSink* rows() {
+    if constexpr (kWritesRows<T>) return &outputs;
+    return nullptr;
+  }
 };
 
 template <class T>
@@ -177,7 +192,7 @@ struct Adapter {
     using K = typename T::Key;
     using V = typename T::Value;
     if (self.task.partition_count == 0) {
-      TextSink<K, V> text(sink, kRawOutput<T>, kForm<T>);
+      TextSink<K, V> text(sink, kRawOutput<T>, kForm<T>, self.rows());
       mr::Emit<K, V> emit(&text);
       body(emit);
       text.Drain(0);
@@ -197,8 +212,12 @@ struct Adapter {
 
   static int Map(void* instance, const mr_records* records, mr_sink* sink) {
     return Guarded(instance, [&](Self& self) {
+      if constexpr (kReadsRows<T> || kWritesRows<T>) {
+        // Hosts before ABI 1.2 look only at the plugin's tag, so they get this far.
+        if (records->size <= offsetof(mr_records, batch)) RefuseHostWithoutRows();
+      }
       if constexpr (kMapOnly<T>) {
-        Out out(sink, kForm<T>);
+        Out out(sink, kForm<T>, self.rows());
         MapAll(self, *records, out);
       } else {
         WithEmit(self, sink, BytesOf(*records), [&](auto& emit) { MapAll(self, *records, emit); });
@@ -209,7 +228,7 @@ struct Adapter {
   static int Reduce(void* instance, mr_group* group, mr_sink* sink) {
     return Guarded(instance, [&](Self& self) {
       WithGroup(self, group, [&](const typename T::Group& name, typename T::Values& values) {
-        Out out(sink, kForm<T>);
+        Out out(sink, kForm<T>, self.rows());
         if constexpr (kHasReduce<T>) {
           self.job.reduce(name, values, out);
         } else if constexpr (Fold<typename T::Reduce, typename T::Value>) {
@@ -241,8 +260,8 @@ struct Adapter {
     return Guarded(instance, [&](Self& self) {
       self.task.abi()->where->record_data = nullptr;
       if constexpr (kMapOnly<T>) {
-        Out out(sink, kForm<T>);
-        self.job.finish(out);
+        Out out(sink, kForm<T>, self.rows());
+        if constexpr (kHasFinish<T>) self.job.finish(out);
       } else {
         if (self.task.is_map) {
           if constexpr (requires(T& t, typename T::Emit& e) { t.finish(e); }) {
@@ -250,11 +269,12 @@ struct Adapter {
           }
         } else {
           if constexpr (requires(T& t, Out& o) { t.finish(o); }) {
-            Out out(sink, kForm<T>);
+            Out out(sink, kForm<T>, self.rows());
             self.job.finish(out);
           }
         }
       }
+      if constexpr (kWritesRows<T>) self.outputs.Finish(sink);
     });
   }
 
@@ -298,7 +318,12 @@ struct Adapter {
     mr_where& where = *task.abi()->where;
     task.input_name = ToView(in.input_name);
     task.input_tag = ToView(in.input_tag);
-    if constexpr (std::is_same_v<Row<T>, File>) {
+    if constexpr (kFilter<T>) {
+      KeepRows(self.job, in, task, emit.sink());
+    } else if constexpr (kReadsRows<T>) {
+      EachRow<InputStruct<T>>(
+          in, task, [&](const InputStruct<T>& row, std::uint32_t) { self.job.map(row, emit); });
+    } else if constexpr (std::is_same_v<Row<T>, File>) {
       self.row.open(in.file, task.input_name, &where);
       self.job.map(self.row, emit);
     } else {
@@ -395,7 +420,8 @@ class JobDef {
     def_.create = &Adapter<T>::Create;
     def_.destroy = &Adapter<T>::Destroy;
     def_.map = &Adapter<T>::Map;
-    if constexpr (kHasFinish<T>) def_.finish = &Adapter<T>::Finish;
+    SetRows();
+    if constexpr (kHasFinish<T> || kWritesRows<T>) def_.finish = &Adapter<T>::Finish;
     if constexpr (!kMapOnly<T>) SetReduce();
     def_.key_type = key_type_.c_str();
     def_.value_type = value_type_.c_str();
@@ -405,6 +431,19 @@ class JobDef {
   const mr_job_def& def() const { return def_; }
 
  private:
+  void SetRows() {
+    if constexpr (kReadsRows<T>) {
+      input_columns_.template DeclareTable<InputStruct<T>>();
+      def_.input_schema = &input_columns_.schema();
+    }
+    if constexpr (kWritesRows<T>) {
+      output_columns_.template DeclareTable<OutputStruct<T>>();
+      def_.output_schema = &output_columns_.schema();
+    }
+    if (kWritesRows<T> || kFilter<T>) def_.output_format = "rows";
+    if (kFilter<T>) def_.flags |= MR_JOB_KEEPS_ROWS;
+  }
+
   void SetReduce() {
     using C = typename CombinerOf<T>::type;
     using V = typename T::Value;
@@ -522,6 +561,8 @@ class JobDef {
   std::deque<std::string> texts_;
   std::vector<mr_param_def> params_;
   std::vector<mr_side_file_def> side_files_;
+  std::conditional_t<kReadsRows<T>, ColumnBuilder, None> input_columns_;
+  std::conditional_t<kWritesRows<T>, ColumnBuilder, None> output_columns_;
   mr_job_def def_{};
 };
 

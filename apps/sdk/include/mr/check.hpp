@@ -35,6 +35,10 @@ enum class Problem {
   kPartitionTearsGroups,
   kInput,
   kOutput,
+  kNoColumns,
+  kColumnType,
+  kKeep,
+  kFilterMap,
 };
 
 // Whether T has a member of that name, whatever its signature: if it has, the probe makes the name
@@ -64,6 +68,8 @@ template <class T, class E>
 consteval bool MapsRow() {
   if constexpr (std::is_same_v<Row<T>, KeyValueLine>) {
     return requires(T& t, View v, E& e) { t.map(v, v, e); };
+  } else if constexpr (kReadsRows<T>) {
+    return requires(T& t, const InputStruct<T>& r, E& e) { t.map(r, e); };
   } else if constexpr (std::is_same_v<Row<T>, File>) {
     return requires(T& t, File& f, E& e) { t.map(f, e); };
   } else {
@@ -173,6 +179,30 @@ consteval Problem CheckMapReduce() {
   return Problem::kNone;
 }
 
+// R: the struct of an Input or Output, or void.
+template <class R>
+consteval Problem CheckColumns() {
+  if constexpr (std::is_void_v<R>) {
+    return Problem::kNone;
+  } else if constexpr (!Columns<R>) {
+    return Problem::kNoColumns;
+  } else {
+    return IsColumnType<R>() ? Problem::kNone : Problem::kColumnType;
+  }
+}
+
+template <class T>
+consteval Problem CheckFilter() {
+  if constexpr (kHasMap<T> || kHasReduce<T> || !kReadsRows<T> || requires { typename T::Reduce; }) {
+    return Problem::kFilterMap;
+  } else if constexpr (!requires(T& t, const InputStruct<T>& r) { t.keep(r) ? 1 : 0; }) {
+    return Problem::kKeep;
+  } else if constexpr (kHasFinish<T> && !requires(T& t, Out& o) { t.finish(o); }) {
+    return Problem::kFinish;
+  }
+  return Problem::kNone;
+}
+
 template <class T>
 consteval Problem CheckJob() {
   if constexpr (!std::is_base_of_v<JobBase, T>) {
@@ -181,10 +211,16 @@ consteval Problem CheckJob() {
     return Problem::kFinal;
   } else if constexpr (!std::is_default_constructible_v<T>) {
     return Problem::kNotConstructible;
-  } else if constexpr (!kHasMap<T>) {
+  } else if constexpr (CheckColumns<InputStruct<T>>() != Problem::kNone) {
+    return CheckColumns<InputStruct<T>>();
+  } else if constexpr (CheckColumns<OutputStruct<T>>() != Problem::kNone) {
+    return CheckColumns<OutputStruct<T>>();
+  } else if constexpr (!kHasMap<T> && !kFilter<T>) {
     return Problem::kNoMap;
   } else if constexpr (kHasSetup<T> && !requires(T& t, Task& k) { t.setup(k); }) {
     return Problem::kSetup;
+  } else if constexpr (kFilter<T>) {
+    return CheckFilter<T>();
   } else if constexpr (!kInputKnown<typename InputOf<T>::type>) {
     return Problem::kInput;
   } else if constexpr (!kRawOutput<T> && kForm<T> == Form::kTsv &&
@@ -228,7 +264,8 @@ consteval Problem CheckJob() {
       T, kMapRow,                                                                                  \
       "map() must be public and take what its Input reads: `const mr::CsvRow& row` of "            \
       "mr::Csv and mr::CsvHead, `const mr::JsonObject& row` of mr::JsonLines, `mr::View key, "     \
-      "mr::View value` of mr::KeyValueFile, `mr::File& file` of mr::File and mr::FileParts; then " \
+      "mr::View value` of mr::KeyValueFile, `mr::File& file` of mr::File and mr::FileParts, "      \
+      "`const T& row` of mr::Rows<T>; then "                                                       \
       "`Emit& emit`, or `Out& out` if mr::MapOnly");                                               \
   MR_DETAIL_REFUSE(T, kMapOnlyReduce,                                                              \
                    "an mr::MapOnly job has no reduce; derive from mr::Job<Key, Value>");           \
@@ -272,7 +309,19 @@ consteval Problem CheckJob() {
   MR_DETAIL_REFUSE(T, kInput,                                                                      \
                    "`using Input` is one of mr::Lines, mr::Blocks, mr::WholeFile, "                \
                    "mr::FixedRecords<N>, mr::Delimited<';'>, mr::Stanzas, mr::Csv, mr::CsvHead, "  \
-                   "mr::JsonLines, mr::KeyValueFile, mr::File, mr::FileParts");                    \
-  MR_DETAIL_REFUSE(                                                                                \
-      T, kOutput,                                                                                  \
-      "`using Output` is one of mr::Tsv, mr::RawBytes, mr::JsonLines, mr::KeyValueFile")
+                   "mr::JsonLines, mr::KeyValueFile, mr::File, mr::FileParts, mr::Rows<T>");       \
+  MR_DETAIL_REFUSE(T, kOutput,                                                                     \
+                   "`using Output` is one of mr::Tsv, mr::RawBytes, mr::JsonLines, "               \
+                   "mr::KeyValueFile, mr::Rows<T>");                                               \
+  MR_DETAIL_REFUSE(T, kNoColumns,                                                                  \
+                   "the T of mr::Rows<T> and mr::Filter<T> is a struct that names its columns: "   \
+                   "write MR_COLUMNS(members…) in it");                                            \
+  MR_DETAIL_REFUSE(T, kColumnType,                                                                 \
+                   "each member in MR_COLUMNS is a bool, an integer, float, double, View, "        \
+                   "std::string, mr::Binary, mr::Bytes<N>, mr::Timestamp, mr::Date, "              \
+                   "mr::Decimal<P, S>, or an optional, vector, map or struct with MR_COLUMNS of "  \
+                   "these; kColumnNames, if there is one, has a name for each member");            \
+  MR_DETAIL_REFUSE(T, kKeep, "an mr::Filter<T> needs a public `bool keep(const T& row)`");         \
+  MR_DETAIL_REFUSE(T, kFilterMap,                                                                  \
+                   "an mr::Filter<T> has only keep(), and no map(), reduce or Input of its own; "  \
+                   "to change rows, derive from mr::MapOnly and write them with out.row()")

@@ -14,8 +14,8 @@
 #include <map>
 #include <unordered_set>
 
-#include <mr/job.hpp>
 #include <mr/order.hpp>
+#include <mr/rows.hpp>
 #include <mr/sums.hpp>
 
 namespace mr {
@@ -51,8 +51,18 @@ inline constexpr bool kNeedsDistinctValues = !std::is_same_v<typename J::Value, 
 template <class T>
 concept NumberLike = !requires(const T& t) { View(t); };
 
-template <class J>
-void Write(Out& out, const auto& key, const auto& value) {
+template <class J, class K, class V>
+void CheckFillsRow() {
+  if constexpr (kWritesRows<J>) {
+    static_assert(FillsRow<OutputStruct<J>, K, V>(),
+                  "mr::Rows<T>: a named reduce fills the columns of the Output with its key, then "
+                  "its value, but their number or their types differ from the members of T");
+  }
+}
+
+template <class J, class K, class V>
+void Write(Out& out, const K& key, const V& value) {
+  CheckFillsRow<J, K, V>();
   if constexpr (kRawOutput<J>) {
     out.text(key, value);
   } else {
@@ -92,10 +102,10 @@ void FoldEachKey(typename J::Values& values, Fold fold) {
 
 // ---- folds: two V become one V ------------------------------------------------------------------
 
-// The exact sum, whatever the splits, the order and the combiner. Integers: if the Value type
-// cannot hold the sum, the group fails as a bad record. Real numbers: rounded once, at the end; NaN
-// if there is a NaN, or infinities of both signs. Other types: added with their `+=`. For sums that
-// must wrap around, write your own fold.
+// The exact sum, whatever the splits, the order and the combiner. Integers and decimals: if the
+// Value type cannot hold the sum, the group fails as a bad record. Real numbers: rounded once, at
+// the end; NaN if there is a NaN, or infinities of both signs. Other types: added with their `+=`.
+// For sums that must wrap around, write your own fold.
 struct Sum {
   static constexpr std::uint32_t kFold = MR_FOLD_SUM;
   template <class V>
@@ -258,6 +268,7 @@ template <char Separator = ','>
 struct Concat {
   template <class J>
   static void reduce(const auto& group, auto& values, Out& out, Task&) {
+    detail::CheckFillsRow<J, typename J::Group, View>();
     if (!out.plain()) {
       std::string all;
       for (const auto& v : values) {
@@ -421,15 +432,19 @@ struct CombinerOf<T> {
 };
 
 template <class J>
-[[noreturn, gnu::cold]] void SumDoesNotFit(const typename J::Group& group, const std::string& sum) {
+[[noreturn, gnu::cold]] void SumDoesNotFit(const typename J::Group& group, const auto& sum) {
   using V = typename J::Value;
   std::string key;
   if constexpr (HasText<typename J::Group>())
     WriteText(group, [&key](View bytes) { key += bytes; });
-  throw BadRecord("the sum of key " + Quote(key) + " is " + sum + ", which " + TypeName<V>() +
-                  " cannot hold (" + std::to_string(std::numeric_limits<V>::min()) + " to " +
-                  std::to_string(std::numeric_limits<V>::max()) +
-                  "): use a wider Value type, or double");
+  if constexpr (kIsDecimal<V>) {
+    NotADecimal("the sum of key " + Quote(key), V::kPrecision, V::kScale);
+  } else {
+    throw BadRecord(
+        "the sum of key " + Quote(key) + " is " + sum.text() + ", which " + TypeName<V>() +
+        " cannot hold (" + std::to_string(std::numeric_limits<V>::min()) + " to " +
+        std::to_string(std::numeric_limits<V>::max()) + "): use a wider Value type, or double");
+  }
 }
 
 template <class J, class R>
@@ -437,8 +452,8 @@ void FoldReduce(const typename J::Group& group, typename J::Values& values, Out&
   if constexpr (ExactFold<R, typename J::Value>) {
     typename R::template Exact<typename J::Value> sum;
     for (; !values.done(); values.advance()) sum.add(values.value());
-    if constexpr (Integer<typename J::Value>) {
-      if (!sum.fits()) SumDoesNotFit<J>(group, sum.text());
+    if constexpr (Integer<typename J::Value> || kIsDecimal<typename J::Value>) {
+      if (!sum.fits()) SumDoesNotFit<J>(group, sum);
     }
     Write<J>(out, group, sum.value());
   } else {

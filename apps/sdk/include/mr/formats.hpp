@@ -84,6 +84,10 @@ template <>
 struct RowOf<KeyValueFile> {
   using type = KeyValueLine;
 };
+template <class T>
+struct RowOf<Rows<T>> {
+  using type = Rows<T>;
+};
 template <>
 struct RowOf<File> {
   using type = File;

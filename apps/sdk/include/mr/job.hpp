@@ -105,9 +105,14 @@ struct PartitionOf<T> {
 };
 template <class T>
 inline constexpr bool kRawOutput = std::is_same_v<typename OutputOf<T>::type, RawBytes>;
+template <class F>
+inline constexpr bool kIsRows = false;
+template <class T>
+inline constexpr bool kIsRows<Rows<T>> = true;
 template <class T>
 inline constexpr Form kForm =
-    std::is_same_v<typename OutputOf<T>::type, JsonLines>      ? Form::kJson
+    kIsRows<typename OutputOf<T>::type>                        ? Form::kRows
+    : std::is_same_v<typename OutputOf<T>::type, JsonLines>    ? Form::kJson
     : std::is_same_v<typename OutputOf<T>::type, KeyValueFile> ? Form::kEscaped
                                                                : Form::kTsv;
 // The argument type of map().
@@ -146,7 +151,9 @@ inline constexpr std::uint32_t kRowFlag = std::is_same_v<Row<T>, CsvRow>        
 
 template <class I>
 std::string InputFormat() {
-  if constexpr (std::is_same_v<typename RowOf<I>::type, CsvRow>)
+  if constexpr (kIsRows<I>)
+    return "rows";
+  else if constexpr (std::is_same_v<typename RowOf<I>::type, CsvRow>)
     return "csv";
   else if constexpr (std::is_same_v<typename RowOf<I>::type, File>)
     return "file";

@@ -274,6 +274,8 @@ template <class T>
 std::string TypeName() {
   if constexpr (!kStandardCodec<T>) {
     return "custom";
+  } else if constexpr (kColumnValue<T>) {
+    return Codec<T>::name();
   } else if constexpr (Text<T>) {
     return "string";
   } else if constexpr (std::is_same_v<T, bool>) {

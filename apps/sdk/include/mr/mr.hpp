@@ -19,6 +19,7 @@
 // emit values out               the arguments of map and reduce
 // file                          files that a job reads itself
 // formats                       rows of CSV, JSON lines and key-value files
+// rows                          tables: MR_COLUMNS, mr::Rows, mr::Filter, dates and decimals
 // json_object json_value        a line of JSON, and the values nested in it
 // value_text json               values as text, JSON and CSV
 // job folds                     the base classes of jobs, and the named reduces

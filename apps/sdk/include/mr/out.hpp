@@ -8,13 +8,14 @@
 
 #include <mr/formats.hpp>
 #include <mr/json.hpp>
+#include <mr/row_outputs.hpp>
 
 namespace mr {
 
 namespace detail {
 
 // The output format of Out::kv.
-enum class Form { kTsv, kJson, kEscaped };
+enum class Form { kTsv, kJson, kEscaped, kRows };
 
 // Whether a byte is CR or lower, as TAB and LF are.
 inline bool HasLowByte(View bytes) {
@@ -39,9 +40,14 @@ inline bool HasLowByte(View bytes) {
 
 class Out {
  public:
-  // `form` comes from the plugin. The job's --output-format jsonl overrides it.
-  explicit Out(mr_sink* sink, detail::Form form = detail::Form::kTsv)
-      : sink_(sink), form_(sink->format == MR_OUTPUT_JSON_LINES ? detail::Form::kJson : form) {}
+  // `form` comes from the plugin. The job's --output-format jsonl overrides it, except for rows,
+  // which the host converts. `rows`: null unless the job writes rows.
+  explicit Out(mr_sink* sink, detail::Form form = detail::Form::kTsv,
+               detail::RowSink* rows = nullptr)
+      : sink_(sink), rows_(rows), form_(form) {
+    if (sink->format == MR_OUTPUT_JSON_LINES && form != detail::Form::kRows)
+      form_ = detail::Form::kJson;
+  }
   Out(const Out&) = delete;
   Out& operator=(const Out&) = delete;
 
@@ -66,13 +72,15 @@ class Out {
   }
   // Writes key TAB value NEWLINE; a None has neither text nor TAB. `using Output` and
   // --output-format can select another form. The job warns if a TAB or line break in a key or
-  // value breaks the row.
+  // value breaks the row. With mr::Rows, key and value fill the columns, in order.
   template <class K, class V>
   void kv(const K& key, const V& value) {
     if (form_ == detail::Form::kJson) [[unlikely]] {
       KeyAndValue(key, value);
     } else if (form_ == detail::Form::kEscaped) [[unlikely]] {
       Escaped(key, value);
+    } else if (form_ == detail::Form::kRows) [[unlikely]] {
+      rows_->AddPair(sink_, &detail::SpreadPair<K, V>, std::addressof(key), std::addressof(value));
     } else if constexpr (std::is_same_v<V, None>) {
       end_row(field(key, true));
     } else if constexpr (std::is_same_v<K, None>) {
@@ -81,6 +89,20 @@ class Out {
       const bool broken = field(key, false);
       text('\t');
       end_row(field(value, true) || broken);
+    }
+  }
+  // Writes a row of a table, in a job with `using Output = mr::Rows<T>`. All rows of a named output
+  // have the type of the first one, which need not be T.
+  template <class T>
+  void row(const T& the_row) {
+    if constexpr (detail::Columns<T> && detail::IsColumnType<T>()) {
+      if (rows_ == nullptr) [[unlikely]]
+        throw Fatal("out.row() needs `using Output = mr::Rows<T>;` in the job");
+      static_cast<detail::RowOutputs*>(rows_)->AddRow(sink_, form_ == detail::Form::kRows, the_row);
+    } else {
+      static_assert(sizeof(T) == 0,
+                    "out.row() takes a struct with MR_COLUMNS(members…), whose members have the "
+                    "types that mr::Rows<T> allows");
     }
   }
   // Writes one line with a JSON value, usually an object:
@@ -102,7 +124,7 @@ class Out {
   Out to(View name) {
     mr_sink* other = sink_->named != nullptr ? sink_->named(sink_, detail::ToBytes(name)) : nullptr;
     if (other == nullptr) throw detail::Failed{};
-    return Out(other, form_);
+    return Out(other, form_ == detail::Form::kRows ? detail::Form::kTsv : form_, rows_);
   }
 
   mr_sink* sink() { return sink_; }
@@ -175,6 +197,7 @@ class Out {
     }
   }
   mr_sink* sink_;
+  detail::RowSink* rows_;
   detail::Form form_;
 };
 

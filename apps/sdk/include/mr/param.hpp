@@ -88,8 +88,9 @@ class CounterBase {
 };
 
 template <class T>
-inline constexpr bool kParamPlain = std::is_same_v<T, std::string> || std::is_arithmetic_v<T> ||
-                                    std::is_same_v<T, Size> || std::is_same_v<T, Duration>;
+inline constexpr bool kParamPlain =
+    std::is_same_v<T, std::string> || std::is_arithmetic_v<T> || std::is_same_v<T, Size> ||
+    std::is_same_v<T, Duration> || ParsedValue<T>;
 template <class T>
 inline constexpr bool kParamList = false;
 template <class T>
@@ -108,7 +109,7 @@ constexpr const char* IntegerType() {
 
 template <class T>
 constexpr const char* ParamType() {
-  if constexpr (std::is_same_v<T, std::string>) return "string";
+  if constexpr (std::is_same_v<T, std::string> || ParsedValue<T>) return "string";
   if constexpr (std::is_same_v<T, bool>) return "bool";
   if constexpr (std::is_same_v<T, Size>) return "bytes";
   if constexpr (std::is_same_v<T, Duration>) return "duration";
@@ -126,6 +127,8 @@ std::string ParamText(const T& v) {
     return std::to_string(v.bytes);
   else if constexpr (std::is_same_v<T, Duration>)
     return std::to_string(v.ms) + "ms";
+  else if constexpr (ParsedValue<T>)
+    return v.text();
   else {
     char text[40];
     return std::string(text, std::to_chars(text, text + sizeof text, v).ptr);
@@ -137,12 +140,13 @@ std::string ParamText(const T& v) {
 // A parameter of a job, read as *min and set by -P min_length=3:
 //   mr::Param<int> min{"min_length", "ignore shorter words", 1};
 // Without a default, the parameter is required. T: std::string, integers, double, bool, mr::Size,
-// mr::Duration, a std::vector of these, or an enum (both below).
+// mr::Duration, mr::Date, mr::Timestamp, mr::Decimal, a std::vector of these, or an enum (both
+// below).
 template <class T>
 class Param final : public detail::ParamBase {
   static_assert(detail::kParamPlain<T>,
                 "mr::Param<T>: T is std::string, an integer, double, bool, mr::Size, mr::Duration, "
-                "a std::vector of these, or an enum");
+                "mr::Date, mr::Timestamp, mr::Decimal, a std::vector of these, or an enum");
 
  public:
   Param(const char* the_name, const char* the_help)

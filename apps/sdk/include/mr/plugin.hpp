@@ -54,14 +54,15 @@ class Registration final : public JobEntry {
   static std::vector<const mr_job_def*> jobs;
   static mr_plugin plugin{};
   if (plugin.size == 0) {
-    for (JobEntry* entry = first_entry; entry != nullptr; entry = entry->next)
+    std::uint16_t minor = MR_ABI_MINOR_WITHOUT_ROWS;
+    for (JobEntry* entry = first_entry; entry != nullptr; entry = entry->next) {
       jobs.push_back(entry->Make());
-    plugin = {sizeof plugin,
-              MR_ABI_MAGIC,
-              MR_ABI_MAJOR,
-              MR_ABI_MINOR,
-              static_cast<std::uint32_t>(jobs.size()),
-              jobs.data()};
+      if (jobs.back()->input_schema != nullptr || jobs.back()->output_schema != nullptr)
+        minor = MR_ABI_MINOR;
+    }
+    plugin = {
+        sizeof plugin, MR_ABI_MAGIC, MR_ABI_MAJOR, minor, static_cast<std::uint32_t>(jobs.size()),
+        jobs.data()};
   }
   return &plugin;
 }
@@ -100,9 +101,10 @@ consteval mr_abi_tag MakeTag() {
   mr_abi_tag tag{};
   tag.magic = MR_ABI_MAGIC;
   tag.abi_major = MR_ABI_MAJOR;
-  tag.abi_minor = MR_ABI_MINOR;
+  // A constant cannot know whether any job uses rows. PluginTable() then asks for more.
+  tag.abi_minor = MR_ABI_MINOR_WITHOUT_ROWS;
   tag.size = sizeof(mr_abi_tag);
-  tag.job_def_size = sizeof(mr_job_def);
+  tag.job_def_size = offsetof(mr_job_def, input_schema);  // its size in that version
   tag.task_size = sizeof(mr_task);
   tag.flags = BuildFlags();
   const auto copy = [](char* to, std::size_t room, View text) {

@@ -12,6 +12,7 @@
 
 #include <mr/mr.hpp>
 #include <mr/test/laws.hpp>
+#include <mr/test/rows.hpp>
 
 namespace mr::test {
 
@@ -47,9 +48,18 @@ using Plain = std::conditional_t<mr::detail::kCounts<J>, SendsValues<J>, J>;
 template <class J>
 class Run {
  public:
+  Run() { options_.row_text = detail::RowTextOf<J>(); }
+
+  // For mr::Rows, the text is JSON lines, or CSV if the name ends in .csv or .tsv.
   Run& input(std::string name, std::string text, std::string tag = "") {
     inputs_.push_back({std::move(name), std::move(text), std::move(tag)});
     return *this;
+  }
+  // An input with these rows, for mr::Rows and mr::Filter.
+  template <class T = J>
+  Run& rows(const std::vector<mr::detail::InputStruct<std::type_identity_t<T>>>& all,
+            std::string name = "rows.jsonl", std::string tag = "") {
+    return input(std::move(name), json_lines(all), std::move(tag));
   }
   Run& param(std::string name, std::string value) {
     options_.params[std::move(name)] = std::move(value);
@@ -176,8 +186,9 @@ inline std::string MessageOf(const Finding& finding, const std::vector<Input>& i
 // same for any splits, any number of partitions, any order of arrival, zero to two runs of the
 // combiner, and in a second run. `mrsubmit test` checks the same laws on a compiled plugin.
 inline Verdict laws(const mr_job_def& def, const std::vector<Input>& inputs,
-                    const LawOptions& options = {}) {
+                    const LawOptions& options = {}, RowText row_text = {}) {
   Options run;
+  run.row_text = std::move(row_text);
   run.params = options.params;
   run.side_files = options.side_files;
   Laws checker(def, run);
@@ -195,7 +206,7 @@ inline Verdict laws(const mr_job_def& def, const std::vector<Input>& inputs,
 
 template <class J>
 Verdict laws(const std::vector<Input>& inputs, const LawOptions& options = {}) {
-  return laws(DefOf<J>(), inputs, options);
+  return laws(DefOf<J>(), inputs, options, detail::RowTextOf<J>());
 }
 
 }  // namespace mr::test

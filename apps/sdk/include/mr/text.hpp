@@ -295,7 +295,8 @@ template <class T>
 }  // namespace detail
 
 // Converts the whole of `text` to a T (integers, double, float, bool, std::string, View, Size,
-// Duration). Throws BadRecord if the text is malformed or the number out of range.
+// Duration, Date, Timestamp, Decimal). Throws BadRecord if the text is malformed or the number out
+// of range.
 template <class T>
 T to(View text) {
   if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, View>) {
@@ -306,9 +307,12 @@ T to(View text) {
     return detail::ParseSize(text);
   } else if constexpr (std::is_same_v<T, Duration>) {
     return detail::ParseDuration(text);
+  } else if constexpr (detail::ParsedValue<T>) {
+    return T(text);
   } else {
     static_assert(std::is_arithmetic_v<T>,
-                  "mr::to<T>: T is a number, bool, std::string, View, Size or Duration");
+                  "mr::to<T>: T is a number, bool, std::string, View, Size, Duration, Date, "
+                  "Timestamp or Decimal");
     T v{};
     if constexpr (std::is_floating_point_v<T>) {
       if (detail::ReadShortReal(text, '.', v)) return v;

@@ -91,6 +91,10 @@ struct JsonLines {};  // one mr::JsonObject per line; written: {"key":…,"value
 // key TAB value NEWLINE, for any bytes: another job reads back exactly the bytes that were written
 struct KeyValueFile {};
 
+// a table whose columns are the members of T, a struct with MR_COLUMNS; see rows.hpp
+template <class T>
+struct Rows {};
+
 struct Tsv {};       // key TAB value NEWLINE (default)
 struct RawBytes {};  // bytes exactly as the job writes them
 
@@ -119,6 +123,13 @@ namespace detail {
 // the host asked to stop; not a std::exception, so that `catch (std::exception&)` does not catch it
 struct Stop {};
 struct Failed {};  // the host has called fail() already
+
+// Binary, Date, Timestamp and Decimal. Each has a text().
+template <class T>
+inline constexpr bool kColumnValue = false;
+// Whether mr::to<T> reads that text.
+template <class T>
+concept ParsedValue = kColumnValue<T> && std::is_trivially_copyable_v<T>;
 
 inline View ToView(mr_bytes bytes) { return View(bytes.data, bytes.size); }
 inline mr_bytes ToBytes(View view) { return mr_bytes{view.data(), view.size()}; }

@@ -20,7 +20,7 @@ inline constexpr bool kAllText = false;
 // Whether T has a text form.
 template <class T>
 consteval bool HasText() {
-  if constexpr (std::is_arithmetic_v<T> || std::is_enum_v<T> ||
+  if constexpr (std::is_arithmetic_v<T> || std::is_enum_v<T> || kColumnValue<T> ||
                 std::is_convertible_v<const T&, View>) {
     return true;
   } else if constexpr (!std::is_void_v<Element<T>>) {
@@ -135,6 +135,8 @@ void WriteText(const T& v, W&& write) {
     const auto done = std::to_chars(text, text + sizeof text, v);
     write(View(text, static_cast<std::size_t>(done.ptr - text)));
   } else if constexpr (std::is_same_v<T, None>) {
+  } else if constexpr (kColumnValue<T>) {
+    write(View(v.text()));
   } else if constexpr (std::is_convertible_v<const T&, View>) {
     write(View(v));
   } else if constexpr (std::is_enum_v<T>) {
@@ -202,6 +204,12 @@ void WriteJson(const T& v, W&& write) {
     WriteText(v, write);
   } else if constexpr (std::is_same_v<T, None> || std::is_same_v<T, std::nullptr_t>) {
     write(View("null"));
+  } else if constexpr (kColumnValue<T>) {
+    if constexpr (requires { T::kScale; }) {
+      WriteText(v, write);
+    } else {
+      WriteJsonString(v.text(), write);
+    }
   } else if constexpr (std::is_same_v<T, char>) {
     WriteJsonString(View(&v, 1), write);
   } else if constexpr (std::is_convertible_v<const T&, View>) {

@@ -19,6 +19,7 @@
 
 #include <mr/mr_abi.h>
 #include <mr/test/records.hpp>
+#include <mr/test/window.hpp>
 
 namespace mr::test {
 
@@ -54,6 +55,7 @@ struct Options {
   std::map<std::string, std::string> params = {}, side_files = {};
   std::string job_dir, scratch_dir, worker_name = "test-worker";
   Observer observer = {};
+  RowText row_text = {};  // for jobs that read or write rows
 };
 
 struct Result {
@@ -64,8 +66,13 @@ struct Result {
   std::vector<std::string> log;
   std::uint64_t shuffled_records = 0;  // after combining
   bool ends_lines = true;              // each part and each group's output end with a newline
+  mutable std::vector<std::shared_ptr<const void>> row_memory = {};
 
   bool ok() const { return !failure; }
+  // The rows of the output, or of a named one; see rows.hpp. Their views are valid as long as this
+  // result. Throws if the run failed.
+  template <class Row>
+  std::vector<Row> rows(const std::string& name = "") const;
   // The concatenated parts. If the run failed: the error.
   std::string text() const {
     if (failure) return "FAILED: " + failure->type + ": " + failure->what;
@@ -95,49 +102,6 @@ struct Pair {  // an encoded record
 };
 
 namespace detail {
-
-inline View ToView(mr_bytes bytes) { return View(bytes.data, bytes.size); }
-inline mr_bytes ToBytes(View view) { return mr_bytes{view.data(), view.size()}; }
-
-// Memory that a plugin writes to. `taken` collects the frames or output bytes.
-class Window : public mr_sink {
- public:
-  explicit Window(std::size_t bytes) : mr_sink{}, buffer_(bytes) {
-    size = sizeof(mr_sink);
-    more = [](mr_sink* self, std::size_t need) { return static_cast<Window*>(self)->Take(need); };
-    named = nullptr;
-    Reset();
-  }
-  Window(const Window&) = delete;
-  Window& operator=(const Window&) = delete;
-  int Take(std::size_t need) {
-    taken.append(buffer_.data(), static_cast<std::size_t>(cursor - buffer_.data()));
-    // a new allocation, so that old pointers become invalid
-    buffer_ = std::vector<char>(std::max(buffer_.size(), need));
-    Reset();
-    return 0;
-  }
-  // Whether everything written so far consists of whole lines.
-  bool EndsLine() const {
-    if (cursor != buffer_.data()) return cursor[-1] == '\n';
-    return taken.empty() || taken.back() == '\n';
-  }
-  std::string taken;
-  std::map<std::string, Window> others;
-  void AllowNamed() {
-    named = [](mr_sink* self, mr_bytes name) -> mr_sink* {
-      auto& all = static_cast<Window*>(self)->others;
-      return &all.try_emplace(std::string(ToView(name)), 32).first->second;
-    };
-  }
-
- private:
-  void Reset() {
-    cursor = buffer_.data();
-    end = cursor + buffer_.size();
-  }
-  std::vector<char> buffer_;
-};
 
 inline std::vector<Pair> Unframe(View frames) {
   std::vector<Pair> pairs;
@@ -370,7 +334,14 @@ class Driver {
   // Returns the records of the input that is mapped next.
   std::vector<detail::RecordAt> Open(const Input& input, Result& result) {
     layout_ = detail::LayoutOf(def_, input);
-    if (layout_.problem.empty()) return detail::RecordsOf(input.text, def_.input_format, layout_);
+    if (detail::ReadsRows(def_) && (def_.input_schema == nullptr || !options_.row_text.read))
+      layout_.problem = "the test host gives rows only to a job that declares its columns";
+    if (layout_.problem.empty()) {
+      auto records = detail::RecordsOf(input.text, detail::FormatOf(def_, input), layout_);
+      if (detail::ReadsRows(def_) && !layout_.head.empty())
+        std::erase_if(records, [this](const auto& r) { return r.offset == layout_.head_offset; });
+      return records;
+    }
     result.failure = Failure{MR_FAIL_FATAL, "unusable input", input.name + ": " + layout_.problem};
     return {};
   }
@@ -389,7 +360,7 @@ class Driver {
               std::vector<Pair>& output, Result& result) {
     detail::Attempt attempt(def_, options_, MR_PHASE_MAP, index);
     detail::Window sink(options_.window_bytes);
-    if (options_.partitions == 0) sink.AllowNamed();
+    if (options_.partitions == 0) AllowOutput(attempt, sink);
     for (std::size_t i = 0; attempt.ok() && i < records.size(); i += kBatch) {
       const std::size_t end = std::min(records.size(), i + kBatch);
       MapBatch(attempt, input, records, i, end, sink);
@@ -436,8 +407,44 @@ class Driver {
     in.head_offset = layout_.head_offset;
     in.separator = layout_.separator;
     in.exact_width = layout_.exact_width ? 1 : 0;
-    attempt.Call(MR_PHASE_MAP, [&] { return def_.map(attempt.instance(), &in, &sink); });
+    std::shared_ptr<const ArrowArray> columns;
+    if (detail::ReadsRows(def_)) {
+      columns = ReadRows(attempt, input, batch, begin);
+      in.schema = def_.input_schema;
+      in.batch = columns.get();
+      if ((def_.flags & MR_JOB_KEEPS_ROWS) != 0) sink.rows_to_keep = batch;
+    }
+    if (attempt.ok())
+      attempt.Call(MR_PHASE_MAP, [&] { return def_.map(attempt.instance(), &in, &sink); });
+    sink.rows_to_keep.clear();
     attempt.where().record_data = nullptr;
+  }
+
+  // Returns null after it has failed the attempt.
+  std::shared_ptr<const ArrowArray> ReadRows(detail::Attempt& attempt, const Input& input,
+                                             const std::vector<mr_bytes>& batch,
+                                             std::uint64_t first_no) {
+    try {
+      return options_.row_text.read(
+          *def_.input_schema, {input, batch, input.has_csv(), layout_.head, layout_.separator});
+    } catch (const BadRow& bad) {
+      mr_where& where = attempt.where();
+      where.phase = MR_PHASE_MAP;
+      where.record_data = batch.at(bad.index).data;
+      where.record_size = batch.at(bad.index).size;
+      where.record_no = first_no + bad.index;
+      attempt.Fail(MR_FAIL_BAD_RECORD, "bad row", bad.why);
+      where.phase = MR_PHASE_NONE;
+    } catch (const std::exception& e) {
+      attempt.Fail(MR_FAIL_FATAL, "unusable input", e.what());
+    }
+    return nullptr;
+  }
+
+  void AllowOutput(detail::Attempt& attempt, detail::Window& sink) const {
+    sink.AllowOutput(View(def_.output_format) == "rows", options_.row_text, [&attempt](View why) {
+      if (!attempt.failure) attempt.Fail(kBrokenRule, "mr::test", why);
+    });
   }
 
   void Finish(detail::Attempt& attempt, detail::Window& sink) {
@@ -564,7 +571,7 @@ class Driver {
   bool RunReduce(std::vector<Pair> pairs, std::uint32_t index, Result& result) {
     detail::Attempt attempt(def_, options_, MR_PHASE_REDUCE, index);
     detail::Window sink(options_.window_bytes);
-    sink.AllowNamed();
+    AllowOutput(attempt, sink);
     if (attempt.ok() && options_.combines > 1) pairs = Combine(attempt, std::move(pairs));
     Sort(pairs);
     EachGroup(attempt, MR_PHASE_REDUCE, pairs, def_.reduce, sink, [&](const std::string&) {

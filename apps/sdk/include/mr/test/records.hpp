@@ -23,6 +23,10 @@ struct Input {
   std::string name, text, tag;
   char csv_separator = 0;         // --csv-separator; 0: detect it
   std::uint32_t skip_header = 0;  // --skip-header, for rows
+  bool is_csv = false;            // --input-format csv, for a table
+
+  // For mr::Rows: whether the text is CSV with a header row, and not JSON lines.
+  bool has_csv() const { return is_csv || name.ends_with(".csv") || name.ends_with(".tsv"); }
 };
 
 namespace detail {
@@ -140,13 +144,23 @@ inline std::vector<RecordAt> Split(View text, View format, char separator = ',')
   return records;
 }
 
+inline bool ReadsRows(const mr_job_def& def) { return View(def.input_format) == "rows"; }
+
+// The format in which this input is cut into records.
+inline View FormatOf(const mr_job_def& def, const Input& input) {
+  if (!ReadsRows(def)) return def.input_format;
+  return input.has_csv() ? "csv" : "lines";
+}
+
 inline rows::Layout LayoutOf(const mr_job_def& def, const Input& input) {
-  const bool is_csv = View(def.input_format) == "csv";
-  if (!is_csv && (def.flags & rows::kRowFlags) == 0) return {};
+  const bool is_csv = FormatOf(def, input) == "csv";
+  std::uint32_t flags = def.flags;
+  if (ReadsRows(def)) flags = is_csv ? MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW : MR_JOB_JSON_ROWS;
+  if (!is_csv && (flags & rows::kRowFlags) == 0) return {};
   rows::Layout layout =
-      rows::FindLayout(input.text, true, def.flags, is_csv, input.csv_separator, input.skip_header)
+      rows::FindLayout(input.text, true, flags, is_csv, input.csv_separator, input.skip_header)
           .value_or(rows::Layout());
-  if (is_csv && layout.separator != ',' && (def.flags & MR_JOB_CSV_ROWS) == 0)
+  if (is_csv && layout.separator != ',' && (flags & MR_JOB_CSV_ROWS) == 0)
     layout.problem = rows::kNeedsRebuild;
   return layout;
 }
@@ -218,9 +232,9 @@ inline View HeadOf(View text, const rows::Layout& layout) {
 
 // The pieces of `inputs`, which must outlive them. From a block, each line can be left out.
 inline std::vector<Piece> Pieces(const mr_job_def& def, const std::vector<Input>& inputs) {
-  const View format = def.input_format;
   std::vector<Piece> pieces;
   for (std::uint32_t i = 0; i < inputs.size(); ++i) {
+    const View format = detail::FormatOf(def, inputs[i]);
     const View text = inputs[i].text;
     const rows::Layout layout = detail::LayoutOf(def, inputs[i]);
     const auto records = detail::RecordsOf(text, format == "blocks" ? "lines" : format, layout);
@@ -250,7 +264,7 @@ inline std::vector<Input> Join(const mr_job_def& def, const std::vector<Input>& 
     if (last == nullptr || last->input != piece.input) {
       joined.push_back({input.name,
                         std::string(detail::HeadOf(input.text, detail::LayoutOf(def, input))),
-                        input.tag, input.csv_separator, input.skip_header});
+                        input.tag, input.csv_separator, input.skip_header, input.is_csv});
     }
     std::string& text = joined.back().text;
     if (apart && !text.empty() && !text.ends_with(end)) text += end;

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+// A plugin that includes this file may have any licence.
+
+// Reads values from the arrays of the Arrow C Data Interface, which have the declared types.
+//
+// A reader finds its buffers once per batch. Get() overwrites an existing value, so that strings
+// and vectors keep their memory from row to row.
+#pragma once
+
+#include <cstdint>
+#include <cstring>
+
+#include <mr/columns.hpp>
+
+namespace mr::detail {
+
+// The items of one buffer. `skipped`: the offsets of the structs around the array, added up.
+template <std::size_t kWidth>
+class Items {
+ public:
+  Items(const ArrowArray& array, std::int64_t skipped)
+      : first_(static_cast<const char*>(array.buffers[1]) + (array.offset + skipped) * kStep) {}
+  // The lowest bytes of an item. Buffers need not be aligned.
+  template <class T>
+  T Load(std::int64_t i) const {
+    T value;
+    std::memcpy(static_cast<void*>(&value), first_ + i * kStep, sizeof value);
+    return value;
+  }
+
+ private:
+  static constexpr std::int64_t kStep = kWidth;
+  const char* first_;
+};
+
+inline bool BitAt(const void* bits, std::int64_t i) {
+  return (static_cast<const std::uint8_t*>(bits)[i >> 3] >> (i & 7) & 1) != 0;
+}
+
+// Values of a fixed size.
+template <class T>
+class ColumnReader {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped) : values_(array, skipped) {}
+  void Get(std::int64_t i, T& to) const { to = values_.template Load<T>(i); }
+
+ private:
+  Items<kIsDecimal<T> ? sizeof(Int128) : sizeof(T)> values_;
+};
+
+template <std::same_as<bool> T>
+class ColumnReader<T> {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped)
+      : bits_(array.buffers[1]), first_(array.offset + skipped) {}
+  void Get(std::int64_t i, T& to) const { to = BitAt(bits_, first_ + i); }
+
+ private:
+  const void* bits_;
+  std::int64_t first_;
+};
+
+template <class T>
+  requires Text<T> || std::is_same_v<T, Binary>
+class ColumnReader<T> {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped)
+      : offsets_(array, skipped), bytes_(static_cast<const char*>(array.buffers[2])) {}
+  void Get(std::int64_t i, T& to) const {
+    const auto begin = offsets_.Load<std::uint32_t>(i);
+    const View bytes(bytes_ + begin, offsets_.Load<std::uint32_t>(i + 1) - begin);
+    if constexpr (Text<T>) {
+      to = bytes;
+    } else {
+      to.bytes = bytes;
+    }
+  }
+
+ private:
+  Items<4> offsets_;
+  const char* bytes_;
+};
+
+template <Optional T>
+class ColumnReader<T> {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped)
+      : valid_(array.null_count == 0 ? nullptr : array.buffers[0]),
+        first_(array.offset + skipped),
+        values_(array, skipped) {}
+  void Get(std::int64_t i, T& to) const {
+    if (valid_ == nullptr || BitAt(valid_, first_ + i)) {
+      values_.Get(i, to ? *to : to.emplace());
+    } else {
+      to.reset();
+    }
+  }
+
+ private:
+  const void* valid_;
+  std::int64_t first_;
+  ColumnReader<Element<T>> values_;
+};
+
+template <class T>
+class ColumnReader<std::vector<T>> {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped)
+      : offsets_(array, skipped), elements_(*array.children[0], 0) {}
+  void Get(std::int64_t i, std::vector<T>& to) const {
+    std::int64_t next = offsets_.Load<std::int32_t>(i);
+    to.resize(static_cast<std::size_t>(offsets_.Load<std::int32_t>(i + 1) - next));
+    for (auto&& element : to) {
+      if constexpr (std::is_same_v<T, bool>) {
+        T bit = false;
+        elements_.Get(next++, bit);
+        element = bit;
+      } else {
+        elements_.Get(next++, element);
+      }
+    }
+  }
+
+ private:
+  Items<4> offsets_;
+  ColumnReader<T> elements_;
+};
+
+// Of equal keys, the last one counts.
+template <class K, class V>
+class ColumnReader<std::map<K, V>> {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped)
+      : offsets_(array, skipped),
+        keys_(*array.children[0]->children[0], array.children[0]->offset),
+        values_(*array.children[0]->children[1], array.children[0]->offset) {}
+  void Get(std::int64_t i, std::map<K, V>& to) const {
+    to.clear();
+    const std::int64_t end = offsets_.Load<std::int32_t>(i + 1);
+    for (std::int64_t entry = offsets_.Load<std::int32_t>(i); entry < end; ++entry) {
+      K key{};
+      keys_.Get(entry, key);
+      values_.Get(entry, to.try_emplace(to.end(), std::move(key))->second);
+    }
+  }
+
+ private:
+  Items<4> offsets_;
+  ColumnReader<K> keys_;
+  ColumnReader<V> values_;
+};
+
+template <class P, class = std::make_index_sequence<std::tuple_size_v<P>>>
+class MemberReaders;
+template <class... T, std::size_t... I>
+class MemberReaders<std::tuple<T...>, std::index_sequence<I...>> {
+ public:
+  MemberReaders(const ArrowArray& array, std::int64_t skipped)
+      : members_(ColumnReader<T>(*array.children[I], array.offset + skipped)...) {}
+  template <class Row>
+  [[gnu::always_inline]] void Get(std::int64_t i, Row& to) const {
+    const auto members = FieldsOf(to);
+    (std::get<I>(members_).Get(i, std::get<I>(members)), ...);
+  }
+
+ private:
+  std::tuple<ColumnReader<T>...> members_;
+};
+
+template <Columns T>
+class ColumnReader<T> : public MemberReaders<Parts<T>> {
+ public:
+  using MemberReaders<Parts<T>>::MemberReaders;
+};
+
+}  // namespace mr::detail

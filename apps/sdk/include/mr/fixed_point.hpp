@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+// A plugin that includes this file may have any licence.
+
+// mr::Decimal<P, S>: an exact number of at most P digits, of which S follow the decimal point.
+//
+// Decimals add, subtract, multiply and compare exactly. A result that does not fit its type throws
+// BadRecord. Together with any other number, a decimal converts to double.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+#include <compare>
+#include <cstdint>
+#include <string>
+
+#include <mr/codec.hpp>
+#include <mr/sums.hpp>
+#include <mr/text.hpp>
+
+namespace mr {
+
+namespace detail {
+
+inline constexpr int kDecimalDigitsMax = 38;
+
+constexpr Int128 PowerOfTen(int exponent) {
+  Int128 power = 1;
+  for (int i = 0; i < exponent; ++i) power *= 10;
+  return power;
+}
+constexpr Uint128 Magnitude(Int128 n) {
+  return n < 0 ? -static_cast<Uint128>(n) : static_cast<Uint128>(n);
+}
+
+inline std::string DecimalText(Int128 unscaled, int scale) {
+  char bytes[48];
+  char* first = bytes + sizeof bytes;
+  Uint128 left = Magnitude(unscaled);
+  for (int digits = 0; left != 0 || digits <= scale; ++digits, left /= 10) {
+    if (digits == scale && scale > 0) *--first = '.';
+    *--first = static_cast<char>('0' + static_cast<int>(left % 10));
+  }
+  if (unscaled < 0) *--first = '-';
+  return std::string(View(first, static_cast<std::size_t>(bytes + sizeof bytes - first)));
+}
+
+[[noreturn, gnu::cold]] inline void NotADecimal(View number, int precision, int scale) {
+  throw BadRecord(std::string(number) + " does not fit mr::Decimal<" + std::to_string(precision) +
+                  ", " + std::to_string(scale) + ">: use one with more digits");
+}
+
+// The same number with `scale` digits after the point. Halves round away from zero.
+constexpr Int128 Rescale(Int128 unscaled, int from_scale, int precision, int scale) {
+  const Int128 up = PowerOfTen(scale - from_scale), down = PowerOfTen(from_scale - scale);
+  const Uint128 rounded = (Magnitude(unscaled) + Magnitude(down) / 2) / Magnitude(down);
+  if (rounded >= Magnitude(PowerOfTen(precision) / up))
+    NotADecimal(DecimalText(unscaled, from_scale), precision, scale);
+  return static_cast<Int128>(rounded) * (unscaled < 0 ? -up : up);
+}
+
+// Never rounds: digits beyond the scale must be zeros.
+inline Int128 ParseDecimal(View text, int precision, int scale) {
+  const View digits = text.substr(text.starts_with('-') || text.starts_with('+') ? 1 : 0);
+  const std::size_t point = std::min(digits.find('.'), digits.size());
+  View whole = digits.substr(0, point), fraction = digits.substr(point + (point < digits.size()));
+  constexpr View kDigits = "0123456789";
+  if (whole.size() + fraction.size() == 0 || whole.find_first_not_of(kDigits) != View::npos ||
+      fraction.find_first_not_of(kDigits) != View::npos) {
+    NotA("a decimal number such as -12.50", text, false);
+  }
+  while (whole.starts_with('0')) whole.remove_prefix(1);
+  while (fraction.ends_with('0')) fraction.remove_suffix(1);
+  if (whole.size() > static_cast<std::size_t>(precision - scale) ||
+      fraction.size() > static_cast<std::size_t>(scale)) {
+    NotADecimal(Quote(text), precision, scale);
+  }
+  Int128 unscaled = 0;
+  for (const char c : whole) unscaled = unscaled * 10 + (c - '0');
+  for (const char c : fraction) unscaled = unscaled * 10 + (c - '0');
+  unscaled *= PowerOfTen(scale - static_cast<int>(fraction.size()));
+  return text.starts_with('-') ? -unscaled : unscaled;
+}
+
+}  // namespace detail
+
+template <int P, int S>
+class Decimal {
+  static_assert(P >= 1 && P <= detail::kDecimalDigitsMax && S >= 0 && S <= P,
+                "mr::Decimal<P, S>: P is the number of digits, from 1 to 38, and S of them follow "
+                "the decimal point");
+
+ public:
+  static constexpr int kPrecision = P, kScale = S;
+  using Unscaled = std::conditional_t<P <= 18, std::int64_t, detail::Int128>;
+  static constexpr auto kUnscaledMax = static_cast<Unscaled>(detail::PowerOfTen(P) - 1);
+
+  Decimal() = default;
+  template <detail::Integer I>
+  constexpr explicit Decimal(I whole) : Decimal(Unchecked(detail::Rescale(whole, 0, P, S))) {}
+  // Rounds to S digits.
+  explicit Decimal(double number) {
+    const long double rounded = std::round(number * static_cast<long double>(kOne));
+    if (!(std::fabs(rounded) <= 1e38L)) detail::NotADecimal(std::to_string(number), P, S);
+    *this = from_unscaled(static_cast<detail::Int128>(rounded));
+  }
+  // "-12.50"
+  explicit Decimal(View the_text) : Decimal(Unchecked(detail::ParseDecimal(the_text, P, S))) {}
+  // Implicit if every value fits. Otherwise, it may round or throw.
+  template <int Q, int T>
+  constexpr explicit(T > S || Q - T > P - S) Decimal(Decimal<Q, T> other) {  // NOLINT
+    if constexpr (T <= S && Q - T <= P - S) {
+      constexpr auto kFactor = static_cast<Unscaled>(detail::PowerOfTen(S - T));
+      unscaled_ = static_cast<Unscaled>(other.unscaled()) * kFactor;
+    } else {
+      unscaled_ = static_cast<Unscaled>(detail::Rescale(other.unscaled(), T, P, S));
+    }
+  }
+  // 1250 is 12.50 if S is 2.
+  static constexpr Decimal from_unscaled(detail::Int128 number) {
+    if (number > kUnscaledMax || number < -kUnscaledMax)
+      detail::NotADecimal(detail::DecimalText(number, S), P, S);
+    return Unchecked(number);
+  }
+  // For the SDK: the same for a number that is known to fit.
+  static constexpr Decimal Unchecked(detail::Int128 number) {
+    Decimal decimal;
+    decimal.unscaled_ = static_cast<Unscaled>(number);
+    return decimal;
+  }
+
+  constexpr Unscaled unscaled() const { return unscaled_; }
+  std::string text() const { return detail::DecimalText(unscaled_, S); }
+  constexpr operator double() const {  // NOLINT(google-explicit-constructor)
+    // Converting 128 bits takes a call.
+    const auto low = static_cast<std::int64_t>(unscaled_);
+    return (low == unscaled_ ? static_cast<double>(low) : static_cast<double>(unscaled_)) /
+           static_cast<double>(kOne);
+  }
+
+  constexpr Decimal operator-() const { return Unchecked(-unscaled_); }
+  constexpr Decimal& operator+=(Decimal other) {
+    Unscaled sum = 0;
+    if (__builtin_add_overflow(unscaled_, other.unscaled_, &sum) || sum > kUnscaledMax ||
+        sum < -kUnscaledMax) [[unlikely]] {
+      RefuseSum(*this, other);
+    }
+    unscaled_ = sum;
+    return *this;
+  }
+  constexpr Decimal& operator-=(Decimal other) { return *this += -other; }
+
+ private:
+  static constexpr detail::Int128 kOne = detail::PowerOfTen(S);
+  [[noreturn, gnu::cold, gnu::noinline]] static void RefuseSum(Decimal a, Decimal b) {
+    detail::NotADecimal(a.text() + " + " + b.text(), P, S);
+  }
+
+  Unscaled unscaled_ = 0;
+};
+
+namespace detail {
+
+template <class T>
+inline constexpr bool kIsDecimal = false;
+template <int P, int S>
+inline constexpr bool kIsDecimal<Decimal<P, S>> = true;
+template <int P, int S>
+inline constexpr bool kColumnValue<Decimal<P, S>> = true;
+
+// Has as many digits on each side of the point as either type, as far as 38 allow.
+template <int P, int S, int Q, int T>
+using CommonDecimal =
+    Decimal<std::min(std::max(P - S, Q - T) + std::max(S, T), kDecimalDigitsMax), std::max(S, T)>;
+
+// The exact sum, as for integers. Even 128 bits hold only one value of 38 digits, so multiples of
+// the largest value are counted separately.
+template <class D>
+class DecimalSum {
+ public:
+  void add(D v) {
+    const Int128 n = v.unscaled();
+    if (n > 0 && rest_ > kMax - n) {
+      rest_ -= kMax;
+      ++multiples_;
+    } else if (n < 0 && rest_ < -kMax - n) {
+      rest_ += kMax;
+      --multiples_;
+    }
+    rest_ += n;
+    // Gives both parts the same sign, so that a sum that fits has no multiples.
+    while (multiples_ != 0 && (multiples_ > 0 ? rest_ <= 0 : rest_ >= 0)) {
+      rest_ += multiples_ > 0 ? kMax : -kMax;
+      multiples_ += multiples_ > 0 ? -1 : 1;
+    }
+  }
+  bool fits() const { return multiples_ == 0; }
+  D value() const { return D::Unchecked(rest_); }
+  template <class Put>
+  void pass(Put put) const {
+    for (std::int64_t i = 0; i < multiples_; ++i) put(D::Unchecked(kMax));
+    for (std::int64_t i = 0; i > multiples_; --i) put(D::Unchecked(-kMax));
+    put(value());
+  }
+
+ private:
+  static constexpr Int128 kMax = D::kUnscaledMax;
+  Int128 rest_ = 0;
+  std::int64_t multiples_ = 0;
+};
+template <int P, int S>
+struct SumOf<Decimal<P, S>> {
+  using type = DecimalSum<Decimal<P, S>>;
+};
+
+}  // namespace detail
+
+template <int P, int S, int Q, int T>
+constexpr auto operator+(Decimal<P, S> a, Decimal<Q, T> b) {
+  using Common = detail::CommonDecimal<P, S, Q, T>;
+  Common sum(a);
+  return sum += Common(b);
+}
+template <int P, int S, int Q, int T>
+constexpr auto operator-(Decimal<P, S> a, Decimal<Q, T> b) {
+  return a + -b;
+}
+template <int P, int S, int Q, int T>
+constexpr auto operator*(Decimal<P, S> a, Decimal<Q, T> b) {
+  using Product = Decimal<std::min(P + Q, detail::kDecimalDigitsMax), S + T>;
+  if constexpr (P + Q > detail::kDecimalDigitsMax) {
+    detail::Uint128 size = 0;
+    if (__builtin_mul_overflow(detail::Magnitude(a.unscaled()), detail::Magnitude(b.unscaled()),
+                               &size) ||
+        size > detail::Magnitude(Product::kUnscaledMax)) {
+      detail::NotADecimal(a.text() + " * " + b.text(), Product::kPrecision, S + T);
+    }
+  }
+  return Product::Unchecked(detail::Int128{a.unscaled()} * b.unscaled());
+}
+template <int P, int S, int Q, int T>
+constexpr std::strong_ordering operator<=>(Decimal<P, S> a, Decimal<Q, T> b) {
+  if constexpr (S == T) {
+    return a.unscaled() <=> b.unscaled();
+  } else if constexpr (S > T) {
+    return 0 <=> (b <=> a);
+  } else {
+    // Dividing b cannot overflow, unlike multiplying a.
+    constexpr detail::Int128 kFactor = detail::PowerOfTen(T - S);
+    const detail::Int128 whole = b.unscaled() / kFactor;
+    return a.unscaled() != whole ? a.unscaled() <=> whole : 0 <=> b.unscaled() % kFactor;
+  }
+}
+template <int P, int S, int Q, int T>
+constexpr bool operator==(Decimal<P, S> a, Decimal<Q, T> b) {
+  return std::is_eq(a <=> b);
+}
+
+// The unscaled number like a signed integer: 8 bytes up to 18 digits, otherwise 16.
+template <int P, int S>
+struct Codec<Decimal<P, S>> {
+  using Standard = Decimal<P, S>;
+  using Unscaled = typename Standard::Unscaled;
+  static std::string name() {
+    return "decimal<" + std::to_string(P) + "," + std::to_string(S) + ">";
+  }
+  static std::size_t size(Standard, bool) { return sizeof(Unscaled); }
+  static char* put(char* to, Standard v, bool last) {
+    constexpr int kLowBits = 8 * sizeof(Unscaled) - 64;
+    to = Codec<std::int64_t>::put(to, static_cast<std::int64_t>(v.unscaled() >> kLowBits), last);
+    return kLowBits == 0 ? to : detail::PutBits(to, static_cast<std::uint64_t>(v.unscaled()));
+  }
+  static Standard get(const char*& from, const char* end, bool last, Arena& arena) {
+    detail::Int128 number = Codec<std::int64_t>::get(from, end, last, arena);
+    if constexpr (sizeof(Unscaled) > 8)
+      number = number << 64 | detail::GetBits<std::uint64_t>(from, end);
+    return Standard::Unchecked(number);
+  }
+};
+
+}  // namespace mr

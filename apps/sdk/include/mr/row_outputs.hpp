@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+// A plugin that includes this file may have any licence.
+
+// Collects the rows that an attempt writes, and passes them to the host in batches.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <typeinfo>
+
+#include <mr/column_builder.hpp>
+
+namespace mr::detail {
+
+[[noreturn, gnu::cold]] inline void RefuseHostWithoutRows() {
+  throw Fatal(
+      "this job reads or writes rows, which needs plugin ABI 1.2, but this Millrace is older: "
+      "upgrade it");
+}
+
+// What out.kv() needs to write a row, whose type it does not know. The functions are virtual so
+// that a plugin without rows contains none of their code.
+class RowSink {
+ public:
+  // Adds the values of a row, from `first` on. Returns the first column that is left.
+  using Fill = ColumnBuilder* (*)(RowSink&, ColumnBuilder* first, const void* key,
+                                  const void* value);
+  virtual void AddPair(mr_sink* sink, Fill fill, const void* key, const void* value) = 0;
+  // These throw Fatal if `column` is null or of another kind, and if a column is `left`.
+  virtual void AddCell(ColumnBuilder* column, const Cell& cell) = 0;
+  virtual void CheckFilled(const ColumnBuilder* left) = 0;
+
+ protected:
+  ~RowSink() = default;
+};
+
+template <class T>
+Cell CellOf(const T& v) {
+  constexpr Kind kKind = KindOf<T>();
+  Cell cell{kKind};
+  if constexpr (kKind == Kind::kBool || kKind == Kind::kInteger) {
+    cell.number = static_cast<Int128>(v);
+  } else if constexpr (kKind == Kind::kReal) {
+    cell.real = static_cast<double>(v);
+  } else if constexpr (kKind == Kind::kDecimal) {
+    cell.number = v.unscaled();
+    cell.scale = T::kScale;
+  } else if constexpr (kKind == Kind::kDate) {
+    cell.number = v.days;
+  } else if constexpr (kKind == Kind::kTimestamp) {
+    cell.number = v.micros;
+  } else if constexpr (kKind == Kind::kList) {
+    cell.number = v.size();
+  } else if constexpr (std::is_same_v<T, char>) {
+    cell.bytes = View(&v, 1);
+  } else if constexpr (std::is_same_v<T, Json>) {
+    cell.bytes = v.text();
+  } else if constexpr (std::is_convertible_v<const T&, View>) {
+    cell.bytes = View(v);
+  } else {
+    cell.bytes = v.view();
+  }
+  return cell;
+}
+
+// Adds a value to `column`, or its parts to as many columns as they need. Returns the next column.
+template <class T>
+ColumnBuilder* Spread(RowSink& rows, ColumnBuilder* column, const T& v) {
+  if constexpr (std::is_same_v<T, None>) {
+    return column;
+  } else if constexpr (kIsDesc<T>) {
+    return Spread(rows, column, v.v);
+  } else if constexpr (Optional<T>) {
+    if (v && !Shape::IsSpread<Element<T>>()) return Spread(rows, column, *v);
+    rows.AddCell(column, Cell{v ? Kind::kStruct : Kind::kNull});
+    if (v) rows.CheckFilled(Spread(rows, column->first(), *v));
+    return column->next();
+  } else if constexpr (KindOf<T>() != Kind::kStruct) {
+    rows.AddCell(column, CellOf(v));
+    if constexpr (List<T>) {
+      for (const typename T::value_type& element : v)
+        rows.CheckFilled(Spread(rows, column->first(), element));
+    }
+    return column->next();
+  } else if constexpr (Fields<const T>) {
+    return Spread(rows, column, FieldsOf(v));
+  } else if constexpr (requires { std::tuple_size<T>::value; }) {
+    std::apply([&](const auto&... part) { ((column = Spread(rows, column, part)), ...); }, v);
+    return column;
+  } else {
+    return column;  // WriteText() refuses this type at compile time
+  }
+}
+
+template <class K, class V>
+ColumnBuilder* SpreadPair(RowSink& rows, ColumnBuilder* first, const void* key, const void* value) {
+  return Spread(rows, Spread(rows, first, *static_cast<const K*>(key)),
+                *static_cast<const V*>(value));
+}
+
+// Rows are copied at once, because their views die with the record.
+class RowOutputs final : public RowSink {
+ public:
+  static constexpr std::size_t kBatchRowsMax = 4096;
+  static constexpr std::size_t kBatchBytesMax = 4u << 20;  // unless a single row is larger
+
+  // Row: the type of the main output.
+  template <class Row>
+  explicit RowOutputs(Rows<Row>) {
+    main_.Declare<Row>();
+  }
+  RowOutputs(const RowOutputs&) = delete;
+  RowOutputs& operator=(const RowOutputs&) = delete;
+  ~RowOutputs() {
+    while (named_ != nullptr) delete std::exchange(named_, named_->next);
+  }
+
+  template <class Row>
+  void AddRow(mr_sink* sink, bool is_main, const Row& row) {
+    Batch& batch = is_main ? main_ : Named<Row>(sink);
+    if (*batch.type != typeid(Row)) [[unlikely]]
+      RefuseType(batch, is_main);
+    AddWhole(batch, sink, [&] { return batch.table.Add(row); });
+  }
+  void AddPair(mr_sink* sink, Fill fill, const void* key, const void* value) override {
+    AddWhole(main_, sink, [&] {
+      cell_bytes_ = 0;
+      CheckFilled(fill(*this, main_.table.first(), key, value));
+      return cell_bytes_;
+    });
+  }
+  void AddCell(ColumnBuilder* column, const Cell& cell) override {
+    if (column == nullptr) RefusePair("there are more values than columns");
+    if (cell.kind != Kind::kNull && !Fills(cell.kind, column->kind())) {
+      RefusePair("column " + column->path() + " takes " + NameOf(column->kind()) + ", not " +
+                 NameOf(cell.kind));
+    }
+    cell_bytes_ += column->AddCell(cell);
+  }
+  void CheckFilled(const ColumnBuilder* left) override {
+    if (left != nullptr) RefusePair("there is no value for column " + left->path());
+  }
+
+  // Writes the rest. `sink`: that of the main output.
+  void Finish(mr_sink* sink) {
+    Flush(main_, sink);
+    for (Batch* batch = named_; batch != nullptr; batch = batch->next) Flush(*batch, batch->sink);
+  }
+
+ private:
+  struct Batch {
+    template <class Row>
+    void Declare() {
+      table.DeclareTable<Row>();
+      type = &typeid(Row);
+      names = Row::mr_column_names();
+    }
+    ColumnBuilder table;
+    std::size_t rows = 0, bytes = 0;
+    const std::type_info* type = nullptr;
+    const char* names = nullptr;
+    mr_sink* sink = nullptr;  // only of a named output: the main one is valid for just one call
+    Batch* next = nullptr;
+  };
+
+  template <class Row>
+  Batch& Named(mr_sink* sink) {
+    std::size_t count = 2;
+    for (Batch* batch = named_; batch != nullptr; batch = batch->next, ++count) {
+      if (batch->sink == sink) return *batch;
+    }
+    bytes_max_ = kBatchBytesMax / count;  // all outputs share the memory
+    auto* const batch = new Batch;
+    try {
+      batch->Declare<Row>();
+    } catch (...) {
+      delete batch;
+      throw;
+    }
+    batch->sink = sink;
+    batch->next = std::exchange(named_, batch);
+    return *batch;
+  }
+
+  // add() adds a row to the columns, and returns its size. A row that fails leaves nothing behind.
+  template <class Add>
+  void AddWhole(Batch& batch, mr_sink* sink, Add add) {
+    for (;;) {
+      std::size_t bytes = batch.bytes;
+      try {
+        bytes += add();
+      } catch (...) {
+        batch.table.Truncate(batch.rows);
+        throw;
+      }
+      if (bytes <= bytes_max_ || batch.rows == 0) [[likely]] {
+        batch.bytes = bytes;
+        if (++batch.rows == kBatchRowsMax || bytes >= bytes_max_) Flush(batch, sink);
+        return;
+      }
+      batch.table.Truncate(batch.rows);  // the row begins the next batch
+      Flush(batch, sink);
+    }
+  }
+
+  [[gnu::noinline]] static void Flush(Batch& batch, mr_sink* sink) {
+    if (batch.rows == 0) return;
+    if (sink->size <= offsetof(mr_sink, write_batch) || sink->write_batch == nullptr)
+      RefuseHostWithoutRows();
+    const int answer =
+        sink->write_batch(sink, &batch.table.schema(), &batch.table.Export(batch.rows));
+    batch.table.Truncate(0);
+    batch.rows = batch.bytes = 0;
+    if (answer != 0) throw Stop{};
+  }
+
+  static const char* NameOf(Kind kind) {
+    constexpr const char* kNames[] = {
+        "null",        "a bool", "an integer",  "a real number", "a decimal",         "text",
+        "binary data", "a date", "a timestamp", "a list or map", "an optional struct"};
+    return kNames[static_cast<std::size_t>(kind)];
+  }
+  [[noreturn, gnu::cold]] void RefusePair(const std::string& why) const {
+    throw Fatal("key and value do not fill the output's columns (" + std::string(main_.names) +
+                "): " + why + ". Change the struct of mr::Rows<>, or write it with out.row()");
+  }
+  [[noreturn, gnu::cold]] static void RefuseType(const Batch& batch, bool is_main) {
+    throw Fatal("out.row(): this output takes only the struct " +
+                std::string(is_main ? "of `using Output`" : "of its first row") +
+                ", with the columns " + batch.names + ". Write other rows to out.to(\"name\")");
+  }
+
+  Batch main_;
+  Batch* named_ = nullptr;  // a list
+  std::size_t bytes_max_ = kBatchBytesMax;
+  std::size_t cell_bytes_ = 0;  // of the row that AddPair() is adding
+};
+
+}  // namespace mr::detail

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// A plugin that includes this file may have any licence.
+
+// Tables: a job names its columns, and the engine finds them in Parquet, JSON lines or CSV.
+//
+//   struct Visit { mr::View host; int64_t bytes; MR_COLUMNS(host, bytes) };
+//   struct Traffic : mr::Job<mr::View, int64_t> {
+//     using Input = mr::Rows<Visit>;
+//     using Output = mr::Rows<Visit>;
+//     void map(const Visit& v, Emit& emit) { emit(v.host, v.bytes); }
+//     using Reduce = mr::Sum;  // key, then value, fill the columns; in reduce(): out.row(…)
+//   };
+//   struct Large : mr::Filter<Visit> {
+//     bool keep(const Visit& v) { return v.bytes > 1'000'000; }
+//   };
+//
+// columns                        MR_COLUMNS
+// binary dates fixed_point       mr::Binary, mr::Date, mr::Timestamp, mr::Decimal
+// column_reader                  batches to rows
+// column_builder row_outputs     rows to batches
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include <mr/column_reader.hpp>
+#include <mr/job.hpp>
+
+namespace mr {
+
+namespace detail {
+struct KeptRows {};  // the Output of a Filter
+}  // namespace detail
+
+// A map-only job with `bool keep(const T& row)`. The rows that it keeps are written as the input
+// has them, with all their columns.
+template <class T>
+struct Filter : MapOnly {
+  using Input = Rows<T>;
+  using Output = detail::KeptRows;
+};
+
+namespace detail {
+
+template <class F>
+struct StructOf {
+  using type = void;
+};
+template <class T>
+struct StructOf<Rows<T>> {
+  using type = T;
+};
+// The structs of a job's Input and Output, or void.
+template <class J>
+using InputStruct = typename StructOf<typename InputOf<J>::type>::type;
+template <class J>
+using OutputStruct = typename StructOf<typename OutputOf<J>::type>::type;
+
+template <class J>
+inline constexpr bool kReadsRows = !std::is_void_v<InputStruct<J>>;
+template <class J>
+inline constexpr bool kWritesRows = !std::is_void_v<OutputStruct<J>>;
+template <class J>
+inline constexpr bool kFilter = std::is_same_v<typename OutputOf<J>::type, KeptRows>;
+
+// Calls visit(row, index) for each row of the batch. The reader and the row are local, so that the
+// compiler can keep them in registers.
+template <class Row, class Visit>
+void EachRow(const mr_records& in, Task& task, Visit visit) {
+  if (in.count == 0) return;
+  mr_where& where = *task.abi()->where;
+  const mr_bytes* const records = in.records;
+  const std::uint64_t first_no = in.first_no;
+  const ColumnReader<Row> reader(*in.batch, 0);
+  Row row{};
+  for (std::uint32_t i = 0, count = in.count; i < count; ++i) {
+    where.record_data = records[i].data;
+    where.record_size = records[i].size;
+    where.record_no = task.record_no = first_no + i;
+    reader.Get(i, row);
+    visit(std::as_const(row), i);
+  }
+}
+
+template <class J>
+void KeepRows(J& job, const mr_records& in, Task& task, mr_sink* sink) {
+  std::string bitmap(in.count / 8 + 1, '\0');
+  auto* const bits = reinterpret_cast<std::uint8_t*>(bitmap.data());
+  EachRow<InputStruct<J>>(in, task, [&](const InputStruct<J>& row, std::uint32_t i) {
+    bits[i / 8] |= static_cast<std::uint8_t>((job.keep(row) ? 1 : 0) << i % 8);
+  });
+  if (sink->keep(sink, bits) != 0) throw Stop{};
+}
+
+}  // namespace detail
+}  // namespace mr

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+// A plugin that includes this file may have any licence.
+
+// Tables in tests: converts between the text of the test host, batches, and structs.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <mr/rows.hpp>
+#include <mr/test/host.hpp>
+
+namespace mr::test {
+namespace detail {
+
+using mr::detail::ColumnBuilder;
+using mr::detail::Kind;
+
+inline std::string FromBase64(View text) {
+  std::string bytes;
+  std::uint32_t bits = 0;
+  int count = 0;
+  for (const char c : text.substr(0, text.find_last_not_of('=') + 1)) {
+    const std::size_t digit = View(mr::detail::kBase64Digits).find(c);
+    if (digit == View::npos) mr::detail::NotA("base64", text, false);
+    bits = bits << 6 | static_cast<std::uint32_t>(digit);
+    count += 6;
+    if (count < 8) continue;
+    count -= 8;
+    bytes += static_cast<char>(bits >> count);
+  }
+  return bytes;
+}
+
+// Adds a value that is neither null nor nested.
+inline void AddFromText(ColumnBuilder& column, View text) {
+  mr::detail::Cell cell{.kind = column.kind(), .scale = column.scale(), .bytes = text};
+  std::string binary;
+  try {
+    if (cell.kind == Kind::kBool) cell.number = to<bool>(text);
+    if (cell.kind == Kind::kInteger && text.starts_with('-')) cell.number = to<std::int64_t>(text);
+    if (cell.kind == Kind::kInteger && !text.starts_with('-'))
+      cell.number = to<std::uint64_t>(text);
+    if (cell.kind == Kind::kReal) cell.real = to<double>(text);
+    if (cell.kind == Kind::kDecimal)
+      cell.number = mr::detail::ParseDecimal(text, column.precision(), column.scale());
+    if (cell.kind == Kind::kBinary) cell.bytes = binary = FromBase64(text);
+    if (cell.kind == Kind::kDate) cell.number = Date(text).days;
+    if (cell.kind == Kind::kTimestamp) cell.number = Timestamp(text).micros;
+  } catch (const BadRecord& e) {
+    throw BadRecord("column " + column.path() + ": " + e.what());
+  }
+  column.AddCell(cell);
+}
+
+inline bool HasKind(const ColumnBuilder& column, const JsonValue& value) {
+  switch (column.kind()) {
+    case Kind::kBool:
+      return value.is_bool();
+    case Kind::kInteger:
+    case Kind::kDecimal:
+      return value.is_number();
+    case Kind::kReal:
+      return value.is_number() || value.raw() == "\"NaN\"" || value.raw().ends_with("Infinity\"");
+    case Kind::kList:
+      return value.is_array() || (column.is_map() && value.is_object());
+    case Kind::kStruct:
+      return value.is_object();
+    default:
+      return value.is_string();
+  }
+}
+
+inline void AddFromJson(ColumnBuilder& column, const JsonValue& value) {
+  if (!value.exists() || value.is_null()) {
+    column.AddCell({});
+  } else if (!HasKind(column, value)) {
+    throw BadRecord("column " + column.path() + ": " + mr::detail::Quote(value.raw()) +
+                    " has another type");
+  } else if (column.kind() == Kind::kStruct) {
+    column.AddCell({.kind = Kind::kStruct});
+    for (std::size_t i = 0; i < column.child_count(); ++i)
+      AddFromJson(column.child(i), value[View(column.child(i).schema().name)]);
+  } else if (column.kind() != Kind::kList) {
+    AddFromText(column, value.is_string() ? value.get<View>() : value.raw());
+  } else if (column.AddCell({.kind = Kind::kList, .number = value.size()}); value.is_object()) {
+    for (const JsonMember& member : value.members()) {
+      AddFromText(column.child(0).child(0), member.name);
+      AddFromJson(column.child(0).child(1), member.value);
+    }
+  } else {
+    for (const JsonValue element : value) {
+      if (!column.is_map()) AddFromJson(column.child(0), element);
+      for (std::size_t i = 0; column.is_map() && i < 2; ++i)
+        AddFromJson(column.child(0).child(i), element[i]);
+    }
+  }
+}
+
+inline void AddJsonRow(ColumnBuilder& table, View line) {
+  JsonObject row;
+  row.parse(line);
+  for (std::size_t i = 0; i < table.child_count(); ++i)
+    AddFromJson(table.child(i), row[View(table.child(i).schema().name)]);
+}
+
+inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
+  CsvRow row;
+  row.set_layout(text.separator, false);
+  row.parse_head(text.head, text.input.name);
+  row.parse(line);
+  for (std::size_t i = 0; i < table.child_count(); ++i) {
+    ColumnBuilder& column = table.child(i);
+    if (column.child_count() > 0) throw Fatal("column " + column.path() + ": CSV has no nesting");
+    const View name = column.schema().name;
+    const View field = column.nullable() && !row.has(name) ? View() : row[name];
+    if (field.empty() && (column.nullable() || column.kind() != Kind::kText)) {
+      column.AddCell({});
+    } else {
+      AddFromText(column, field);
+    }
+  }
+}
+
+template <class Row>
+std::shared_ptr<const ArrowArray> ReadRows(const ArrowSchema&, const RowsAsText& text) {
+  const auto table = std::make_shared<ColumnBuilder>();
+  table->DeclareTable<Row>();
+  for (std::uint32_t i = 0; i < text.rows.size(); ++i) {
+    try {
+      if (text.is_csv) {
+        AddCsvRow(*table, text, ToView(text.rows[i]));
+      } else {
+        AddJsonRow(*table, ToView(text.rows[i]));
+      }
+    } catch (const BadRecord& e) {
+      throw BadRow{i, e.what()};
+    }
+  }
+  return {table, &table->Export(text.rows.size())};
+}
+
+// Writes the arrays of a ColumnBuilder, which have no offset, in the JSON form of the engine.
+class JsonOfArrays {
+ public:
+  explicit JsonOfArrays(std::string& text) : text_(text) {}
+
+  void Value(const ArrowSchema& type, const ArrowArray& array, std::int64_t i) {
+    const View format = type.format;
+    if (array.null_count != 0 && !mr::detail::BitAt(array.buffers[0], i)) {
+      text_ += "null";
+    } else if (format == "+s") {
+      text_ += '{';
+      for (std::int64_t c = 0; c < type.n_children; ++c) {
+        text_ += (c > 0 ? "," : "") + json_text(View(type.children[c]->name)) + ':';
+        Value(*type.children[c], *array.children[c], i);
+      }
+      text_ += '}';
+    } else if (format == "+l" || format == "+m") {
+      Elements(format == "+m", *type.children[0], *array.children[0], At<std::int32_t>(array, i),
+               At<std::int32_t>(array, i + 1));
+    } else {
+      text_ += Scalar(format, array, i);
+    }
+  }
+
+ private:
+  template <class T>
+  static T At(const ArrowArray& array, std::int64_t i) {
+    T value{};
+    mr::detail::ColumnReader<T>(array, 0).Get(i, value);
+    return value;
+  }
+  static std::string Real(auto value) {
+    if (value - value == 0) return json_text(value);
+    return value != value ? "\"NaN\"" : value > 0 ? "\"Infinity\"" : "\"-Infinity\"";
+  }
+  static std::string Scalar(View format, const ArrowArray& array, std::int64_t i) {
+    if (format == "b") return json_text(At<bool>(array, i));
+    if (format == "c") return std::to_string(At<std::int8_t>(array, i));
+    if (format == "C") return std::to_string(At<std::uint8_t>(array, i));
+    if (format == "s") return std::to_string(At<std::int16_t>(array, i));
+    if (format == "S") return std::to_string(At<std::uint16_t>(array, i));
+    if (format == "i") return std::to_string(At<std::int32_t>(array, i));
+    if (format == "I") return std::to_string(At<std::uint32_t>(array, i));
+    if (format == "l") return std::to_string(At<std::int64_t>(array, i));
+    if (format == "L") return std::to_string(At<std::uint64_t>(array, i));
+    if (format == "f") return Real(At<float>(array, i));
+    if (format == "g") return Real(At<double>(array, i));
+    if (format == "u") return json_text(At<View>(array, i));
+    if (format == "z") return json_text(At<Binary>(array, i));
+    if (format == "tdD") return json_text(At<Date>(array, i));
+    if (format.starts_with("tsu:")) return json_text(At<Timestamp>(array, i));
+    const int last = to<int>(format.substr(format.find_last_of(":,") + 1));
+    if (format.starts_with("d:"))
+      return mr::detail::DecimalText(At<Decimal<38, 0>>(array, i).unscaled(), last);
+    return json_text(Binary(View(static_cast<const char*>(array.buffers[1]) + i * last,
+                                 static_cast<std::size_t>(last))));
+  }
+  void Elements(bool is_map, const ArrowSchema& type, const ArrowArray& array, std::int64_t begin,
+                std::int64_t end) {
+    const bool is_object = is_map && View(type.children[0]->format) == "u";
+    text_ += is_object ? '{' : '[';
+    for (std::int64_t i = begin; i < end; ++i) {
+      if (i > begin) text_ += ',';
+      if (!is_map) {
+        Value(type, array, i);
+        continue;
+      }
+      if (!is_object) text_ += '[';
+      Value(*type.children[0], *array.children[0], i);
+      text_ += is_object ? ':' : ',';
+      Value(*type.children[1], *array.children[1], i);
+      if (!is_object) text_ += ']';
+    }
+    text_ += is_object ? '}' : ']';
+  }
+
+  std::string& text_;
+};
+
+inline void WriteRows(const ArrowSchema& schema, const ArrowArray& batch, std::string& lines) {
+  for (std::int64_t i = 0; i < batch.length; ++i) {
+    JsonOfArrays(lines).Value(schema, batch, i);
+    lines += '\n';
+  }
+}
+
+template <class J>
+RowText RowTextOf() {
+  RowText row_text;
+  if constexpr (mr::detail::kReadsRows<J>) row_text.read = &ReadRows<mr::detail::InputStruct<J>>;
+  if constexpr (mr::detail::kWritesRows<J>) row_text.write = &WriteRows;
+  return row_text;
+}
+
+}  // namespace detail
+
+// The text of an input with these rows.
+template <class Row>
+std::string json_lines(const std::vector<Row>& all) {
+  detail::ColumnBuilder table;
+  table.DeclareTable<Row>();
+  for (const Row& row : all) table.Add(row);
+  std::string lines;
+  detail::WriteRows(table.schema(), table.Export(all.size()), lines);
+  return lines;
+}
+
+template <class Row>
+std::vector<Row> Result::rows(const std::string& name) const {
+  if (failure) throw std::runtime_error(text());
+  const auto table = std::make_shared<detail::ColumnBuilder>();
+  table->DeclareTable<Row>();
+  row_memory.push_back(table);
+  const std::string lines = name.empty() ? text() : named.contains(name) ? named.at(name) : "";
+  std::vector<Row> all;
+  each_line(lines, [&](View line) {
+    detail::AddJsonRow(*table, line);
+    all.emplace_back();
+  });
+  const mr::detail::ColumnReader<Row> reader(table->Export(all.size()), 0);
+  for (std::size_t i = 0; i < all.size(); ++i) reader.Get(static_cast<std::int64_t>(i), all[i]);
+  return all;
+}
+
+}  // namespace mr::test

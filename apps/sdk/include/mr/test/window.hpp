@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// A plugin that includes this file may have any licence.
+
+// The sinks of the test host.
+#pragma once
+
+#include <cstddef>
+#include <cstring>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <mr/mr_abi.h>
+#include <mr/test/records.hpp>
+
+namespace mr::test {
+
+// In this host, a table is text: an input is JSON lines or CSV, and an output is JSON lines. So its
+// rows can be compared, and left out, like any records.
+struct RowsAsText {
+  const Input& input;
+  const std::vector<mr_bytes>& rows;  // without line ends, in one buffer
+  bool is_csv;
+  View head;  // the header row of CSV
+  char separator;
+};
+struct BadRow {
+  std::uint32_t index;  // in RowsAsText::rows
+  std::string why;
+};
+// Converts between that text and batches. Both functions may throw a std::exception, and read()
+// also BadRow.
+struct RowText {
+  std::function<std::shared_ptr<const ArrowArray>(const ArrowSchema& declared, const RowsAsText&)>
+      read;
+  std::function<void(const ArrowSchema&, const ArrowArray&, std::string& json_lines)> write;
+};
+
+namespace detail {
+
+inline View ToView(mr_bytes bytes) { return View(bytes.data, bytes.size); }
+inline mr_bytes ToBytes(View view) { return mr_bytes{view.data(), view.size()}; }
+
+// Memory that a plugin writes to. `taken` collects the frames, output bytes or rows.
+class Window : public mr_sink {
+ public:
+  explicit Window(std::size_t bytes) : mr_sink{}, buffer_(bytes) {
+    size = sizeof(mr_sink);
+    more = [](mr_sink* self, std::size_t need) { return static_cast<Window*>(self)->Take(need); };
+    Reset();
+  }
+  Window(const Window&) = delete;
+  Window& operator=(const Window&) = delete;
+
+  // Makes this a sink for output. refuse() fails the attempt.
+  void AllowOutput(bool has_rows, const RowText& row_text, std::function<void(View)> refuse) {
+    has_rows_ = has_rows;
+    row_text_ = &row_text;
+    refuse_ = std::move(refuse);
+    named = [](mr_sink* self, mr_bytes name) { return static_cast<Window*>(self)->Named(name); };
+    write_batch = [](mr_sink* self, const ArrowSchema* schema, const ArrowArray* batch) {
+      return static_cast<Window*>(self)->WriteBatch(*schema, *batch);
+    };
+    keep = [](mr_sink* self, const std::uint8_t* bitmap) {
+      return static_cast<Window*>(self)->Keep(bitmap);
+    };
+  }
+
+  int Take(std::size_t need) {
+    has_text_ = has_text_ || cursor != buffer_.data();
+    taken.append(buffer_.data(), static_cast<std::size_t>(cursor - buffer_.data()));
+    // a new allocation, so that old pointers become invalid
+    buffer_ = std::vector<char>(std::max(buffer_.size(), need));
+    Reset();
+    if (!has_text_ || !has_rows_) return 0;
+    return Refuse("the job writes text to an output of rows: use out.row(), or out.to(\"name\")");
+  }
+  // Whether everything written so far consists of whole lines.
+  bool EndsLine() const {
+    if (cursor != buffer_.data()) return cursor[-1] == '\n';
+    return taken.empty() || taken.back() == '\n';
+  }
+
+  std::string taken;
+  std::map<std::string, Window> others;
+  std::vector<mr_bytes> rows_to_keep;  // those of the current call of map(), in a job that keeps
+
+ private:
+  void Reset() {
+    cursor = buffer_.data();
+    end = cursor + buffer_.size();
+  }
+  int Refuse(View why) {
+    refuse_(why);
+    return 1;
+  }
+  mr_sink* Named(mr_bytes name) {
+    const auto [entry, is_new] = others.try_emplace(std::string(ToView(name)), 32);
+    if (is_new) {
+      entry->second.AllowOutput(false, *row_text_, refuse_);
+      entry->second.named = nullptr;
+    }
+    return &entry->second;
+  }
+  int WriteBatch(const ArrowSchema& schema, const ArrowArray& batch) {
+    has_rows_ = true;
+    if (Take(0) != 0) return 1;
+    if (!row_text_->write) return Refuse("the job writes rows, but Options::row_text is not set");
+    try {
+      row_text_->write(schema, batch, taken);
+    } catch (const std::exception& e) {
+      return Refuse(e.what());
+    }
+    return 0;
+  }
+  int Keep(const std::uint8_t* bitmap) {
+    for (std::size_t i = 0; i < rows_to_keep.size(); ++i) {
+      if ((bitmap[i / 8] >> i % 8 & 1) != 0) taken.append(ToView(rows_to_keep[i])).append("\n");
+    }
+    return 0;
+  }
+
+  std::vector<char> buffer_;
+  bool has_rows_ = false, has_text_ = false;
+  const RowText* row_text_ = nullptr;
+  std::function<void(View)> refuse_;
+};
+
+}  // namespace detail
+}  // namespace mr::test
