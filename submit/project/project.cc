@@ -24,6 +24,8 @@ constexpr ProjectTemplate kTemplates[] = {
      "build/my_job.so:Spent sample/orders.tsv",
      "-o out --then build/my_job.so:Largest -P k=5 -r 1"},
     {"empty", "has a map and a reduce to fill in", "prose", "build/my_job.so sample", "-o out"},
+    {"table", "reads rows of Parquet, JSON lines or CSV, and writes Parquet", "visits",
+     "build/my_job.so sample", "-o out"},
 };
 
 constexpr std::string_view kKeywords =
@@ -39,7 +41,8 @@ constexpr std::string_view kTargetsOfCMake =
     "all|clean|depend|edit_cache|help|install|package|package_source|rebuild_cache|test";
 // Members of mr::Job, which a struct of the same name would hide, and other types in the templates.
 constexpr std::string_view kTakenTypes =
-    "Combine|Emit|Group|GroupBy|Input|Key|Out|Output|Partition|Reduce|Table|Task|Value|Values|View";
+    "Combine|Emit|Group|GroupBy|Input|Key|Out|Output|Partition|Reduce|Table|Task|TotalRow|Value|"
+    "Values|View|VisitRow";
 
 bool IsWordCharacter(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
