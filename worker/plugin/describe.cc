@@ -64,18 +64,6 @@ std::string CombinerName(const mr_job_def& job) {
   return RuleName(job.combine_name, job.fold == MR_FOLD_NONE, FoldName(job.fold));
 }
 
-Json ChildColumnsJson(const table::Column& parent) {
-  Json columns = Json::array();
-  for (const table::Column& column : parent.children) {
-    columns.push_back({{"name", column.name},
-                       {"format", column.format},
-                       {"type", table::TypeText(column)},
-                       {"nullable", column.nullable},
-                       {"children", ChildColumnsJson(column)}});
-  }
-  return columns;
-}
-
 // CheckJobDef() has accepted the schema.
 Json DeclaredColumnsJson(const ArrowSchema* schema) {
   if (schema == nullptr) return nullptr;
@@ -150,6 +138,18 @@ Json JobJson(const mr_job_def& job) {
 }
 
 }  // namespace
+
+Json ChildColumnsJson(const table::Column& parent) {
+  Json columns = Json::array();
+  for (const table::Column& column : parent.children) {
+    columns.push_back({{"name", column.name},
+                       {"format", column.format},
+                       {"type", table::TypeText(column)},
+                       {"nullable", column.nullable},
+                       {"children", ChildColumnsJson(column)}});
+  }
+  return columns;
+}
 
 std::string DescribeJson(const AppLibrary& app, const std::string& path,
                          const std::string& build_id, bool indent) {

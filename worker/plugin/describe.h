@@ -3,7 +3,9 @@
 
 #include <string>
 
+#include "common/json/json.h"
 #include "worker/plugin/app_library.h"
+#include "worker/table/schema.h"
 
 namespace mr::worker {
 
@@ -21,5 +23,8 @@ namespace mr::worker {
 // writes rows also has "output columns".
 std::string DescribeJson(const AppLibrary& app, const std::string& path,
                          const std::string& build_id, bool indent);
+
+// The columns of a table, in the form of "input_columns".
+Json ChildColumnsJson(const table::Column& parent);
 
 }  // namespace mr::worker

@@ -426,7 +426,8 @@ class Driver {
                                              std::uint64_t first_no) {
     try {
       return options_.row_text.read(
-          *def_.input_schema, {input, batch, input.has_csv(), layout_.head, layout_.separator});
+          *def_.input_schema,
+          {input, batch, input.has_csv(), layout_.head, layout_.separator, layout_.exact_width});
     } catch (const BadRow& bad) {
       mr_where& where = attempt.where();
       where.phase = MR_PHASE_MAP;

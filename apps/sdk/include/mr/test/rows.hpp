@@ -108,7 +108,7 @@ inline void AddJsonRow(ColumnBuilder& table, View line) {
 
 inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
   CsvRow row;
-  row.set_layout(text.separator, false);
+  row.set_layout(text.separator, text.exact_width);
   row.parse_head(text.head, text.input.name);
   row.parse(line);
   for (std::size_t i = 0; i < table.child_count(); ++i) {

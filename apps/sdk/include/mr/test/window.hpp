@@ -26,6 +26,7 @@ struct RowsAsText {
   bool is_csv;
   View head;  // the header row of CSV
   char separator;
+  bool exact_width;  // see mr_records
 };
 struct BadRow {
   std::uint32_t index;  // in RowsAsText::rows
