@@ -18,7 +18,7 @@ namespace {
 
 // The declared fields of some rows. They and their text stay in the first-level cache.
 struct CsvChunk {
-  static constexpr size_t kRowsMax = 64;
+  static constexpr size_t kRowsMax = 60;  // a power of two would map all columns to few cache sets
 
   // A row is reported only for its first fault.
   template <class Why>
@@ -29,8 +29,7 @@ struct CsvChunk {
 
   const mr_bytes* lines = nullptr;
   size_t rows = 0;
-  size_t width = 0;
-  std::vector<std::string_view> fields;    // `width` for each row
+  std::vector<std::string_view> fields;    // kRowsMax for each column
   std::array<std::string, kRowsMax> whys;  // empty for a good row
   bool has_bad_rows = false;
 };
@@ -66,14 +65,13 @@ using CsvConverter = void (*)(const Column& column, CsvChunk& chunk, size_t slot
 template <ValueAppender kAppend>
 struct CsvConverterWith {
   static void Convert(const Column& column, CsvChunk& chunk, size_t slot, ColumnBuilder& out) {
-    const std::string_view* const fields = chunk.fields.data() + slot;
-    const size_t rows = chunk.rows, width = chunk.width;
-    for (size_t row = 0; row < rows; ++row) {
-      const std::string_view field = fields[row * width];
-      if (field.empty()) [[unlikely]] {
-        AppendEmptyCsvField(column, chunk, row, field, out);
-      } else if (!kAppend(column, field, out)) [[unlikely]] {
-        RefuseCsvField(column, chunk, row, field, out);
+    const std::string_view* const first = chunk.fields.data() + slot * CsvChunk::kRowsMax;
+    const std::string_view* const end = first + chunk.rows;
+    for (const std::string_view* field = first; field != end; ++field) {
+      if (field->empty()) [[unlikely]] {
+        AppendEmptyCsvField(column, chunk, field - first, *field, out);
+      } else if (!kAppend(column, *field, out)) [[unlikely]] {
+        RefuseCsvField(column, chunk, field - first, *field, out);
       }
     }
   }
@@ -111,8 +109,7 @@ class CsvColumns final : public TextColumns {
       present_.push_back({i, ForValueAppender<CsvConverterWith>(column)});
       required_fields_ = std::max(required_fields_, field + 1);
     }
-    chunk_.width = fields_.size();
-    chunk_.fields.resize(CsvChunk::kRowsMax * chunk_.width);
+    chunk_.fields.resize(CsvChunk::kRowsMax * fields_.size());
     return {};
   }
 
@@ -137,26 +134,18 @@ class CsvColumns final : public TextColumns {
     CsvConverter convert = nullptr;
   };
 
-  // Stops after a row with a declared field outside of its line. That field had doubled quotes, and
-  // its text is in row_ only until the next row is split.
+  // Stops after a row whose fields do not outlive the splitting of the next one.
   void SplitRows(std::span<const mr_bytes> lines) {
     chunk_.lines = lines.data();
     chunk_.rows = 0;
-    std::string_view* out = chunk_.fields.data();
     for (const mr_bytes& line : lines) {
       const size_t row = chunk_.rows++;
+      std::string_view* const out = chunk_.fields.data() + row;
       if (!SplitRow(mr::detail::ToView(line), row)) [[unlikely]] {
-        out = std::fill_n(out, chunk_.width, std::string_view());
+        for (size_t slot = 0; slot < fields_.size(); ++slot) out[slot * CsvChunk::kRowsMax] = {};
         continue;
       }
-      const auto begin = reinterpret_cast<uintptr_t>(line.data);
-      uintptr_t last_offset = 0;
-      for (const size_t index : fields_) {
-        const std::string_view field = row_[index];
-        last_offset = std::max(last_offset, reinterpret_cast<uintptr_t>(field.data()) - begin);
-        *out++ = field;
-      }
-      if (last_offset > line.size) [[unlikely]]
+      if (!mr::detail::CsvSelection::Copy<CsvChunk::kRowsMax>(row_, fields_, out)) [[unlikely]]
         return;
     }
   }

@@ -2,6 +2,7 @@
 // functions only say whether they succeed, so that a bad value costs no exception.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstdint>
@@ -36,41 +37,58 @@ inline constexpr auto kPowersOfTen = [] {
 
 // digits / 10^decimals
 struct ShortNumber {
-  uint64_t digits = 0;
-  int decimals = 0;
+  int64_t digits = 0;
+  size_t decimals = 0;
   bool is_negative = false;
 };
 
-// For at most 16 characters and a sign, with any point among the last eight. It has no branch on
-// the place of the point, which varies from row to row.
-[[gnu::always_inline]] inline bool ReadShortNumber(std::string_view text, ShortNumber& number) {
+// `word` is from LoadDigits(), and may have a point. The place of the point costs no branch.
+[[gnu::always_inline]] inline bool ReadPointedWord(uint64_t word, ShortNumber& number) {
   using mr::detail::kEveryByte;
+  const uint64_t others = ((word + kEveryByte * (0x80 - 10)) | word) & kEveryByte * 0x80;
+  if (others != 0) {
+    const uint64_t one = others >> 7;
+    if ((others & (others - 1)) != 0 || (word & (one * 0xff)) != one * ('.' ^ '0')) return false;
+    // The digits before the point move by one byte, which overwrites it.
+    word = (word & (one - 1)) << 8 | (word & (0 - (one << 8)));
+    number.decimals = static_cast<unsigned>(63 - __builtin_ctzll(others)) / 8;
+    if (number.decimals == 0) return false;
+  }
+  number.digits = static_cast<int64_t>(mr::detail::ValueOfDigits(word));
+  return true;
+}
+
+// For at most 16 characters and a sign, with at most 7 digits after a point.
+[[gnu::always_inline]] inline bool ReadShortNumber(std::string_view text, ShortNumber& number) {
+  using mr::detail::LoadDigits;
+  if (std::endian::native != std::endian::little) return false;
   number.is_negative = text.starts_with('-');
   text.remove_prefix(number.is_negative ? 1 : 0);
   const size_t size = text.size();
-  if (std::endian::native != std::endian::little || size - 1 >= 16 || text.back() == '.')
+  if (size - 1 < 8) [[likely]]
+    return ReadPointedWord(LoadDigits(text.data(), size), number);
+  if (size - 1 >= 16) return false;
+  const uint64_t head = LoadDigits(text.data(), 8) << (8 * (16 - size));
+  if (!mr::detail::AreDigits(head) ||
+      !ReadPointedWord(LoadDigits(text.data() + size - 8, 8), number))
     return false;
-  const size_t head_size = size > 8 ? size - 8 : 0;
-  uint64_t tail = mr::detail::LoadDigits(text.data() + head_size, size - head_size);
-  const uint64_t others = tail ^ kEveryByte * ('.' ^ '0');
-  const uint64_t points = (others - kEveryByte) & ~others & kEveryByte * 0x80;
-  // The bytes up to the first point move by one, which overwrites it.
-  const uint64_t moved = points == 0 ? 0 : points ^ (points - 1);
-  tail = (tail << 8 & moved) | (tail & ~moved);
-  if (!mr::detail::AreDigits(tail)) return false;
-  number.digits = mr::detail::ValueOfDigits(tail);
-  number.decimals = 7 - std::countr_zero(points | uint64_t{1} << 63) / 8;
-  if (head_size == 0) return true;
-  const uint64_t head = mr::detail::LoadDigits(text.data(), 8) << (8 * (8 - head_size));
-  number.digits += mr::detail::ValueOfDigits(head) * (points == 0 ? 100'000'000 : 10'000'000);
-  return mr::detail::AreDigits(head);
+  number.digits += static_cast<int64_t>(mr::detail::ValueOfDigits(head)) *
+                   (number.decimals == 0 ? 100'000'000 : 10'000'000);
+  return true;
+}
+
+// Keeps the rare cases out of the loops over values.
+template <class T>
+[[gnu::noinline]] bool ReadLongNumber(std::string_view text, T& value) {
+  return ParseWhole(text, value);
 }
 
 enum class DecimalFit : uint8_t { kFits, kMalformed, kTooPrecise, kTooLarge };
 DecimalFit ReadLongDecimal(const Column& column, std::string_view text, __int128_t& value);
 
 // False if there is no such day. `year` has at most 7 digits.
-inline bool DaysSince1970(int64_t year, uint32_t month, uint32_t day, int64_t& days) {
+[[gnu::always_inline]] inline bool DaysSince1970(int64_t year, uint32_t month, uint32_t day,
+                                                 int64_t& days) {
   static constexpr uint8_t kLength[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
   // From the first of March, so that a leap day ends its year.
   static constexpr uint16_t kBefore[] = {306, 337, 0, 31, 61, 92, 122, 153, 184, 214, 245, 275};
@@ -94,21 +112,21 @@ bool ReadLongDate(std::string_view text, int32_t& days);
 
 // What mr::to<T> accepts.
 template <class T>
-bool ReadIntegerText(std::string_view text, T& value) {
-  return mr::detail::ReadShortInteger(text, value) || ParseWhole(text, value);
+[[gnu::always_inline]] inline bool ReadIntegerText(std::string_view text, T& value) {
+  return mr::detail::ReadShortInteger(text, value) || text_internal::ReadLongNumber(text, value);
 }
 
 inline bool ReadFloatText(std::string_view text, float& value) {
-  return mr::detail::ReadShortReal(text, '.', value) || ParseWhole(text, value);
+  return mr::detail::ReadShortReal(text, '.', value) || text_internal::ReadLongNumber(text, value);
 }
 
-inline bool ReadDoubleText(std::string_view text, double& value) {
+[[gnu::always_inline]] inline bool ReadDoubleText(std::string_view text, double& value) {
   static constexpr double kDivisors[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7};
   text_internal::ShortNumber number;
   if (!ReadShortNumber(text, number) || number.digits >> 53 != 0) [[unlikely]]
-    return ParseWhole(text, value);
+    return text_internal::ReadLongNumber(text, value);
   // Both are exact, so the quotient is rounded correctly.
-  value = static_cast<double>(static_cast<int64_t>(number.digits)) / kDivisors[number.decimals];
+  value = static_cast<double>(number.digits) / kDivisors[number.decimals];
   if (number.is_negative) value = -value;
   return true;
 }
@@ -136,21 +154,24 @@ inline bool ReadDoubleText(std::string_view text, double& value) {
 using ValueAppender = bool (*)(const Column& column, std::string_view text, ColumnBuilder& out);
 
 template <class T, bool (*kRead)(std::string_view, T&)>
-bool AppendReadValue(const Column&, std::string_view text, ColumnBuilder& out) {
+[[gnu::always_inline]] inline bool AppendReadValue(const Column&, std::string_view text,
+                                                   ColumnBuilder& out) {
   T value{};
   if (!kRead(text, value)) return false;
   out.Append(value);
   return true;
 }
 
-inline bool AppendDecimalText(const Column& column, std::string_view text, ColumnBuilder& out) {
-  using text_internal::kPowersOfTen;
+[[gnu::always_inline]] inline bool AppendDecimalText(const Column& column, std::string_view text,
+                                                     ColumnBuilder& out) {
+  const auto power = [](size_t i) { return static_cast<int64_t>(text_internal::kPowersOfTen[i]); };
+  constexpr size_t kDigitsMax = 18;  // of such a power
   text_internal::ShortNumber number;
   if (ReadShortNumber(text, number)) [[likely]] {
-    const int shift = column.scale - number.decimals;
-    if (shift >= 0 && number.digits < kPowersOfTen[column.precision - shift]) [[likely]] {
-      const __int128_t magnitude = number.digits * kPowersOfTen[shift];
-      out.Append(number.is_negative ? -magnitude : magnitude);
+    const size_t shift = column.scale - number.decimals;
+    if (shift <= kDigitsMax &&
+        number.digits < power(std::min(column.precision - shift, kDigitsMax))) [[likely]] {
+      out.Append(__int128_t{number.is_negative ? -number.digits : number.digits} * power(shift));
       return true;
     }
   }
@@ -161,7 +182,8 @@ inline bool AppendDecimalText(const Column& column, std::string_view text, Colum
   return true;
 }
 
-inline bool AppendPlainText(const Column&, std::string_view text, ColumnBuilder& out) {
+[[gnu::always_inline]] inline bool AppendPlainText(const Column&, std::string_view text,
+                                                   ColumnBuilder& out) {
   mr::detail::Copy(out.ReserveBytes(text.size()), text.data(), text.size());
   out.EndBytes(text.size());
   return true;

@@ -13,6 +13,10 @@
 
 namespace mr {
 
+namespace detail {
+struct CsvSelection;
+}
+
 // The fields of one row of comma-separated values (RFC 4180): "a","b ""c""",d. A quoted field may
 // contain commas, line ends and doubled quotes. In any other field, a quote is just a character.
 //   void map(const mr::CsvRow& row, Emit& emit) { emit(row[0], mr::to<double>(row[2])); }
@@ -88,6 +92,8 @@ class CsvRow {
   }
 
  private:
+  friend struct detail::CsvSelection;
+
   static constexpr std::ptrdiff_t kBoundsPerBlock = detail::kScanBytes + 1;  // with the line's end
 
   // What the scan of a block must know about the bytes before it.
@@ -435,6 +441,33 @@ class CsvRow {
   mutable std::atomic<bool> has_views_ = false;
   mutable std::vector<View> views_;
   mutable std::string text_;  // unescaped text of fields with doubled quotes
+};
+
+// For the engine, which takes the same fields from each row.
+struct detail::CsvSelection {
+  // Writes the fields with these indexes, which must exist, to every kStride-th place from `out`.
+  // Returns false if one may be an unescaped copy, which is valid only until the next parse().
+  template <std::size_t kStride>
+  static bool Copy(const CsvRow& row, const std::vector<std::size_t>& indexes, View* out) {
+    const char* const line = row.line_.data();
+    const std::size_t* const bounds = row.bounds_.data();
+    std::size_t at = 0;
+    if (row.bounded_ != 0 && !row.has_doubled_quotes_) [[likely]] {
+      for (const std::size_t i : indexes) {
+        const View raw(line + bounds[i], bounds[i + 1] - 1 - bounds[i]);
+        out[at] = CsvRow::IsQuoted(raw) ? CsvRow::WithinQuotes(raw) : raw;
+        at += kStride;
+      }
+      return true;
+    }
+    bool is_in_line = true;
+    for (const std::size_t i : indexes) {
+      out[at] = row[i];
+      is_in_line = is_in_line && out[at].find('"') == View::npos;
+      at += kStride;
+    }
+    return is_in_line;
+  }
 };
 
 }  // namespace mr
