@@ -12,6 +12,9 @@
 namespace mr::table {
 namespace {
 
+// The time to compile a job grows faster than the number of members.
+constexpr size_t kPrintedMembersMax = 128;
+
 // Each word has a space on both sides.
 constexpr std::string_view kCppKeywords =
     " alignas alignof and and_eq asm auto bitand bitor bool break case catch char char8_t char16_t"
@@ -26,6 +29,7 @@ constexpr std::string_view kCppKeywords =
 // like.
 constexpr std::string_view kCppTakenNames =
     " int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t errno i386 linux unix"
+    " kColumnNames math_errhandling"
     " BIG_ENDIAN BUFSIZ BYTE_ORDER CHAR_MAX CHAR_MIN ECOMM EDOM EINVAL EIO ENOENT EOF EPERM ERANGE"
     " ETIME EUSERS EXIT_FAILURE EXIT_SUCCESS INFINITY INT_MAX INT_MIN LINE_MAX LITTLE_ENDIAN"
     " LONG_MAX LONG_MIN MAX_INPUT M_E M_PI NAME_MAX NAN NDEBUG NULL PATH_MAX RAND_MAX SIZE_MAX"
@@ -131,8 +135,10 @@ class StructPrinter {
     for (const Column& child : column.children) ++counts[child.name];
     std::string body;
     std::vector<std::string_view> members;
+    bool needs_names = false, is_full = false;
     for (const Column& child : column.children) {
       std::string_view fault = MemberNameFault(child.name);
+      needs_names |= !fault.empty();
       if (counts[child.name] > 1) fault = "another column has the same name";
       const std::string type =
           fault.empty() ? NullableType(child, name + PascalCaseOf(child.name)) : "";
@@ -140,12 +146,21 @@ class StructPrinter {
         // Printable() leaves no line end in the comment, and its last word is never a backslash.
         body += StrCat("  // '", Printable(child.name, 100), "' (", Printable(TypeText(child), 100),
                        "): ", fault.empty() ? "its type cannot be declared" : fault, "\n");
+      } else if (members.size() == kPrintedMembersMax) {
+        if (!std::exchange(is_full, true))
+          body += "  // Wide structs compile slowly. Keep only the columns that the job needs.\n";
+        body += StrCat("  // ", type, " ", child.name, ";\n");
       } else {
         body += StrCat("  ", type, " ", child.name, ";\n");
         members.push_back(child.name);
       }
     }
     if (members.empty() && !is_row) return "";
+    if (needs_names) {
+      body +=
+          "  // To read a column under another name, list the columns of all members, in order:\n"
+          "  // static constexpr const char* kColumnNames[] = {\"user-id\", \"class\"};\n";
+    }
     text_ += StrCat("struct ", name, " {\n", body, MacroLines(members), "};\n");
     return name;
   }

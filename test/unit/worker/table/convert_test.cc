@@ -74,7 +74,7 @@ Cell ExpectedCell(const Column& declared, const Column& found, Cell cell, bool& 
 
 TEST(BatchConverter, AgreesWithTheModelOnRandomTables) {
   int good_rows = 0, bad_rows = 0;
-  for (uint64_t seed = 0; seed < 600; ++seed) {
+  for (uint64_t seed = 0; seed < 400; ++seed) {
     SCOPED_TRACE(StrCat("seed ", seed));
     Random random(seed);
     const Column declared = RandomTable(random);

@@ -97,10 +97,22 @@ TEST(StructText, WhatCannotBeDeclaredBecomesAHarmlessComment) {
   // 't' (time): its type cannot be declared
   // 's' (struct<1: bool>): its type cannot be declared
   bool InputRow;
+  // To read a column under another name, list the columns of all members, in order:
+  // static constexpr const char* kColumnNames[] = {"user-id", "class"};
   MR_COLUMNS(InputRow)
 };
 )");
   EXPECT_THAT(StructText(table, "2026-01"), testing::StartsWith("struct Row202601 {"));
+}
+
+TEST(StructText, AVeryWideTableHasItsLastColumnsInComments) {
+  std::vector<Column> columns(130);
+  for (size_t i = 0; i < columns.size(); ++i) columns[i] = Required(StrCat("c", i), "g");
+  const std::string text = StructText(Table(columns), "wide");
+  EXPECT_THAT(text,
+              testing::HasSubstr("\n  // double c128;\n  // double c129;\n  MR_COLUMNS(c0, "));
+  EXPECT_THAT(text, testing::EndsWith(" c127)\n};\n"));
+  for (const std::string_view line : Split(text, '\n')) EXPECT_LE(line.size(), 100u) << line;
 }
 
 }  // namespace
