@@ -1,1 +1,21 @@
-# Parquet.
+mr_room(mr_worker_parquet
+  SOURCES module_loader.cc parquet_file.cc
+  DEPS mr_common_io mr_common_wire mr_worker_table
+  PRIVATE Boost::headers ${CMAKE_DL_LIBS})
+mr_compile_alone(mr_worker_parquet module_loader.cc COMPILE_DEFINITIONS BOOST_DLL_USE_STD_FS)
+
+if(TARGET mr_arrow)
+  # One unit, because Arrow's headers take most of the compile time.
+  set(PARTS leaf_reader.cc pages.cc reader.cc writer.cc)
+  list(TRANSFORM PARTS PREPEND module/)
+  if(MR_UNITY)
+    list(TRANSFORM PARTS PREPEND worker/table/parquet/)
+    mr_write_unit(parquet_module PARTS ${PARTS})
+  endif()
+  add_library(parquet_module MODULE ${PARTS})
+  set_target_properties(parquet_module PROPERTIES PREFIX "" OUTPUT_NAME parquet
+    LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/millrace/parquet)
+  target_compile_options(parquet_module PRIVATE "$<$<CONFIG:Release>:-O2;-fvect-cost-model=dynamic>")
+  target_link_libraries(parquet_module PRIVATE mr_flags mr_arrow)
+  add_dependencies(programs parquet_module)
+endif()

@@ -38,7 +38,8 @@ struct MemoryShare {
 // enough. An error of the ReadableFile is passed on unchanged. One thread.
 class ParquetReader {
  public:
-  // Reads the footer. `file` must outlive the reader.
+  // Reads the footer. `file` must outlive the reader. A file without a descriptor is taken to be in
+  // a store, and read in few large requests; do not call its AdviseSequential().
   static Result<std::unique_ptr<ParquetReader>> Open(const ReadableFile& file, uint64_t size,
                                                      MemoryShare memory);
   virtual ~ParquetReader() = default;
@@ -46,22 +47,28 @@ class ParquetReader {
   // All columns. Batches never have dictionaries, views or 64-bit offsets, and decimals of up to 38
   // digits have 128 bits.
   virtual const Column& columns() const = 0;
-  virtual std::span<const RowGroup> row_groups() const = 0;
+  virtual std::span<const RowGroup> row_groups() const = 0;  // first_byte is strictly ascending
   virtual std::string_view created_by() const = 0;
 
   // Chooses the columns of the batches: those parts of columns() that `wanted` names at any depth,
-  // or all if it is null. Call it once, before the first Start().
+  // or all if it is null. A struct of which it names no member keeps one, which tells its nulls.
+  // Call it once, before the first Start().
   virtual Status Select(const Column* wanted) = 0;
   virtual const Column& selected() const = 0;
   // The same with the file's metadata, for a ParquetWriter.
   virtual const ArrowSchema& selected_schema() const = 0;
+
+  // Announces that the row groups before `end` will be read in order. In a store, one request may
+  // then cover several small row groups.
+  virtual void WillReadUpTo(size_t end) = 0;
 
   virtual Status Start(size_t row_group) = 0;
   // The next rows of that row group, valid until the next call; null at its end.
   virtual Result<const ArrowArray*> Next() = 0;
 };
 
-// One thread.
+// All writers of a process belong to one thread: to free memory, Write() may end the row group of
+// another writer, and so call its `append`.
 class ParquetWriter {
  public:
   struct Options {

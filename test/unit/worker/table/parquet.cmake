@@ -1,0 +1,3 @@
+add_executable(parquet_copy parquet_copy.cc)
+set_target_properties(parquet_copy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+target_link_libraries(parquet_copy PRIVATE mr_flags mr_worker_parquet)

@@ -1,0 +1,109 @@
+// From the bytes of a file to the decompressed pages of its column chunks.
+#pragma once
+
+#include <parquet/column_reader.h>
+#include <parquet/metadata.h>
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "worker/table/parquet/module/counting_pool.h"
+#include "worker/table/parquet/module_api.h"
+
+namespace mr::parquet_module {
+
+struct ByteRange {
+  int64_t size() const { return end - begin; }
+
+  int64_t begin = 0;
+  int64_t end = 0;
+};
+
+// Reads the file. In a store, it fetches the announced ranges in few requests, into buffers that it
+// gives up when pages need the memory.
+class FileBytes {
+ public:
+  FileBytes(const mr_parquet_source& source, CountingPool& pool);
+
+  int64_t read_ahead_bytes() const { return budget_; }
+  // Each of `ranges` will be read from front to back, and nothing else.
+  void Announce(std::vector<ByteRange> ranges);
+  void Read(int64_t offset, int64_t size, uint8_t* to);
+
+ private:
+  // Either one range, which passes through a window, or several that are fetched at once.
+  struct Span {
+    ByteRange range;
+    int64_t window_bytes = 0;
+    bool merged = false;
+    ByteRange held;
+    std::shared_ptr<arrow::Buffer> buffer;
+  };
+
+  void Plan();
+  bool HalveBudget();
+  void Fetch(int64_t offset, int64_t size, uint8_t* to) const;
+
+  const mr_parquet_source source_;
+  CountingPool& pool_;
+  int64_t budget_;
+  std::vector<ByteRange> ranges_;  // ascending
+  std::vector<Span> spans_;        // ascending
+};
+
+// One column of one row group, as the footer describes it.
+struct Chunk {
+  // Throws if the footer's entry is impossible. The footer begins at `data_end`.
+  static Chunk Of(const parquet::FileMetaData& footer, int row_group, int column, int64_t data_end);
+
+  const parquet::ColumnDescriptor* column = nullptr;
+  ByteRange range;
+  int64_t levels = 0;  // values, nulls and empty lists
+  int64_t uncompressed_bytes = 0;
+  parquet::Compression::type codec = parquet::Compression::UNCOMPRESSED;
+  bool always_compressed = false;  // a writer whose flag in the page headers is wrong
+};
+
+// The offset of a chunk's first page.
+int64_t FirstByteOf(const parquet::ColumnChunkMetaData& chunk);
+
+class ChunkStream;
+
+// Verifies checksums, and compares each page's sizes with the footer before memory is allocated.
+class PageSource final : public parquet::PageReader {
+ public:
+  static constexpr int64_t kReadAheadBytesMax = parquet::kDefaultPageHeaderSize;
+
+  // Keeps up to twice `read_ahead_bytes` of the file.
+  PageSource(const Chunk& chunk, FileBytes& file, CountingPool& pool, int64_t read_ahead_bytes);
+
+  std::shared_ptr<parquet::Page> NextPage() override;
+  void set_max_page_header_size(uint32_t) override {}
+  // Whether values of the current page share prefixes, so that they grow when they are decoded.
+  bool shares_prefixes() const { return shares_prefixes_; }
+
+ private:
+  const Chunk chunk_;
+  CountingPool& pool_;
+  const std::shared_ptr<ChunkStream> stream_;
+  std::unique_ptr<parquet::PageReader> pages_;
+  int64_t levels_left_;
+  bool shares_prefixes_ = false;
+};
+
+// What the page headers of a chunk say. Sizes are those of the largest page.
+struct PageSurvey {
+  int64_t pages = 0;
+  int64_t stored_bytes = 0;
+  int64_t data_bytes = 0;
+  int64_t dictionary_bytes = 0;
+  int64_t dictionary_entries = 0;
+  int64_t delta_levels = 0;  // of pages whose decoders keep the length of every value
+  bool shares_prefixes = false;
+};
+
+// Reads only the headers. Throws if they contradict the footer.
+PageSurvey SurveyPages(const Chunk& chunk, FileBytes& file, CountingPool& pool);
+
+}  // namespace mr::parquet_module

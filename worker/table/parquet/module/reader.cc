@@ -1,0 +1,591 @@
+// Reads a file's footer, chooses its leaves, and assembles their pieces into batches.
+#include <arrow/c/bridge.h>
+#include <arrow/type.h>
+#include <arrow/util/key_value_metadata.h>
+#include <parquet/arrow/schema.h>
+#include <parquet/metadata.h>
+
+#include <algorithm>
+#include <cstring>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "worker/table/parquet/module/counting_pool.h"
+#include "worker/table/parquet/module/leaf_reader.h"
+#include "worker/table/parquet/module/pages.h"
+#include "worker/table/parquet/module/problem.h"
+#include "worker/table/parquet/module_api.h"
+
+namespace mr::parquet_module {
+namespace {
+
+using parquet::arrow::SchemaField;
+
+// The module asks for it while the host's settings for Arrow's allocators are in force.
+[[maybe_unused]] const arrow::MemoryPool* const kDefaultPool = arrow::default_memory_pool();
+
+struct OwnedSchema : ArrowSchema {
+  OwnedSchema() : ArrowSchema{} {}
+  OwnedSchema(const OwnedSchema&) = delete;
+  ~OwnedSchema() {
+    if (release != nullptr) release(this);
+  }
+};
+
+// A column of the table. Its type follows from the Parquet schema alone. A stored Arrow schema
+// would only choose other layouts for the same values.
+struct TopField {
+  SchemaField field;
+  int first_leaf = 0;
+  std::string unsupported;        // why Arrow has no type for it
+  parquet::schema::NodePtr root;  // its parent
+};
+
+struct Leaf {
+  Leaf(int index, std::string path, Conversion conversion, parquet::internal::LevelInfo levels,
+       CountingPool& pool)
+      : index(index), path(std::move(path)), reader(conversion, levels, pool) {}
+
+  int index = 0;  // in the file
+  std::string path;
+  LeafReader reader;
+};
+
+// A selected column, or a part of one.
+struct Node {
+  explicit Node(CountingPool& pool) : validity(pool), offsets(pool) {
+    array.buffers = buffers;
+    array.release = [](ArrowArray*) {};
+  }
+
+  std::shared_ptr<arrow::Field> field;
+  parquet::internal::LevelInfo levels;
+  Leaf* leaf = nullptr;  // itself, or the first one below it
+  std::vector<Node*> children;
+  std::vector<ArrowArray*> child_arrays;
+  PoolArray<uint8_t> validity;
+  PoolArray<int32_t> offsets;
+  const void* buffers[3] = {};
+  ArrowArray array{};
+};
+
+const ArrowSchema* ChildNamed(const ArrowSchema& parent, std::string_view name) {
+  for (int64_t i = 0; i < parent.n_children; ++i) {
+    if (parent.children[i]->name == name) return parent.children[i];
+  }
+  return nullptr;
+}
+
+// Names Parquet's UUID and JSON types in the way that Arrow's writer understands.
+std::shared_ptr<arrow::Field> WithLogicalType(const std::shared_ptr<arrow::Field>& field,
+                                              const parquet::LogicalType& type) {
+  if (!type.is_UUID() && !type.is_JSON()) return field;
+  return field->WithMergedMetadata(
+      arrow::key_value_metadata({"ARROW:extension:name", "ARROW:extension:metadata"},
+                                {type.is_UUID() ? "arrow.uuid" : "arrow.json", ""}));
+}
+
+class Reader {
+ public:
+  explicit Reader(const mr_parquet_source& source)
+      : source_(source), pool_(source.memory_bytes), file_(source, pool_), root_(pool_) {}
+
+  void Open(mr_parquet_footer& result) {
+    ReadFooter();
+    ListRowGroups();
+    ListFields();
+    result = {&columns_, row_groups_.data(), row_groups_.size(), footer_->created_by().c_str()};
+  }
+
+  const ArrowSchema* Select(const ArrowSchema* wanted) {
+    arrow::FieldVector fields;
+    for (const TopField& top : fields_) {
+      const std::string& name = top.field.field->name();
+      const ArrowSchema* part = wanted != nullptr ? ChildNamed(*wanted, name) : nullptr;
+      if (wanted != nullptr && part == nullptr) continue;
+      if (!top.unsupported.empty()) ThrowUnsupported(name, top.unsupported);
+      fields.push_back(AddChild(root_, top.field, top.first_leaf, part, name).field);
+    }
+    root_.array.n_buffers = 1;
+    for (Leaf& leaf : leaves_) order_.push_back(&leaf);
+    // Those that may end a batch early come first, so that the others decode no more than needed.
+    std::partition(order_.begin(), order_.end(),
+                   [](const Leaf* leaf) { return !leaf->reader.has_fixed_size(); });
+    // The metadata, with any stored Arrow schema, describes the whole table.
+    const bool whole = static_cast<int>(leaves_.size()) == footer_->num_columns();
+    Check(arrow::ExportSchema(
+        arrow::Schema(std::move(fields), whole ? footer_->key_value_metadata() : nullptr),
+        &selected_));
+    return &selected_;
+  }
+
+  void Start(int row_group, int end) {
+    row_group_ = row_group;
+    rows_left_ = 0;
+    for (Leaf& leaf : leaves_) leaf.reader.Stop();
+    const auto rows = static_cast<int64_t>(row_groups_[row_group].rows);
+    if (rows == 0) return;
+    std::vector<Chunk> chunks;
+    double row_bytes = 0;
+    for (Leaf& leaf : leaves_) {
+      chunks.push_back(ChunkOf(leaf, row_group));
+      row_bytes += leaf.reader.BytesPerRow(chunks.back(), rows);
+    }
+    if (source_.in_store) AnnounceRowGroups(row_group, end);
+
+    // A quarter of a batch is divided equally, in case that the estimates are wrong.
+    const auto memory = static_cast<int64_t>(source_.memory_bytes);
+    const double batch_bytes = std::min<double>(source_.batch_bytes_max, memory / 8);
+    const auto count = static_cast<int64_t>(leaves_.size());
+    for (int64_t i = 0; i < count; ++i) {
+      leaf_ = &leaves_[i];
+      const double part =
+          0.25 / count + 0.75 * leaf_->reader.BytesPerRow(chunks[i], rows) / row_bytes;
+      const int64_t read_ahead =
+          std::clamp<int64_t>(memory / 16 / count, 1024, PageSource::kReadAheadBytesMax);
+      leaf_->reader.Start(chunks[i], file_, read_ahead, static_cast<int64_t>(batch_bytes * part));
+    }
+    rows_left_ = rows;
+  }
+
+  const ArrowArray* Next() {
+    if (rows_left_ == 0) return nullptr;
+    int64_t rows = std::min(rows_left_, source_.batch_rows_max);
+    for (Leaf* leaf : order_) {
+      leaf_ = leaf;
+      rows = leaf->reader.Prepare(rows);
+    }
+    rows_left_ -= rows;
+    for (Leaf& leaf : leaves_) {
+      leaf_ = &leaf;
+      leaf.reader.Take(rows);
+      if (rows_left_ == 0 && !leaf.reader.at_end())
+        ThrowDamaged("it has more rows than its row group");
+    }
+    root_.array.length = rows;
+    for (Node* child : root_.children) Assemble(*child, rows);
+    return &root_.array;
+  }
+
+  // The exception that is being handled, with its place and its real cause.
+  Problem Explain() {
+    Problem problem = CurrentProblem(MR_PARQUET_DAMAGED);
+    const CountingPool::Refusal refusal = pool_.TakeRefusal();
+    if (refusal == CountingPool::Refusal::kSystem) problem.cause = MR_PARQUET_NO_MEMORY;
+    if (refusal == CountingPool::Refusal::kLimit) {
+      try {
+        problem = ExplainShortage();
+      } catch (...) {
+        problem = CurrentProblem(MR_PARQUET_DAMAGED);
+        if (pool_.TakeRefusal() == CountingPool::Refusal::kLimit)
+          problem = {MR_PARQUET_DAMAGED, "a page header is unreadable"};
+      }
+    }
+    if (problem.cause == MR_PARQUET_INVALID) problem.cause = MR_PARQUET_DAMAGED;
+    problem.row_group = row_group_;
+    if (leaf_ != nullptr && problem.column.empty()) problem.column = leaf_->path;
+    return problem;
+  }
+
+ private:
+  [[noreturn]] static void ThrowUnsupported(const std::string& column, const std::string& why) {
+    throw Problem{MR_PARQUET_UNSUPPORTED,
+                  "its type is not supported (" + why + "); read only the other columns", 0, -1,
+                  column};
+  }
+
+  [[noreturn]] static void ThrowEncrypted() {
+    Throw(MR_PARQUET_UNSUPPORTED,
+          "the file is encrypted, and Parquet encryption is not supported; decrypt it first");
+  }
+
+  // `bytes` is an upper limit for the decoded footer. The rest is for ordinary pages.
+  [[noreturn]] static void ThrowFooterTooLarge(int64_t bytes) {
+    throw Problem{MR_PARQUET_OVER_BUDGET, "the reader cannot hold the footer",
+                  static_cast<uint64_t>(2 * bytes + (32 << 20))};
+  }
+
+  void ReadFooter() {
+    constexpr int64_t kTrailerBytes = 8;  // the footer's length, and the magic number
+    constexpr int64_t kFirstReadBytes = 64 << 10;
+    constexpr int64_t kDecodedChunkBytes = 700;  // Thrift's structs for one chunk
+    constexpr int64_t kStoredChunkBytesMin = 30;
+    const auto size = static_cast<int64_t>(source_.size_bytes);
+    if (size < 4 + kTrailerBytes) ThrowDamaged("it is too short for a Parquet file");
+    std::string tail(std::min(size, kFirstReadBytes), '\0');
+    ReadInto(tail, size - tail.size(), tail.size());
+    if (tail.ends_with("PARE")) ThrowEncrypted();
+    if (!tail.ends_with("PAR1")) ThrowDamaged("it does not end with a Parquet footer");
+    uint32_t stated = 0;
+    std::memcpy(&stated, tail.data() + tail.size() - kTrailerBytes, sizeof stated);
+    const int64_t length = stated;
+    data_end_ = size - kTrailerBytes - length;
+    if (length == 0 || data_end_ < 4) ThrowDamaged("its footer has an impossible length");
+
+    if (2 * length > pool_.available()) {
+      // A footer begins with the Thrift fields of the version and of the schema.
+      ReadInto(tail, data_end_, 3);
+      if (tail[0] != 0x15 || tail[2] != 0x19) ThrowDamaged("its footer has a wrong length");
+      ThrowFooterTooLarge(length + length / kStoredChunkBytesMin * kDecodedChunkBytes);
+    }
+    if (const int64_t missing = length + kTrailerBytes - std::ssize(tail); missing > 0) {
+      tail.insert(0, missing, '\0');
+      ReadInto(tail, data_end_, missing);
+    }
+    parquet::ReaderProperties properties(&pool_);
+    // No text or list can have more elements than the footer has bytes.
+    const auto elements_max = static_cast<int32_t>(std::min<int64_t>(length, 1 << 30));
+    properties.set_thrift_string_size_limit(elements_max);
+    properties.set_thrift_container_size_limit(elements_max / 2);
+    try {
+      footer_ = parquet::FileMetaData::Make(tail.data() + tail.size() - kTrailerBytes - length,
+                                            length, properties);
+    } catch (const parquet::ParquetException& error) {
+      Throw(MR_PARQUET_DAMAGED, std::string("its footer is unreadable: ") + error.what());
+    }
+    if (footer_->is_encryption_algorithm_set()) ThrowEncrypted();
+    const int64_t chunks = std::min(int64_t{footer_->num_columns()} * footer_->num_row_groups(),
+                                    length / kStoredChunkBytesMin);
+    footer_bytes_ = length + chunks * kDecodedChunkBytes;
+    if (!pool_.Charge(footer_bytes_)) ThrowFooterTooLarge(footer_bytes_);
+  }
+
+  void ReadInto(std::string& to, int64_t offset, int64_t size) {
+    file_.Read(offset, size, reinterpret_cast<uint8_t*>(to.data()));
+  }
+
+  // The offsets of row groups in the footer are optional, and wrong in the files of several
+  // writers. Those of pages have to be right.
+  void ListRowGroups() {
+    int64_t last_first_byte = 3;
+    int64_t all_rows = 0;
+    for (row_group_ = 0; row_group_ < footer_->num_row_groups(); ++row_group_) {
+      const auto group = footer_->RowGroup(row_group_);
+      const int64_t rows = group->num_rows();
+      if (rows < 0 || __builtin_add_overflow(all_rows, rows, &all_rows))
+        ThrowDamaged("the footer gives it an impossible number of rows");
+      if (group->num_columns() != footer_->num_columns())
+        ThrowDamaged("the footer gives it other columns than the file");
+      int64_t first_byte = data_end_;
+      uint64_t stored_bytes = 0;
+      for (int column = 0; column < group->num_columns(); ++column) {
+        const auto chunk = group->ColumnChunk(column);
+        if (const int64_t begin = FirstByteOf(*chunk); begin >= 4)
+          first_byte = std::min(first_byte, begin);
+        stored_bytes += std::clamp<int64_t>(chunk->total_compressed_size(), 0, data_end_);
+      }
+      // This stays inside the file, because each row group also has bytes in the footer.
+      if (rows == 0 || first_byte == data_end_ || first_byte <= last_first_byte)
+        first_byte = last_first_byte + 1;
+      last_first_byte = first_byte;
+      row_groups_.push_back(
+          {static_cast<uint64_t>(first_byte), static_cast<uint64_t>(rows), stored_bytes});
+    }
+    row_group_ = -1;
+    // Some writers leave the total at 0.
+    if (footer_->num_rows() != 0 && footer_->num_rows() != all_rows)
+      ThrowDamaged("the rows of its row groups do not add up to the number in its footer");
+  }
+
+  // Arrow converts each column by itself, so that one without a type leaves the others readable.
+  void ListFields() {
+    const parquet::SchemaDescriptor& schema = *footer_->schema();
+    parquet::ArrowReaderProperties properties;
+    properties.set_coerce_int96_timestamp_unit(arrow::TimeUnit::MICRO);
+    arrow::FieldVector fields;
+    fields_.resize(schema.group_node()->field_count());
+    int first_leaf = 0;
+    for (size_t i = 0; i < fields_.size(); ++i) {
+      const parquet::schema::NodePtr& node = schema.group_node()->field(static_cast<int>(i));
+      TopField& top = fields_[i];
+      top.root = parquet::schema::GroupNode::Make("", parquet::Repetition::REQUIRED, {node});
+      parquet::SchemaDescriptor alone;
+      alone.Init(top.root);
+      top.first_leaf = first_leaf;
+      first_leaf += alone.num_columns();
+      parquet::arrow::SchemaManifest manifest;
+      const arrow::Status status =
+          parquet::arrow::SchemaManifest::Make(&alone, nullptr, properties, &manifest);
+      if (status.ok()) {
+        top.field = std::move(manifest.schema_fields[0]);
+      } else {
+        top.field.field = arrow::field(node->name(), arrow::null());
+        top.unsupported = status.message();
+      }
+      fields.push_back(top.field.field);
+    }
+    Check(arrow::ExportSchema(arrow::Schema(std::move(fields)), &columns_));
+    for (size_t i = 0; i < fields_.size(); ++i) {
+      if (!fields_[i].unsupported.empty()) columns_.children[i]->format = "?";
+    }
+  }
+
+  // Selects the parts of `from` that `wanted` names, or all if it is null.
+  Node& AddChild(Node& parent, const SchemaField& from, int first_leaf, const ArrowSchema* wanted,
+                 const std::string& path) {
+    Node& node = nodes_.emplace_back(pool_);
+    node.levels = from.level_info;
+    const arrow::DataType& type = *from.field->type();
+    if (from.is_leaf()) {
+      const int index = first_leaf + from.column_index;
+      const parquet::ColumnDescriptor& column = *footer_->schema()->Column(index);
+      const std::optional<Conversion> conversion =
+          Conversion::Between(column.physical_type(), type);
+      if (!conversion) ThrowUnsupported(path, column.logical_type()->ToString());
+      node.leaf = &leaves_.emplace_back(index, path, *conversion, from.level_info, pool_);
+      node.field = WithLogicalType(from.field, *column.logical_type());
+    } else if (type.id() == arrow::Type::STRUCT) {
+      const bool entries =
+          parent.field != nullptr && parent.field->type()->id() == arrow::Type::MAP;
+      AddMembers(node, from, first_leaf, wanted, path, entries);
+    } else {
+      node.field = from.field;
+      const bool is_map = type.id() == arrow::Type::MAP;
+      const bool alike = wanted != nullptr && wanted->n_children == 1 &&
+                         std::string_view(wanted->format) == (is_map ? "+m" : "+l");
+      const Node& child = AddChild(node, from.children.at(0), first_leaf,
+                                   alike ? wanted->children[0] : nullptr, path);
+      node.field = from.field->WithType(is_map ? std::make_shared<arrow::MapType>(child.field)
+                                               : arrow::list(child.field));
+    }
+    if (parent.leaf == nullptr) parent.leaf = node.leaf;
+    parent.children.push_back(&node);
+    parent.child_arrays.push_back(&node.array);
+    parent.array.children = parent.child_arrays.data();
+    parent.array.n_children = std::ssize(parent.children);
+    return node;
+  }
+
+  // The key and the value of a map's `entries` match by position, other members by name.
+  void AddMembers(Node& node, const SchemaField& from, int first_leaf, const ArrowSchema* wanted,
+                  const std::string& path, bool entries) {
+    if (from.children.empty()) ThrowUnsupported(path, "a struct without members");
+    if (wanted != nullptr &&
+        (std::string_view(wanted->format) != "+s" || (entries && wanted->n_children != 2)))
+      wanted = nullptr;
+    arrow::FieldVector members;
+    const auto add = [&](const SchemaField& member, const ArrowSchema* part) {
+      members.push_back(
+          AddChild(node, member, first_leaf, part, path + "." + member.field->name()).field);
+    };
+    for (size_t i = 0; i < from.children.size(); ++i) {
+      const SchemaField& member = from.children[i];
+      if (wanted == nullptr) {
+        add(member, nullptr);
+      } else if (entries) {
+        add(member, wanted->children[i]);
+      } else if (const ArrowSchema* part = ChildNamed(*wanted, member.field->name())) {
+        add(member, part);
+      }
+    }
+    if (members.empty()) {
+      ArrowSchema nothing{};
+      nothing.format = "+s";
+      add(from.children[0], &nothing);
+    }
+    node.field = from.field->WithType(arrow::struct_(members));
+  }
+
+  Chunk ChunkOf(Leaf& leaf, int row_group) {
+    leaf_ = &leaf;
+    return Chunk::Of(*footer_, row_group, leaf.index, data_end_);
+  }
+
+  // Announces the selected chunks of `first`, and of the following row groups while they are small.
+  void AnnounceRowGroups(int first, int end) {
+    constexpr int64_t kJoinedBytesMax = 16 << 20;
+    if (first >= announced_begin_ && first < announced_end_) return;
+    const int64_t bytes_max = std::min(kJoinedBytesMax, file_.read_ahead_bytes());
+    std::vector<ByteRange> ranges;
+    uint64_t bytes = 0;
+    announced_begin_ = first;
+    for (announced_end_ = first; announced_end_ < end; ++announced_end_) {
+      const mr_parquet_row_group& group = row_groups_[announced_end_];
+      bytes += group.stored_bytes;
+      if (announced_end_ > first && bytes > static_cast<uint64_t>(bytes_max)) break;
+      if (group.rows == 0) continue;
+      row_group_ = announced_end_;
+      for (Leaf& leaf : leaves_) ranges.push_back(ChunkOf(leaf, row_group_).range);
+    }
+    row_group_ = first;
+    file_.Announce(std::move(ranges));
+  }
+
+  void Assemble(Node& node, int64_t length) {
+    leaf_ = node.leaf;
+    LeafReader& leaf = node.leaf->reader;
+    node.array.length = length;
+    const bool nullable = node.field->nullable();
+    if (node.children.empty()) return leaf.Export(nullable, node.array);
+
+    namespace levels = parquet::internal;
+    const bool is_struct = node.field->type()->id() == arrow::Type::STRUCT;
+    levels::ValidityBitmapInputOutput bits;
+    bits.values_read_upper_bound = length;
+    bits.valid_bits = nullable ? node.validity.Reserve(length / 8 + 1) : nullptr;
+    int32_t* const offsets = is_struct ? nullptr : node.offsets.Reserve(length + 1);
+    if (!is_struct) {
+      offsets[0] = 0;
+      levels::DefRepLevelsToList(leaf.definitions(), leaf.repetitions(), leaf.level_count(),
+                                 node.levels, &bits, offsets);
+    } else if (!nullable) {
+      bits.values_read = length;
+    } else if (leaf.repeats_below(node.levels)) {
+      levels::DefRepLevelsToBitmap(leaf.definitions(), leaf.repetitions(), leaf.level_count(),
+                                   node.levels, &bits);
+    } else {
+      levels::DefLevelsToBitmap(leaf.definitions(), leaf.level_count(), node.levels, &bits);
+    }
+    if (bits.values_read != length || (!is_struct && offsets[0] != 0))
+      ThrowDamaged("its lists have other lengths than those of the column before it");
+    node.array.null_count = nullable ? bits.null_count : 0;
+    node.array.n_buffers = is_struct ? 1 : 2;
+    node.buffers[0] = node.array.null_count > 0 ? bits.valid_bits : nullptr;
+    node.buffers[1] = offsets;
+    for (Node* child : node.children) Assemble(*child, is_struct ? length : offsets[length]);
+  }
+
+  // Finds out from the page headers how much memory is enough, or that they are damaged. It begins
+  // with the row group that has failed, and covers the others as far as that takes a few seconds.
+  Problem ExplainShortage() {
+    constexpr int64_t kEffortBytesMax = int64_t{1} << 30;
+    const int64_t header_effort_bytes = source_.in_store ? 1 << 20 : 16 << 10;
+    for (Leaf& leaf : leaves_) {
+      leaf.reader.Stop();
+      leaf.reader.ReleaseBuffers();
+    }
+    for (Node& node : nodes_) {
+      node.validity.Release();
+      node.offsets.Release();
+    }
+    file_.Announce({});
+    announced_end_ = 0;
+
+    const int failed_group = row_group_;
+    Leaf* const failed_leaf = leaf_;
+    Leaf* largest = failed_leaf;
+    int64_t largest_bytes = 0;
+    std::vector<int64_t> needs(leaves_.size());
+    int64_t effort = 0;
+    for (size_t step = 0; step < row_groups_.size() && effort < kEffortBytesMax; ++step) {
+      row_group_ = static_cast<int>((failed_group + step) % row_groups_.size());
+      for (size_t i = 0; i < leaves_.size() && row_groups_[row_group_].rows > 0; ++i) {
+        const Chunk chunk = ChunkOf(leaves_[i], row_group_);
+        const PageSurvey pages = SurveyPages(chunk, file_, pool_);
+        effort += pages.pages * header_effort_bytes;
+        int64_t row_bytes = 0;
+        if (chunk.column->max_repetition_level() > 0) {
+          row_bytes = LargestRowOf(leaves_[i].reader, chunk);
+          effort += chunk.range.size();
+        }
+        needs[i] = std::max(needs[i], leaves_[i].reader.MemoryFor(pages, row_bytes));
+        if (step == 0 && needs[i] > largest_bytes) {
+          largest = &leaves_[i];
+          largest_bytes = needs[i];
+        }
+      }
+    }
+    row_group_ = failed_group;
+    int64_t enough = footer_bytes_ + 4 * static_cast<int64_t>(source_.batch_bytes_max);
+    for (const int64_t need : needs) enough += need;
+    if (static_cast<uint64_t>(enough) <= source_.memory_bytes) {
+      leaf_ = failed_leaf;
+      return {MR_PARQUET_DAMAGED, "a page asks for more memory than its size can explain"};
+    }
+    leaf_ = largest;
+    return {MR_PARQUET_OVER_BUDGET,
+            leaves_.size() == 1
+                ? "the reader cannot hold a page, the dictionary and a row"
+                : "the reader cannot hold a page, the dictionary and a row of each column",
+            static_cast<uint64_t>(enough)};
+  }
+
+  // A list may span pages, so only decoding tells the size of a row.
+  int64_t LargestRowOf(LeafReader& leaf, const Chunk& chunk) {
+    int64_t bytes = 0;
+    try {
+      leaf.Start(chunk, file_, PageSource::kReadAheadBytesMax, 64 << 10);
+      bytes = leaf.MeasureLargestRow();
+    } catch (...) {
+      if (pool_.TakeRefusal() != CountingPool::Refusal::kLimit) throw;
+      // Even one page is too large. At worst, the chunk is one row.
+      bytes = static_cast<int64_t>(std::min(leaf.BytesPerRow(chunk, 1), 1e15));
+    }
+    leaf.Stop();
+    leaf.ReleaseBuffers();
+    return bytes;
+  }
+
+  const mr_parquet_source source_;
+  CountingPool pool_;
+  FileBytes file_;
+  std::shared_ptr<parquet::FileMetaData> footer_;
+  int64_t data_end_ = 0;
+  int64_t footer_bytes_ = 0;  // in memory
+  std::vector<mr_parquet_row_group> row_groups_;
+  std::vector<TopField> fields_;
+  OwnedSchema columns_;
+
+  OwnedSchema selected_;
+  std::deque<Leaf> leaves_;
+  std::vector<Leaf*> order_;
+  std::deque<Node> nodes_;
+  Node root_;
+
+  int announced_begin_ = 0;  // row groups
+  int announced_end_ = 0;
+  int64_t rows_left_ = 0;
+  // What is being read, for errors.
+  int row_group_ = -1;
+  Leaf* leaf_ = nullptr;
+};
+
+template <class Work>
+const mr_parquet_problem* WithReader(void* handle, const Work& work) noexcept {
+  Reader& reader = *static_cast<Reader*>(handle);
+  try {
+    work(reader);
+    return nullptr;
+  } catch (...) {
+    return Report(reader.Explain());
+  }
+}
+
+const mr_parquet_problem* OpenReader(const mr_parquet_source* source, void** handle,
+                                     mr_parquet_footer* footer) {
+  try {
+    *handle = new Reader(*source);
+  } catch (...) {
+    return Report(CurrentProblem(MR_PARQUET_NO_MEMORY));
+  }
+  return WithReader(*handle, [&](Reader& reader) { reader.Open(*footer); });
+}
+
+const mr_parquet_problem* SelectColumns(void* handle, const ArrowSchema* wanted,
+                                        const ArrowSchema** selected) {
+  return WithReader(handle, [&](Reader& reader) { *selected = reader.Select(wanted); });
+}
+
+const mr_parquet_problem* StartRowGroup(void* handle, uint64_t row_group, uint64_t end) {
+  return WithReader(handle, [&](Reader& reader) {
+    reader.Start(static_cast<int>(row_group), static_cast<int>(end));
+  });
+}
+
+const mr_parquet_problem* NextBatch(void* handle, const ArrowArray** batch) {
+  return WithReader(handle, [&](Reader& reader) { *batch = reader.Next(); });
+}
+
+void DestroyReader(void* handle) { delete static_cast<Reader*>(handle); }
+
+}  // namespace
+
+extern "C" MR_EXPORT const mr_parquet_reading mr_parquet_reading_table = {
+    MR_PARQUET_VERSION, OpenReader, SelectColumns, StartRowGroup, NextBatch, DestroyReader};
+
+}  // namespace mr::parquet_module

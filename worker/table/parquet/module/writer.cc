@@ -1,0 +1,412 @@
+// Writes batches with Arrow's writer, and decides where row groups end.
+#include <arrow/array/array_base.h>
+#include <arrow/array/data.h>
+#include <arrow/c/bridge.h>
+#include <arrow/compute/exec.h>
+#include <arrow/extension_type.h>
+#include <arrow/io/interfaces.h>
+#include <arrow/record_batch.h>
+#include <arrow/type.h>
+#include <arrow/util/bitmap_ops.h>
+#include <parquet/arrow/schema.h>
+#include <parquet/arrow/writer.h>
+#include <parquet/file_writer.h>
+
+#include <algorithm>
+#include <deque>
+#include <limits>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "worker/table/parquet/module/counting_pool.h"
+#include "worker/table/parquet/module/problem.h"
+#include "worker/table/parquet/module_api.h"
+
+namespace mr::parquet_module {
+namespace {
+
+// A copy of a borrowed schema's structs, which Arrow may take over.
+class SchemaCopy {
+ public:
+  ArrowSchema* Of(const ArrowSchema& from) {
+    if (from.dictionary != nullptr) Throw(MR_PARQUET_INVALID, "dictionaries cannot be written");
+    ArrowSchema& copy = nodes_.emplace_back(from);
+    copy.release = [](ArrowSchema* self) { self->release = nullptr; };
+    std::vector<ArrowSchema*>& children = children_.emplace_back(from.n_children);
+    for (int64_t i = 0; i < from.n_children; ++i) children[i] = Of(*from.children[i]);
+    copy.children = children.data();
+    return &copy;
+  }
+
+ private:
+  std::deque<ArrowSchema> nodes_;
+  std::deque<std::vector<ArrowSchema*>> children_;
+};
+
+const arrow::DataType& StorageOf(const arrow::DataType& type) {
+  if (type.id() != arrow::Type::EXTENSION) return type;
+  return *static_cast<const arrow::ExtensionType&>(type).storage_type();
+}
+
+bool IsBytes(arrow::Type::type id) {
+  return id == arrow::Type::STRING || id == arrow::Type::BINARY;
+}
+bool IsList(arrow::Type::type id) { return id == arrow::Type::LIST || id == arrow::Type::MAP; }
+
+void CheckWritable(const arrow::Field& field) {
+  const arrow::DataType& type = StorageOf(*field.type());
+  const arrow::Type::type id = type.id();
+  if (id != arrow::Type::NA && id != arrow::Type::STRUCT && !IsBytes(id) && !IsList(id) &&
+      type.bit_width() <= 0) {
+    throw Problem{MR_PARQUET_INVALID, "the type " + type.ToString() + " cannot be written", 0, -1,
+                  field.name()};
+  }
+  for (const auto& child : type.fields()) CheckWritable(*child);
+}
+
+// Arrow's view of a borrowed array.
+std::shared_ptr<arrow::ArrayData> Borrow(const ArrowArray& from, const arrow::Field& field) {
+  static constexpr int64_t kEmpty[2] = {};  // an array without elements needs no buffers
+  const arrow::DataType& type = StorageOf(*field.type());
+  if (from.n_children != type.num_fields()) Throw(MR_PARQUET_INVALID, "a batch has other columns");
+  auto data = std::make_shared<arrow::ArrayData>(field.type(), from.length, 0, from.offset);
+  data->buffers.emplace_back();
+  const auto buffer = [&](int index, int64_t size) {
+    const void* const bytes = from.buffers[index] != nullptr ? from.buffers[index] : kEmpty;
+    return std::make_shared<arrow::Buffer>(static_cast<const uint8_t*>(bytes), size);
+  };
+  const int64_t end = from.offset + from.length;
+  if (type.id() == arrow::Type::NA) {
+    data->null_count = from.length;
+    return data;
+  }
+  if (field.nullable() && from.null_count != 0 && from.buffers[0] != nullptr) {
+    data->buffers[0] = buffer(0, (end + 7) / 8);
+    data->null_count = arrow::kUnknownNullCount;
+  }
+  if (IsBytes(type.id()) || IsList(type.id())) {
+    data->buffers.push_back(buffer(1, (end + 1) * 4));
+    if (IsBytes(type.id()))
+      data->buffers.push_back(buffer(2, data->buffers[1]->data_as<int32_t>()[end]));
+  } else if (type.id() != arrow::Type::STRUCT) {
+    data->buffers.push_back(buffer(1, (end * type.bit_width() + 7) / 8));
+  }
+  for (int i = 0; i < type.num_fields(); ++i)
+    data->child_data.push_back(Borrow(*from.children[i], *type.field(i)));
+  return data;
+}
+
+// The size of the elements from `begin` up to `end`, before encoding and compression.
+int64_t PlainBytes(const arrow::ArrayData& data, int64_t begin, int64_t end) {
+  const arrow::DataType& type = StorageOf(*data.type);
+  int64_t bytes = 0;
+  if (type.id() == arrow::Type::STRUCT) {
+    for (const auto& child : data.child_data)
+      bytes += PlainBytes(*child, data.offset + begin, data.offset + end);
+    return bytes;
+  }
+  if (!IsBytes(type.id()) && !IsList(type.id()))
+    return (end - begin) * std::max(type.bit_width() / 8, 1);
+  const int32_t* const offsets = data.GetValues<int32_t>(1);
+  bytes = IsList(type.id()) ? PlainBytes(*data.child_data[0], offsets[begin], offsets[end])
+                            : offsets[end] - offsets[begin];
+  return bytes + 4 * (end - begin);
+}
+
+class HostStream final : public arrow::io::OutputStream {
+ public:
+  explicit HostStream(const mr_parquet_sink& sink) : sink_(sink) {}
+
+  using OutputStream::Write;
+  arrow::Status Write(const void* bytes, int64_t size) override {
+    if (closed_ || (size > 0 && sink_.append(sink_.host, bytes, size) != 0))
+      return {arrow::StatusCode::IOError, "the output is closed"};
+    position_ += size;
+    return arrow::Status::OK();
+  }
+  arrow::Result<int64_t> Tell() const override { return position_; }
+  arrow::Status Close() override {
+    closed_ = true;
+    return arrow::Status::OK();
+  }
+  bool closed() const override { return closed_; }
+
+ private:
+  const mr_parquet_sink sink_;
+  int64_t position_ = 0;
+  bool closed_ = false;
+};
+
+// Stands between Arrow's writer and libparquet's, to get hold of the open row group. Arrow's writer
+// can end one only by beginning the next, which takes memory for each column and may stay empty.
+class RowGroupTap final : public parquet::ParquetFileWriter::Contents {
+ public:
+  RowGroupTap(std::shared_ptr<parquet::schema::GroupNode> schema,
+              std::unique_ptr<parquet::ParquetFileWriter> file, parquet::RowGroupWriter*& open)
+      : Contents(std::move(schema), nullptr), file_(std::move(file)), open_(open) {}
+
+  parquet::RowGroupWriter* AppendBufferedRowGroup() override {
+    return open_ = file_->AppendBufferedRowGroup();
+  }
+  parquet::RowGroupWriter* AppendRowGroup() override { return open_ = file_->AppendRowGroup(); }
+  void Close() override { file_->Close(); }
+  int64_t num_rows() const override { return file_->num_rows(); }
+  int num_columns() const override { return file_->num_columns(); }
+  int num_row_groups() const override { return file_->num_row_groups(); }
+  const std::shared_ptr<parquet::WriterProperties>& properties() const override {
+    return file_->properties();
+  }
+  void AddKeyValueMetadata(const std::shared_ptr<const arrow::KeyValueMetadata>& more) override {
+    file_->AddKeyValueMetadata(more);
+  }
+
+ private:
+  const std::unique_ptr<parquet::ParquetFileWriter> file_;
+  parquet::RowGroupWriter*& open_;
+};
+
+int64_t CountLeaves(const arrow::DataType& type) {
+  int64_t leaves = 0;
+  for (const auto& child : type.fields()) leaves += CountLeaves(StorageOf(*child->type()));
+  return std::max<int64_t>(leaves, 1);
+}
+
+class Writer;
+// All writers of the process, which share one budget.
+std::mutex writers_mutex;
+std::vector<Writer*> writers;
+
+// The pool of a writer refuses nothing, because Arrow cannot go on after a refusal. Instead, rows
+// are written in slices, and before each one, row groups end until half of the budget is free: a
+// buffer may double during a slice.
+class Writer {
+ public:
+  explicit Writer(const mr_parquet_sink& sink)
+      : sink_(sink), stream_(std::make_shared<HostStream>(sink)) {
+    writers.push_back(this);
+  }
+  Writer(const Writer&) = delete;
+  ~Writer() {
+    Abandon();
+    std::erase(writers, this);
+  }
+
+  void Begin(const ArrowSchema& borrowed) {
+    schema_ = ValueOf(arrow::ImportSchema(SchemaCopy().Of(borrowed)));
+    if (schema_->num_fields() == 0) Throw(MR_PARQUET_INVALID, "a table needs at least one column");
+    for (const auto& field : schema_->fields()) CheckWritable(*field);
+    table_ = arrow::field("", arrow::struct_(schema_->fields()), /*nullable=*/false);
+
+    const std::shared_ptr<parquet::WriterProperties> properties = Properties();
+    const auto& arrow_properties = parquet::default_arrow_writer_properties();
+    std::shared_ptr<parquet::SchemaDescriptor> stored;
+    Check(parquet::arrow::ToParquetSchema(schema_.get(), *properties, *arrow_properties, &stored));
+    const auto root = std::static_pointer_cast<parquet::schema::GroupNode>(stored->schema_root());
+    // The metadata of a file that was read includes its Arrow schema. With that, other programs
+    // restore the same dictionaries, time zones and extension types.
+    auto file = parquet::ParquetFileWriter::Open(stream_, root, properties, schema_->metadata());
+    auto tapped = std::make_unique<parquet::ParquetFileWriter>();
+    tapped->Open(std::make_unique<RowGroupTap>(root, std::move(file), row_group_));
+    Check(parquet::arrow::FileWriter::Make(&pool_, std::move(tapped), schema_, arrow_properties,
+                                           &file_));
+  }
+
+  void Write(const ArrowArray& batch, const uint8_t* keep) {
+    CheckOpen();
+    if (batch.length == 0) return;
+    const std::shared_ptr<arrow::ArrayData> table = Borrow(batch, *table_);
+    for (int64_t begin = 0, end = 0; begin < batch.length; begin = end) {
+      end = EndOfSlice(*table, begin);
+      const int64_t rows = end - begin;
+      const int64_t kept =
+          keep != nullptr ? arrow::internal::CountSetBits(keep, begin, rows) : rows;
+      if (kept == 0) continue;
+      std::shared_ptr<arrow::ArrayData> slice = table->Slice(begin, rows);
+      if (kept < rows) slice = Filter(slice, keep, begin);
+      WriteSlice(*slice);
+    }
+  }
+
+  void Finish() {
+    CheckOpen();
+    row_group_ = nullptr;
+    Check(file_->Close());
+    file_ = nullptr;
+  }
+
+  // Takes the exception that is being handled as the end of this writer.
+  const Problem& Fail() {
+    Problem problem = CurrentProblem(MR_PARQUET_INVALID);
+    if (pool_.TakeRefusal() != CountingPool::Refusal::kNone) problem.cause = MR_PARQUET_NO_MEMORY;
+    Abandon();
+    return failure_.emplace(std::move(problem));
+  }
+
+ private:
+  int64_t budget() const { return static_cast<int64_t>(sink_.memory_bytes); }
+
+  std::shared_ptr<parquet::WriterProperties> Properties() {
+    constexpr int64_t kPageBytesMax = 1 << 20;
+    constexpr int64_t kEmptyDictionaryBytes = 128 << 10;
+    constexpr parquet::Compression::type kCodecs[] = {
+        parquet::Compression::UNCOMPRESSED, parquet::Compression::SNAPPY,
+        parquet::Compression::GZIP, parquet::Compression::ZSTD};
+    const int64_t leaf_bytes = budget() / CountLeaves(*table_->type());
+    parquet::WriterProperties::Builder builder;
+    builder.memory_pool(&pool_)
+        ->compression(kCodecs[sink_.codec])
+        ->data_page_version(parquet::ParquetDataPageVersion::V1)  // the one that all programs read
+        ->enable_page_checksum()
+        ->enable_store_decimal_as_integer()
+        ->disable_write_page_index()  // it would stay in memory until the end of the file
+        ->max_row_group_length(std::numeric_limits<int32_t>::max())
+        ->data_pagesize(std::clamp<int64_t>(leaf_bytes / 16, 1024, kPageBytesMax))
+        // The hash table of a dictionary is several times as large as its page.
+        ->dictionary_pagesize_limit(std::min(leaf_bytes / 16, kPageBytesMax));
+    if (leaf_bytes < 4 * kEmptyDictionaryBytes) builder.disable_dictionary();
+    if (sink_.codec == MR_PARQUET_GZIP) builder.compression_level(6);  // Arrow's default is 9
+    return builder.build();
+  }
+
+  void CheckOpen() const {
+    if (failure_) throw Problem(*failure_);
+    if (!file_) Throw(MR_PARQUET_INVALID, "it is already finished");
+  }
+
+  // Frees the memory, and appends nothing more.
+  void Abandon() {
+    Check(stream_->Close());
+    row_group_ = nullptr;
+    file_ = nullptr;
+  }
+
+  // A slice has at least one row, and ends with the row that fills the row group.
+  int64_t EndOfSlice(const arrow::ArrayData& table, int64_t begin) const {
+    const int64_t slice_bytes = std::min<int64_t>(budget() / 16, 2 << 20);
+    const uint64_t room = sink_.row_group_bytes - row_group_bytes_;
+    const auto fits = [&](int64_t end) {
+      return PlainBytes(table, begin, end) <= slice_bytes &&
+             static_cast<uint64_t>(PlainBytes(table, begin, end - 1)) < room;
+    };
+    int64_t good = begin + 1;
+    int64_t bad = table.length;
+    if (fits(bad)) return bad;
+    while (bad - good > 1) {
+      const int64_t middle = good + (bad - good) / 2;
+      (fits(middle) ? good : bad) = middle;
+    }
+    return good;
+  }
+
+  // The kernel "filter" is part of libarrow itself, not of libarrow_compute.
+  std::shared_ptr<arrow::ArrayData> Filter(const std::shared_ptr<arrow::ArrayData>& slice,
+                                           const uint8_t* keep, int64_t first_bit) {
+    const auto bits = std::make_shared<arrow::Buffer>(keep, (first_bit + slice->length + 7) / 8);
+    const auto mask =
+        arrow::ArrayData::Make(arrow::boolean(), slice->length, {nullptr, bits}, 0, first_bit);
+    arrow::compute::ExecContext context(&pool_);
+    context.set_use_threads(false);
+    return ValueOf(arrow::compute::CallFunction("filter", {slice, mask}, &context)).array();
+  }
+
+  void WriteSlice(const arrow::ArrayData& slice) {
+    // A value is copied into the dictionary, the statistics, a page and the compressed page.
+    constexpr int64_t kCopiesOfRow = 6;
+    const int64_t bytes = PlainBytes(slice, 0, slice.length);
+    if (bytes * kCopiesOfRow > budget()) {
+      throw Problem{MR_PARQUET_OVER_BUDGET,
+                    "the writer cannot encode a row of " + std::to_string(bytes) + " bytes",
+                    static_cast<uint64_t>(bytes * kCopiesOfRow)};
+    }
+    EndRowGroupsAbove(std::min(budget() / 2, budget() - bytes * kCopiesOfRow));
+    CheckOpen();
+    arrow::ArrayDataVector columns;
+    for (const auto& child : slice.child_data)
+      columns.push_back(child->Slice(slice.offset, slice.length));
+    if (row_group_ == nullptr) Check(file_->NewBufferedRowGroup());
+    Check(file_->WriteRecordBatch(
+        *arrow::RecordBatch::Make(schema_, slice.length, std::move(columns))));
+    row_group_bytes_ += bytes;
+    if (row_group_bytes_ >= sink_.row_group_bytes) EndRowGroup();
+  }
+
+  void EndRowGroup() {
+    std::exchange(row_group_, nullptr)->Close();
+    row_group_bytes_ = 0;
+  }
+
+  // Ends the largest row groups of the process, until all writers hold at most `bytes`.
+  static void EndRowGroupsAbove(int64_t bytes) {
+    for (;;) {
+      int64_t held = 0;
+      Writer* largest = nullptr;
+      for (Writer* writer : writers) {
+        held += writer->pool_.bytes_allocated();
+        if (writer->row_group_ != nullptr &&
+            (largest == nullptr ||
+             writer->pool_.bytes_allocated() > largest->pool_.bytes_allocated()))
+          largest = writer;
+      }
+      if (held <= bytes || largest == nullptr) return;
+      try {
+        largest->EndRowGroup();
+      } catch (...) {
+        largest->Fail();  // which its next call reports
+      }
+    }
+  }
+
+  const mr_parquet_sink sink_;
+  CountingPool pool_;
+  const std::shared_ptr<HostStream> stream_;
+  std::shared_ptr<arrow::Schema> schema_;
+  std::shared_ptr<arrow::Field> table_;
+  parquet::RowGroupWriter* row_group_ = nullptr;  // owned by file_; null between row groups
+  uint64_t row_group_bytes_ = 0;
+  std::unique_ptr<parquet::arrow::FileWriter> file_;
+  std::optional<Problem> failure_;
+};
+
+template <class Work>
+const mr_parquet_problem* WithWriter(void** handle, const Work& work) noexcept {
+  const std::lock_guard lock(writers_mutex);
+  try {
+    work();
+    return nullptr;
+  } catch (...) {
+    return Report(*handle != nullptr ? static_cast<Writer*>(*handle)->Fail()
+                                     : CurrentProblem(MR_PARQUET_NO_MEMORY));
+  }
+}
+
+const mr_parquet_problem* CreateWriter(const ArrowSchema* schema, const mr_parquet_sink* sink,
+                                       void** handle) {
+  return WithWriter(handle, [&] {
+    *handle = new Writer(*sink);
+    static_cast<Writer*>(*handle)->Begin(*schema);
+  });
+}
+
+const mr_parquet_problem* WriteBatch(void* handle, const ArrowArray* batch, const uint8_t* keep) {
+  return WithWriter(&handle, [&] { static_cast<Writer*>(handle)->Write(*batch, keep); });
+}
+
+const mr_parquet_problem* FinishWriter(void* handle) {
+  return WithWriter(&handle, [&] { static_cast<Writer*>(handle)->Finish(); });
+}
+
+void DestroyWriter(void* handle) {
+  const std::lock_guard lock(writers_mutex);
+  delete static_cast<Writer*>(handle);
+}
+
+}  // namespace
+
+extern "C" MR_EXPORT const mr_parquet_writing mr_parquet_writing_table = {
+    MR_PARQUET_VERSION, CreateWriter, WriteBatch, FinishWriter, DestroyWriter};
+
+}  // namespace mr::parquet_module

@@ -1,0 +1,93 @@
+// The boundary between mrtask and the module that links Apache Arrow. Only plain data, callbacks
+// and the structs of the Arrow C Data Interface cross it; those are borrowed, never released.
+#pragma once
+
+#include <cstdint>
+
+#include "common/abi/mr_abi.h"
+
+extern "C" {
+
+// Changes with every change of this file. Both sides must have the same.
+#define MR_PARQUET_VERSION 1u
+#define MR_PARQUET_READING "mr_parquet_reading_table"
+#define MR_PARQUET_WRITING "mr_parquet_writing_table"
+
+enum mr_parquet_cause : uint32_t {
+  MR_PARQUET_DAMAGED,
+  MR_PARQUET_UNSUPPORTED,
+  MR_PARQUET_INVALID,      // a schema or batch that cannot be written
+  MR_PARQUET_OVER_BUDGET,  // see enough_bytes
+  MR_PARQUET_NO_MEMORY,    // the system has refused memory within the budget
+  MR_PARQUET_CALLBACK,     // the host knows why
+};
+
+// Every function returns null, or a problem that is valid until the thread's next call.
+struct mr_parquet_problem {
+  mr_parquet_cause cause;
+  int64_t row_group;   // from 0; -1 if there is none
+  const char* column;  // empty if there is none
+  const char* text;
+  uint64_t enough_bytes;  // a value of memory_bytes with which the call succeeds
+};
+
+struct mr_parquet_source {
+  void* host;
+  // Reads exactly `size` bytes. Returns 0 on success.
+  int (*read)(void* host, uint64_t offset, uint64_t size, void* to);
+  uint64_t size_bytes;
+  uint64_t memory_bytes;
+  int64_t batch_rows_max;
+  uint64_t batch_bytes_max;
+  uint32_t in_store;  // whether each read is a request to a server
+};
+
+struct mr_parquet_row_group {
+  uint64_t first_byte, rows, stored_bytes;
+};
+
+// Valid as long as the reader. A column of a type that Arrow cannot read has the format "?".
+struct mr_parquet_footer {
+  const ArrowSchema* schema;
+  const mr_parquet_row_group* row_groups;
+  uint64_t row_group_count;
+  const char* created_by;
+};
+
+// See ParquetReader.
+struct mr_parquet_reading {
+  uint32_t version;
+  const mr_parquet_problem* (*open)(const mr_parquet_source*, void** reader, mr_parquet_footer*);
+  const mr_parquet_problem* (*select)(void* reader, const ArrowSchema* wanted,
+                                      const ArrowSchema** selected);
+  // The row groups from `row_group` up to `end` may be fetched together.
+  const mr_parquet_problem* (*start)(void* reader, uint64_t row_group, uint64_t end);
+  const mr_parquet_problem* (*next)(void* reader, const ArrowArray** batch);
+  void (*destroy)(void* reader);
+};
+
+enum mr_parquet_codec : uint32_t {
+  MR_PARQUET_NONE,
+  MR_PARQUET_SNAPPY,
+  MR_PARQUET_GZIP,
+  MR_PARQUET_ZSTD,
+};
+
+struct mr_parquet_sink {
+  void* host;
+  int (*append)(void* host, const void* bytes, uint64_t size);  // returns 0 on success
+  mr_parquet_codec codec;
+  uint64_t row_group_bytes;
+  uint64_t memory_bytes;  // for all writers together
+};
+
+// See ParquetWriter.
+struct mr_parquet_writing {
+  uint32_t version;
+  const mr_parquet_problem* (*create)(const ArrowSchema*, const mr_parquet_sink*, void** writer);
+  const mr_parquet_problem* (*write)(void* writer, const ArrowArray*, const uint8_t* keep);
+  const mr_parquet_problem* (*finish)(void* writer);
+  void (*destroy)(void* writer);
+};
+
+}  // extern "C"
