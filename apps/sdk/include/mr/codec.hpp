@@ -288,7 +288,8 @@ struct Codec<T> {
     // -0 and 0 are one key, and each NaN is the largest one.
     U u = std::bit_cast<U>(v);
     if (u == kSign) u = 0;
-    if (v != v) u = static_cast<U>(~kSign);
+    if (v != v) [[unlikely]]
+      return detail::PutBits(to, static_cast<U>(~U{0}));
     return detail::PutBits(to, static_cast<U>(u ^ (AllIfSigned(u) | kSign)));
   }
   static T get(const char*& from, const char* end, bool, Arena&) {
@@ -520,7 +521,7 @@ struct Codec<T> {
   static char* put(char* to, const T& v, bool last) {
     return Codec<Tuple>::put(to, detail::FieldsOf(v), last);
   }
-  static T get(const char*& from, const char* end, bool last, Arena& arena) {
+  [[gnu::always_inline]] static T get(const char*& from, const char* end, bool last, Arena& arena) {
     T v{};
     detail::FieldsOf(v) = Codec<Tuple>::get(from, end, last, arena);
     return v;

@@ -63,8 +63,8 @@ inline constexpr bool kWritesRows = !std::is_void_v<OutputStruct<J>>;
 template <class J>
 inline constexpr bool kFilter = std::is_same_v<typename OutputOf<J>::type, KeptRows>;
 
-// Calls visit(row, index) for each row of the batch. The reader and the row are local, so that the
-// compiler can keep them in registers.
+// Calls visit(row, index) for each row of the batch. Small flat rows are decoded several at a time:
+// copying a View stalls the processor if its two halves have only just been stored.
 template <class Row, class Visit>
 void EachRow(const mr_records& in, Task& task, Visit visit) {
   if (in.count == 0) return;
@@ -72,13 +72,19 @@ void EachRow(const mr_records& in, Task& task, Visit visit) {
   const mr_bytes* const records = in.records;
   const std::uint64_t first_no = in.first_no;
   const ColumnReader<Row> reader(*in.batch, 0);
-  Row row{};
-  for (std::uint32_t i = 0, count = in.count; i < count; ++i) {
-    where.record_data = records[i].data;
-    where.record_size = records[i].size;
-    where.record_no = task.record_no = first_no + i;
-    reader.Get(i, row);
-    visit(std::as_const(row), i);
+  constexpr std::uint32_t kAtOnce =
+      std::is_trivially_copyable_v<Row> && sizeof(Row) <= 512 ? 16 : 1;
+  Row decoded[kAtOnce] = {};
+  for (std::uint32_t first = 0; first < in.count; first += kAtOnce) {
+    const std::uint32_t count = std::min(kAtOnce, in.count - first);
+    for (std::uint32_t k = 0; k < count; ++k) reader.Get(first + k, decoded[k]);
+    for (std::uint32_t k = 0; k < count; ++k) {
+      const std::uint32_t i = first + k;
+      where.record_data = records[i].data;
+      where.record_size = records[i].size;
+      where.record_no = task.record_no = first_no + i;
+      visit(std::as_const(decoded[k]), i);
+    }
   }
 }
 

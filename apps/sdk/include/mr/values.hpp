@@ -45,7 +45,7 @@ class Values {
 
   // The full key of the current record. It changes within a group if GroupBy is First<N>.
   K key() { return decode<K>(detail::ToView(key_), arena_); }
-  V value() { return decode<V>(detail::ToView(value_), arena_); }
+  [[gnu::always_inline]] V value() { return decode<V>(detail::ToView(value_), arena_); }
   View encoded_key() const { return detail::ToView(key_); }
   View encoded_value() const { return detail::ToView(value_); }
   bool done() const { return done_; }
