@@ -109,7 +109,7 @@ class CsvColumns final : public TextColumns {
       present_.push_back({i, ForValueAppender<CsvConverterWith>(column)});
       required_fields_ = std::max(required_fields_, field + 1);
     }
-    chunk_.fields.resize(CsvChunk::kRowsMax * fields_.size());
+    chunk_.fields.resize(CsvChunk::kRowsMax * std::max<size_t>(fields_.size(), 1));
     return {};
   }
 
