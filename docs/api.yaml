@@ -802,6 +802,7 @@ components:
         function: {type: string, example: map}
         input: {type: string, description: file}
         line: {type: integer}
+        row: {type: integer, description: 'only in a Parquet file - the number of the row there, from 1'}
         record: {type: integer, description: 'its number in the input of the task, from 1'}
         offset: {type: integer, description: 'of the record in the file; with `block`, in its text'}
         block: {type: integer, description: 'of a compressed file that is split - the byte where the block of the record begins'}
@@ -995,12 +996,15 @@ components:
           additionalProperties: {type: string, nullable: true}
         labels: {type: object, additionalProperties: {type: string}}
         input_format: {type: string, nullable: true}
+        columns: {type: string, description: the text column whose values are the records; empty for none}
         skip_header: {type: integer}
         csv_separator: {type: string, nullable: true}
         growing_inputs: {type: boolean}
         splits_per_file: {type: integer}
         output_format: {type: string, nullable: true}
-        output_compression: {type: string, nullable: true}
+        output_compression: {type: string, nullable: true, description: 'for Parquet, of its pages'}
+        row_group_bytes: {type: integer}
+        per_file: {type: boolean}
         split_bytes: {type: integer}
         split_lines: {type: integer}
         task_per_split: {type: boolean}

@@ -72,6 +72,7 @@ Json ToJson(const wire::Failure& failure) {
              {"thrown_at", failure.thrown_at},
              {"log_tail", failure.log_tail}};
   if (place.block > 0) value["block"] = place.block;
+  if (failure.row > 0) value["row"] = failure.row;
   if (!failure.key_text.empty()) value["key_text"] = failure.key_text;
   return value;
 }

@@ -21,11 +21,22 @@ std::string_view Extension(Compression compression) {
 
 }  // namespace
 
-std::string OutputFileName(std::string_view output, const TaskId& task, Compression compression) {
+std::string OutputFileName(std::string_view output, const TaskId& task, Compression compression,
+                           PartFormat format) {
   char number[24];
   std::snprintf(number, sizeof number, "-%c-%05u", task.phase == Phase::kMap ? 'm' : 'r',
                 task.index);
-  return StrCat(output, number, Extension(compression));
+  if (format == PartFormat::kParquet) return StrCat(output, number, ".parquet");
+  const char* suffix = format == PartFormat::kCsv   ? ".csv"
+                       : format == PartFormat::kTsv ? ".tsv"
+                                                    : "";
+  return StrCat(output, number, suffix, Extension(compression));
+}
+
+std::optional<PartFormat> MainPartFormat(const JobConfig& config) {
+  if (config.input_format == InputFormat::kRows && config.output_format == OutputFormat::kPlugins)
+    return std::nullopt;
+  return config.output_format == OutputFormat::kParquet ? PartFormat::kParquet : PartFormat::kText;
 }
 
 }  // namespace mr::wire

@@ -67,8 +67,8 @@ Actions CoordinatorCore::Step(Now now, const Event& event) {
 void CoordinatorCore::On(const RequestReceived& event) {
   const wire::Request& request = event.request;
   const CoreOptions& options = core_.options;
-  const Asker asker{event.token, request.client, request.request_id, event.principal,
-                    event.address};
+  const Asker asker{event.token,     request.client, request.request_id,
+                    event.principal, event.address,  request.minor};
   if (const Status allowed =
           Permit(event.principal, request.body, core_.state(), options.view_logs);
       !allowed)

@@ -26,6 +26,7 @@
 #include "common/io/control_group.h"
 #include "common/io/env.h"
 #include "common/io/marked_directory.h"
+#include "common/io/parquet_module.h"
 #include "common/io/private_files.h"
 #include "common/net/contact.h"
 #include "common/net/context.h"
@@ -188,6 +189,7 @@ AgentConfig MakeConfig(const WorkerOptions& options, const Scratch& scratch,
   config.drain_timeout_ms = options.drain_timeout_ms;
   config.death_timeout_ms = *ParseDeathTimeout(options.death_timeout);
   config.log = options.task_log;
+  config.has_parquet = FindParquetModule().has_value();
   return config;
 }
 

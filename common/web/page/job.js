@@ -48,7 +48,8 @@ function FailureBlock(job) {
   const place = failure.input && failure.input + (failure.line ? ':' + failure.line : '');
   const data = failure.key_text ? ['key', failure.key_text] : ['data', TextOf(failure.excerpt)];
   const details = [
-    ['in', failure.function], ['input', place], ['record', failure.record], data,
+    ['in', failure.function], ['input', place], ['row', failure.row?.toLocaleString('en-US')],
+    ['record', failure.record], data,
     ['thrown at', lines(failure.thrown_at)],
   ].filter(([, value]) => value);
   return h('section', {key: 'failure', class: 'failure', 'data-testid': 'failure',

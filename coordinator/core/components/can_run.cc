@@ -20,6 +20,8 @@ Obstacle ObstacleFor(const CoreContext& core, const JobEntry& job, Phase phase,
   if (phase != Phase::kFinish && !Speaks(worker.info, job.spec.config)) return Obstacle::kAbi;
   // The finish task must know MapWork::defers_output.
   if (job.spec.config.split_csv && !SplitsCsv(worker.info)) return Obstacle::kAbi;
+  // It needs no Parquet module, so that a job that waits for one can be killed and cleaned up.
+  if (worker.info.minor < 1 && HasTableFields(job.spec.config)) return Obstacle::kAbi;
   if (worker.info.slots < job.SlotsOf(phase)) return Obstacle::kSlots;
   return core.health.Excludes(job.id, worker.id) ? Obstacle::kExcluded : Obstacle::kNone;
 }

@@ -17,7 +17,7 @@ enum class Obstacle : uint8_t {
   kTakenOut,  // by an operator
   kQuarantined,
   kTrouble,  // it reports a problem and takes no tasks
-  kAbi,      // it cannot load the plugin, or is too old for the job
+  kAbi,      // it cannot load the plugin, is too old for the job, or lacks the Parquet module
   kSlots,    // a task needs more slots than it has
   // too many of the job's attempts have failed there; ignored if no other worker can run the job
   kExcluded,

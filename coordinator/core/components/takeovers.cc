@@ -20,6 +20,7 @@ wire::JobConfig ForMaps(const wire::JobConfig& whole) {
       config.output_mark = "";
   config.resume_from = {};
   config.stage = config.stages = config.umask = 0;
+  config.needs_minor = 0;    // it follows from other fields, also from the output format
   config.stores = {};        // the inputs have proofs of their content
   config.plugin_build = {};  // ContractDifference compares its relevant parts
   return config;
@@ -37,6 +38,8 @@ std::string Difference(const wire::JobConfig& a, const wire::JobConfig& b) {
   MrVisit(a, [&](const auto&... left) {
     MrVisit(b, [&](const auto&... right) { (compare(left, right), ...); });
   });
+  if (found == "column") return "columns";
+  if (found == "all_csv") return "input-format";
   std::replace(found.begin(), found.end(), '_', '-');
   return found;
 }

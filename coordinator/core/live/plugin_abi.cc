@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/wire/tables.h"
 
 namespace mr::coordinator {
 namespace {
@@ -24,10 +25,22 @@ bool Speaks(const wire::RegisterRequest& worker, const wire::PluginBuild& plugin
 
 bool Speaks(const wire::RegisterRequest& worker, const wire::JobConfig& job) {
   return worker.minor >= job.needs_minor && (!job.split_csv || SplitsCsv(worker)) &&
-         Speaks(worker, job.plugin_build);
+         (!job.needs_parquet || worker.has_parquet) && Speaks(worker, job.plugin_build);
 }
 
 bool SplitsCsv(const wire::RegisterRequest& worker) { return worker.minor >= 1; }
+
+bool HasTableFields(const wire::JobConfig& job) {
+  return wire::ReadsTables(job) || job.output_format == wire::OutputFormat::kParquet ||
+         job.per_file || job.needs_parquet;
+}
+
+Status CheckReadableBy(uint32_t minor, const wire::JobConfig& job) {
+  if (minor >= 1 || !HasTableFields(job)) return {};
+  return Fail(ErrorCode::kUnsupported,
+              StrCat("the job's options need protocol ", wire::ProtocolText(1),
+                     ", but this program speaks ", wire::ProtocolText(minor), ". Upgrade it"));
+}
 
 Status CheckProtocol(const wire::JobConfig& job, const WorkerTable& workers) {
   for (const Worker& worker : workers.workers()) {

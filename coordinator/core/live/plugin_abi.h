@@ -11,9 +11,16 @@ namespace mr::coordinator {
 // True if the major versions are equal and the worker's minor version is not older. Also true if
 // either side did not report its version.
 bool Speaks(const wire::RegisterRequest& worker, const wire::PluginBuild& plugin);
-// The same for the job's plugin, and the worker must know the protocol that the job needs.
+// The same for the job's plugin. The worker must also know the protocol that the job needs, and
+// have the Parquet module if the job needs that.
 bool Speaks(const wire::RegisterRequest& worker, const wire::JobConfig& job);
 bool SplitsCsv(const wire::RegisterRequest& worker);  // it knows JobConfig::split_csv
+
+// Whether the job has a field or an enumerator for tables. A program of protocol 1.0 would misread
+// its configuration, or could not decode the message that has it.
+bool HasTableFields(const wire::JobConfig& job);
+// Checks that a client of protocol 1.`minor` can read the configuration. Errors: kUnsupported.
+Status CheckReadableBy(uint32_t minor, const wire::JobConfig& job);
 
 // Checks that every live worker knows the protocol that the job needs. Errors: kUnsupported.
 Status CheckProtocol(const wire::JobConfig& job, const WorkerTable& workers);

@@ -1,5 +1,7 @@
 #include "coordinator/core/live/row_starts.h"
 
+#include "common/wire/tables.h"
+
 namespace mr::coordinator {
 
 RowStarts::RowStarts(const JobEntry& job) {
@@ -19,10 +21,12 @@ RowStarts::RowStarts(const JobEntry& job) {
 
 // The pieces of a file belong to consecutive maps, so only a map's first piece can begin at a cut.
 bool BeginsAtCsvCut(const JobEntry& job, uint32_t map) {
-  if (!job.spec.config.split_csv || job.spec.config.input_format != wire::InputFormat::kCsv)
-    return false;
+  const wire::JobConfig& config = job.spec.config;
+  if (!config.split_csv) return false;
   const auto pieces = job.plan.PiecesOf(map);
-  return !pieces.empty() && pieces.front().begin > 0;
+  if (pieces.empty() || pieces.front().begin == 0) return false;
+  if (!wire::ReadsTables(config)) return config.input_format == wire::InputFormat::kCsv;
+  return wire::IsCsvTable(config, job.plan.inputs()[pieces.front().input].path);
 }
 
 bool EndsAtCsvCut(const JobEntry& job, uint32_t map) {

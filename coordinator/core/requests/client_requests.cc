@@ -11,6 +11,7 @@
 #include "coordinator/core/components/shares.h"
 #include "coordinator/core/live/plugin_abi.h"
 #include "coordinator/core/state/job_memory.h"
+#include "coordinator/core/state/manifest.h"
 #include "coordinator/core/state/output_owners.h"
 #include "coordinator/core/state/split_planner.h"
 #include "coordinator/core/views/explain.h"
@@ -34,6 +35,12 @@ bool CanSplitCsv(const CoreContext& core, const wire::JobConfig& config) {
   const auto is_old = [](const Worker& worker) { return worker.alive && !SplitsCsv(worker.info); };
   return core.state().minor >= 1 && std::ranges::none_of(core.workers.workers(), is_old) &&
          (resumed == nullptr || resumed->spec.config.split_csv || resumed->maps_completed == 0);
+}
+
+// mrsubmit sets both fields. Other clients may not know that they must.
+bool UnderstatesNeeds(const wire::JobConfig& config) {
+  return (HasTableFields(config) && config.needs_minor < 1) ||
+         (config.output_format == wire::OutputFormat::kParquet && !config.needs_parquet);
 }
 
 wire::SubmitJobResponse DescribePlan(const SplitPlan& plan, uint32_t reducers) {
@@ -152,6 +159,12 @@ Status ClientRequests::CheckSubmission(const wire::SubmitJobRequest& request) co
                                              " (", spec.config.plugin_sha256.substr(0, 12),
                                              ") is not stored here; send its bytes first"));
   }
+  // Until then, the record of the job would lose its fields.
+  if (core_.state().minor < 1 && HasTableFields(spec.config)) {
+    return Fail(ErrorCode::kUnavailable,
+                "tables and --per-file need protocol 1.1, but the cluster runs with 1.0. Upgrade "
+                "all coordinators, and start each member once; see mrsubmit status");
+  }
   MR_RETURN_IF_ERROR(CheckProtocol(spec.config, core_.workers));
   MR_RETURN_IF_ERROR(CheckAbi(spec.config.plugin_name, spec.config.plugin_build, core_.workers));
   if (core_.leave_by)
@@ -203,6 +216,13 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
     unsplit.spec.config.split_csv = false;
     return Handle(asker, unsplit);
   }
+  if (UnderstatesNeeds(request.spec.config)) {
+    wire::SubmitJobRequest completed = request;
+    wire::JobConfig& needs = completed.spec.config;
+    needs.needs_minor = std::max(needs.needs_minor, 1u);
+    needs.needs_parquet |= needs.output_format == wire::OutputFormat::kParquet;
+    return Handle(asker, completed);
+  }
   // A retry after a lost answer gets the job that the first request created.
   const auto known = core_.state().by_request.find({asker.client, asker.request_id});
   if (known != core_.state().by_request.end() && !request.dry_run) {
@@ -222,6 +242,8 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
   const InputList inputs(request.spec.inputs, *pages);
   const Result<uint64_t> maps = CountMaps(config, inputs);
   if (!maps) return core_.AnswerError(asker, maps.error());
+  if (Status fits = CheckReceiptFits(config, inputs); !fits)
+    return core_.AnswerError(asker, fits.error());
   if (Status allowed = CheckMemory(ActiveJobMemory(config, inputs, *maps).total()); !allowed)
     return core_.AnswerError(asker, allowed.error());
   // The plan of a job with many inputs takes long, so others have it made only once, by the record.
@@ -421,6 +443,8 @@ void ClientRequests::KillTask(const TaskId& task, const std::string& reason) {
 void ClientRequests::Handle(const Asker& asker, const wire::GetSpecRequest& request) {
   const JobEntry* job = core_.state().Find(request.job);
   if (job == nullptr) return core_.AnswerError(asker, NoSuchJob(request.job));
+  if (Status readable = CheckReadableBy(asker.minor, job->spec.config); !readable)
+    return core_.AnswerError(asker, readable.error());
   const InputList& inputs = job->plan.inputs();
   const size_t offset = std::min<size_t>(request.offset, inputs.size());
   wire::GetSpecResponse response{
@@ -453,6 +477,9 @@ void ClientRequests::Handle(const Asker& asker, const wire::ListFailuresRequest&
 
 void ClientRequests::Handle(const Asker& asker, const wire::GetTaskRequest& request) {
   if (FindWithTasks(asker, request.task.job) == nullptr) return;
+  if (Status readable = CheckReadableBy(asker.minor, core_.JobOf(request.task.job).spec.config);
+      !readable)
+    return core_.AnswerError(asker, readable.error());
   Result<wire::GetTaskResponse> response = DescribeForRerun(core_, request);
   if (!response) return core_.AnswerError(asker, response.error());
   core_.Answer(asker, std::move(*response));
@@ -460,6 +487,9 @@ void ClientRequests::Handle(const Asker& asker, const wire::GetTaskRequest& requ
 
 void ClientRequests::Handle(const Asker& asker, const wire::ListReplaysRequest& request) {
   if (FindWithTasks(asker, request.job) == nullptr) return;
+  if (Status readable = CheckReadableBy(asker.minor, core_.JobOf(request.job).spec.config);
+      !readable)
+    return core_.AnswerError(asker, readable.error());
   core_.Answer(asker, ListReplays(core_, request));
 }
 

@@ -52,7 +52,8 @@ bool SamePlace(const wire::Failure& a, const wire::Failure& b) {
 wire::BadRecord MakeBadRecord(const wire::Failure& failure) {
   return {failure.input_path, failure.record_offset,
           failure.record_no,  failure.record_bytes,
-          failure.excerpt,    Printable(DescribeFailure(failure), kMaxErrorBytes)};
+          failure.excerpt,    Printable(DescribeFailure(failure), kMaxErrorBytes),
+          failure.row};
 }
 
 // One record, and the failures at it.
@@ -69,6 +70,7 @@ Json LineOf(const wire::JobConfig& config, const TaskId& task, const wire::BadRe
     const wire::RecordPlace place = wire::RecordPlaceOf(record.offset);
     line["offset"] = place.distance;
     if (place.block > 0) line["block"] = place.block;
+    if (record.row > 0) line["row"] = record.row;
   }
   line["record"] = record.number + 1;
   line["record_bytes"] = record.bytes;

@@ -53,6 +53,7 @@ struct Asker {
   uint64_t request_id = 0;
   wire::Principal principal = {};
   std::string address = {};
+  uint32_t minor = wire::OwnMinor();  // of the protocol that it speaks
 };
 
 struct Reply {

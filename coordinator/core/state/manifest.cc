@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
 
 #include "common/base/hash.h"
 #include "common/base/logging.h"
@@ -15,6 +16,36 @@
 
 namespace mr::coordinator {
 namespace {
+
+constexpr uint64_t kFinishEntryBytes = 160;  // numbers and names of fields, in both lists
+
+// What the entry of a file needs to name this input.
+uint64_t InputEntryBytes(const std::string& path) {
+  constexpr uint64_t kFieldBytes = 20;
+  return kFieldBytes + DumpJson(path).size();
+}
+
+// With JobConfig::per_file, the file that the task has read; otherwise empty.
+std::string OnlyInputOf(const JobEntry& job, const TaskId& task) {
+  const InputList& inputs = job.plan.inputs();
+  const bool has_one = job.spec.config.per_file && task.index < inputs.size();
+  return has_one ? inputs[task.index].path : std::string();
+}
+
+// `files`: all that the job has published.
+Json PublishedFilesJson(const JobEntry& job, const std::vector<wire::OutputFile>& files) {
+  Json entries = ListJson(files);
+  for (uint32_t index = 0; job.spec.config.per_file && index < job.maps.size(); ++index) {
+    const std::string input = OnlyInputOf(job, {job.id, Phase::kMap, index});
+    const std::optional<Completion>& completion = job.maps[index].completion;
+    if (input.empty() || !completion) continue;
+    for (const wire::OutputFile& file : std::get<wire::MapResult>(completion->result).files) {
+      const auto listed = std::ranges::lower_bound(files, file.name, {}, &wire::OutputFile::name);
+      entries[static_cast<size_t>(listed - files.begin())]["input"] = input;
+    }
+  }
+  return entries;
+}
 
 Json Select(const Json& object, std::initializer_list<const char*> names) {
   Json selected = Json::object();
@@ -82,23 +113,39 @@ std::vector<wire::OutputFile> PublishedFiles(const JobEntry& job) {
 }
 
 uint64_t FinishBytesOf(const JobEntry& job, const TaskId& id) {
-  constexpr uint64_t kEntryBytes = 160;  // numbers and names of fields, in both lists
   const TaskEntry& task = job.At(id);
   if (task.given_up) {
     const size_t input = id.phase == Phase::kMap ? job.plan.Describe(id.index).size() : 0;
-    return kEntryBytes + input + DumpJson(task.failures.back().failure.message).size();
+    return kFinishEntryBytes + input + DumpJson(task.failures.back().failure.message).size();
   }
   if (!task.completion) return 0;
   uint64_t bytes = 0;
-  const auto add_files = [&bytes](const auto& result) {
+  const std::string input = OnlyInputOf(job, id);
+  const uint64_t entry_bytes = kFinishEntryBytes + (input.empty() ? 0 : InputEntryBytes(input));
+  const auto add_files = [&bytes, entry_bytes](const auto& result) {
     if constexpr (requires { result.files; }) {
       for (const wire::OutputFile& file : result.files)
-        bytes += kEntryBytes + 2 * file.name.size() + file.attempt.size();
+        bytes += entry_bytes + 2 * file.name.size() + file.attempt.size();
     }
   };
   std::visit(add_files, task.completion->result);
   const size_t skipped = BadRecordText(job.spec.config, id, *task.completion).size();
-  return bytes + (skipped > 0 ? kEntryBytes + skipped : 0);
+  return bytes + (skipped > 0 ? kFinishEntryBytes + skipped : 0);
+}
+
+Status CheckReceiptFits(const wire::JobConfig& config, const InputList& inputs) {
+  // A name like part-m-00000.parquet in both lists, and the attempt that has uploaded the file.
+  constexpr uint64_t kNameBytes = 60;
+  uint64_t bytes = 0;
+  for (size_t index = 0; config.per_file && index < inputs.size(); ++index) {
+    bytes += kFinishEntryBytes + kNameBytes + InputEntryBytes(inputs[index].path);
+    if (bytes <= kMaxFinishBytes) continue;
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("with --per-file, _SUCCESS names each input file, and its ",
+                       FormatSize(kMaxFinishBytes), " hold only ", FormatCount(index), " of these ",
+                       FormatCount(inputs.size()), "; divide the files among several jobs"));
+  }
+  return {};
 }
 
 std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
@@ -126,7 +173,7 @@ std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
                   {"bad_records", BadRecordsJson(job)},
                   {"size_bytes", size_bytes},
                   {"records", records},
-                  {"files", ListJson(files)},
+                  {"files", PublishedFilesJson(job, files)},
                   {"counters", ToJson(counters)}});
   // Without values that may be secret, such as those of --env.
   receipt["config"] = Select(

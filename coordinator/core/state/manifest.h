@@ -17,6 +17,9 @@ std::vector<wire::OutputFile> PublishedFiles(const JobEntry& job);
 inline constexpr uint64_t kMaxFinishBytes = 32u << 20;
 // What a map or reduce task has added; an estimate that errs on the high side.
 uint64_t FinishBytesOf(const JobEntry& job, const TaskId& task);
+// Refuses a job with JobConfig::per_file whose main files alone would exceed that limit. Errors:
+// kInvalidArgument.
+Status CheckReceiptFits(const wire::JobConfig& config, const InputList& inputs);
 
 // JSON that contains its own checksum (common/json/seal.h). Call when every task is completed.
 std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,

@@ -13,6 +13,7 @@
 #include "common/options/input_format.h"
 #include "common/options/job_options.h"
 #include "common/wire/file_cuts.h"
+#include "common/wire/tables.h"
 #include "coordinator/core/state/bad_records.h"
 
 namespace mr::coordinator {
@@ -115,7 +116,10 @@ std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs
                             file.compression == wire::Compression::kNone;
     if (no_records && (by_lines || !alone)) return true;
     if (by_count) step = std::max<uint64_t>(1, DivideUp(file.size_bytes, config.splits_per_file));
-    const bool can_be_cut = CanBeCut(config, file.compression, file.has_data_begin);
+    // The name of a table tells whether it is CSV. It is unpacked only if the file might be cut.
+    const bool needs_name = wire::ReadsTables(config) && (file.size_bytes > step || by_lines);
+    const bool can_be_cut = needs_name ? CanBeCut(config, inputs[input])
+                                       : CanBeCut(config, file.compression, file.has_data_begin);
     if (by_lines && alone && can_be_cut) {
       AddLineGroups(input, inputs[input], packer);
       return packer.task_count() <= config.max_splits;
@@ -136,6 +140,18 @@ std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs
   return fits ? std::optional(packer.task_count()) : std::nullopt;
 }
 
+// Gives each file a task of its own, in order.
+SplitPlan::Cuts CutPerFile(const InputList& inputs) {
+  SplitPlan::Cuts cuts;
+  Packer packer(0, &cuts);
+  inputs.ForEachShape([&packer](uint32_t input, const FileShape& file) {
+    packer.Add({input, 0, file.size_bytes});
+    return true;
+  });
+  if (cuts.ends.empty()) cuts.ends.emplace_back();
+  return cuts;
+}
+
 struct Plan {
   uint64_t step = 0;
   uint64_t maps = 0;
@@ -145,6 +161,12 @@ struct Plan {
 Result<Plan> FindPlan(const wire::JobConfig& config, const InputList& inputs) {
   const uint64_t total = inputs.total_bytes();
   if (total > kMaxInputBytes) return TooLarge();
+  if (config.per_file && inputs.size() > config.max_splits) {
+    return Reject(StrCat("--per-file needs a map task for each of the ", FormatCount(inputs.size()),
+                         " input files, but --max-splits is ", FormatCount(config.max_splits),
+                         "; raise it, or divide the files among several jobs"));
+  }
+  if (config.per_file) return Plan{0, std::max<uint64_t>(inputs.size(), 1)};
   uint64_t step = std::max<uint64_t>(config.split_bytes, 1);
   std::optional<size_t> tasks = Cut(config, inputs, step, nullptr);
   if (!tasks) {
@@ -180,6 +202,31 @@ Status CheckRangeBounds(const wire::JobConfig& config) {
     return Reject("the bounds of a total order must ascend");
   }
   return {};
+}
+
+// mrsubmit has checked most of this in its own words. These checks are for other clients.
+Status CheckTableFields(const wire::JobConfig& config) {
+  using enum wire::Compression;
+  const bool reads_lines = config.input_format == wire::InputFormat::kLines ||
+                           config.input_format == wire::InputFormat::kBlocks;
+  if (!config.column.empty() && !reads_lines) {
+    return Reject(StrCat("--columns gives a job lines or blocks, but this job reads ",
+                         InputFormatText(config), "; leave it out"));
+  }
+  const wire::Compression codec = config.page_compression;
+  if (codec != kZstd && codec != kSnappy && codec != kGzip && codec != kNone)
+    return Reject("--compress-output: the pages of Parquet take zstd, snappy, gzip or none");
+  if (!config.per_file) return {};
+  if (config.reducers > 0) {
+    return Reject(StrCat("--per-file is for map-only jobs, but this job has ",
+                         Counted(config.reducers, "reduce task"), "; leave it out, or give -r 0"));
+  }
+  const char* other = config.task_per_split        ? "--task-per-split"
+                      : config.split_lines > 0     ? "--split-lines"
+                      : config.splits_per_file > 1 ? "--splits-per-file"
+                                                   : nullptr;
+  if (other == nullptr) return {};
+  return Reject(StrCat("with --per-file, each file is one task; leave out ", other));
 }
 
 // Approximate size of a value in a message.
@@ -238,6 +285,7 @@ Status CheckSpec(const wire::JobSpec& spec) {
     MR_RETURN_IF_ERROR(CheckPath("side file", path));
   MR_RETURN_IF_ERROR(CheckJobOptions(config));
   MR_RETURN_IF_ERROR(CheckInputFormat(config));
+  MR_RETURN_IF_ERROR(CheckTableFields(config));
   MR_RETURN_IF_ERROR(CheckRangeBounds(config));
   MR_RETURN_IF_ERROR(CheckSize(config));
   return CheckInputs(spec.inputs);
@@ -264,6 +312,7 @@ Status CheckInputs(const std::vector<wire::InputFile>& inputs) {
 Result<SplitPlan> PlanSplits(const wire::JobSpec& spec, const std::vector<StoredPage>& pages) {
   InputList inputs(spec.inputs, pages);
   MR_ASSIGN_OR_RETURN(const Plan plan, FindPlan(spec.config, inputs));
+  if (spec.config.per_file) return SplitPlan(inputs, CutPerFile(inputs));
   SplitPlan::Cuts cuts;
   cuts.pieces.reserve(inputs.size() + plan.maps);
   CHECK(Cut(spec.config, inputs, plan.step, &cuts)) << "the same step has given few enough tasks";

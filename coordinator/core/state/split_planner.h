@@ -6,6 +6,9 @@
 // those of kCsv only with JobConfig::split_csv. Pieces smaller than split_bytes are packed
 // together with their neighbours.
 // JobConfig::task_per_split and split_lines select the rules of Hadoop instead.
+//
+// In a job that reads tables, CSV files are cut as with kCsv, and all others as lines: a task finds
+// the row groups of a Parquet file itself. With JobConfig::per_file, map i reads all of input i.
 #pragma once
 
 #include <cstdint>

@@ -62,6 +62,7 @@ struct Supply {
   uint32_t largest = 0;                    // slots of the largest worker
   std::vector<std::string> free;           // workers with a free slot that may run the job
   std::vector<std::string> foreign;        // workers that cannot load the plugin (another ABI)
+  std::vector<std::string> no_parquet;     // those of `foreign` that lack the module which it needs
   std::vector<std::string> free_excluded;  // with a free slot, but excluded from the job
   std::vector<std::string> free_probing;   // with a free slot, but on probation and busy
   Idle idle;
@@ -86,6 +87,8 @@ Supply Survey(const CoreContext& core, const JobEntry& job) {
     }
     if (obstacle == Obstacle::kAbi) {
       supply.foreign.push_back(name);
+      if (job.spec.config.needs_parquet && !worker.info.has_parquet)
+        supply.no_parquet.push_back(name);
       continue;
     }
     ++supply.usable;
@@ -179,6 +182,11 @@ Why WhyPendingWaits(const CoreContext& core, const JobEntry& job) {
   if (supply.usable == 0 && !supply.foreign.empty()) {
     if (const Status known = CheckProtocol(job.spec.config, core.workers); !known)
       return {known.error().text, "mrsubmit workers"};
+    if (!supply.no_parquet.empty()) {
+      return {StrCat("the job needs the Parquet module, which is missing on ",
+                     Names(supply.no_parquet)),
+              "install the package millrace-parquet there, and restart the workers"};
+    }
     return {StrCat("the plugin speaks plugin ABI ", AbiText(job.spec.config.plugin_build),
                    ", which no available worker supports (", Names(supply.foreign), ")"),
             "upgrade the workers, or build the plugin against their headers"};

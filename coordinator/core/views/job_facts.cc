@@ -13,6 +13,7 @@
 #include "common/options/input_format.h"
 #include "common/options/sizing.h"
 #include "common/wire/contract.h"
+#include "common/wire/tables.h"
 #include "coordinator/core/state/describe.h"
 #include "coordinator/core/views/explain.h"
 
@@ -213,16 +214,21 @@ uint64_t CounterOf(const JobRun& run, const std::string& name) {
 }
 
 void FillWholeFile(const JobEntry& job, JobFacts& facts) {
-  const wire::InputFormat format = job.spec.config.input_format;
+  const wire::JobConfig& config = job.spec.config;
+  const wire::InputFormat format = config.input_format;
   const InputFormatRow::Cuts cuts = FormatRow(format).cuts;
-  const bool uncut = (HasRecords(format) && cuts == InputFormatRow::Cuts::kNever) ||
-                     (cuts == InputFormatRow::Cuts::kGuessed && !job.spec.config.split_csv);
+  const bool uncut = config.per_file ||
+                     (HasRecords(format) && cuts == InputFormatRow::Cuts::kNever) ||
+                     (cuts == InputFormatRow::Cuts::kGuessed && !config.split_csv);
   const InputList& inputs = job.plan.inputs();
   facts.input_bytes = inputs.total_bytes();
   std::optional<uint32_t> largest;
   uint64_t bytes = 0;
   inputs.ForEachShape([&](uint32_t index, const FileShape& file) {
-    const bool is_whole = uncut || !IsCuttable(file.compression, format);
+    // The name of a table tells whether it is CSV. It must be unpacked, so it is looked at last.
+    const bool is_whole = uncut || !IsCuttable(file.compression, format) ||
+                          (wire::ReadsTables(config) && file.size_bytes > config.split_bytes &&
+                           !CanBeCut(config, inputs[index]));
     if (is_whole && (!largest || file.size_bytes > bytes)) {
       largest = index;
       bytes = file.size_bytes;
@@ -230,7 +236,10 @@ void FillWholeFile(const JobEntry& job, JobFacts& facts) {
     return true;
   });
   if (!largest) return;
-  facts.whole_file = {{inputs[*largest].path, bytes, IsCuttable(wire::Compression::kBgzf, format)}};
+  const std::string path = inputs[*largest].path;
+  const bool bgzip_helps = IsCuttable(wire::Compression::kBgzf, format) && !config.per_file &&
+                           !wire::IsCsvTable(config, path);
+  facts.whole_file = {{path, bytes, bgzip_helps}};
 }
 
 // ---- trouble ------------------------------------------------------------------------------------

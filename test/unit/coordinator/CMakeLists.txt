@@ -10,9 +10,9 @@ mr_test(unit_coordinator_core
     core/scheduling/lifecycle_guesses_test.cc core/scheduling/lifecycle_jobs_test.cc core/state/manifest_test.cc core/components/map_comparisons_test.cc core/scheduling/map_outputs_test.cc core/state/output_owners_test.cc core/components/path_probes_test.cc core/requests/permit_test.cc core/components/plugin_use_test.cc
     core/state/published_files_test.cc core/state/durable_records/records_test.cc core/components/recovery_test.cc core/views/reruns_test.cc core/scheduling/schedule_test.cc
     core/scheduling/scheduler_test.cc core/components/shares_test.cc core/components/source_feed_test.cc core/state/split_planner_test.cc core/state/state_test.cc
-    core/components/suspects_test.cc core/components/takeovers_test.cc core/live/task_pool_test.cc core/live/totals_test.cc core/requests/trail_test.cc core/views/views_test.cc core/components/watches_test.cc
+    core/components/suspects_test.cc core/table_jobs_test.cc core/components/takeovers_test.cc core/live/task_pool_test.cc core/live/totals_test.cc core/requests/trail_test.cc core/views/views_test.cc core/components/watches_test.cc
     core/components/worker_health_test.cc core/requests/worker_sessions_test.cc core/live/worker_table_test.cc
-  DEPS mr_test_coordinator nlohmann_json::nlohmann_json)
+  DEPS mr_common_output mr_test_coordinator nlohmann_json::nlohmann_json)
 # A new request without a rule in rights.h must not compile.
 add_test(NAME compile_fail.request_without_rule COMMAND ${CMAKE_SOURCE_DIR}/test/unit/apps/compile_fail/first_error.sh
   ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/core/compile_fail/request_without_rule.cc no-header -I${CMAKE_SOURCE_DIR})

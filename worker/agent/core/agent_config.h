@@ -26,6 +26,7 @@ struct AgentConfig {
   LogBounds log;                      // per attempt
   wire::Sandbox sandbox;              // of its tasks
   bool tasks_are_root = false;        // and may be only those of this worker's own user
+  bool has_parquet = false;           // the Parquet module is installed
 };
 
 }  // namespace mr::worker

@@ -58,6 +58,7 @@ wire::RegisterRequest AgentCore::MakeRegister() const {
   request.abi_major = MR_ABI_MAJOR;
   request.abi_minor = MR_ABI_MINOR;
   request.minor = wire::OwnMinor();
+  request.has_parquet = config_.has_parquet;
   request.slots = config_.slots;
   request.data_endpoint = config_.data_endpoint;
   request.scratch_id = config_.scratch_id;

@@ -133,7 +133,8 @@ Script::Arguments Script::Parse(const std::string& line) {
     if (equals != std::string::npos) {
       arguments.named[word.substr(0, equals)] = word.substr(equals + 1);
     } else if (word == "same" || word == "late" || word == "draining" || word == "leaving" ||
-               word == "again" || word == "dry" || word == "back" || word == "ended") {
+               word == "again" || word == "dry" || word == "back" || word == "ended" ||
+               word == "parquet" || word == "per_file") {
       arguments.flags.insert(word);
     } else {
       arguments.subject = word;
@@ -375,6 +376,10 @@ wire::RequestBody Script::MakeClientRequest(const Arguments& arguments) {
                                 : audit == "off" ? wire::Audit::kOff
                                                  : wire::Audit::kWarn;
     request.spec.config.resume_from = JobNamed(Get(named, "resume", ""));
+    request.spec.config.column = Get(named, "column", "");
+    request.spec.config.per_file = arguments.flags.contains("per_file");
+    if (arguments.flags.contains("parquet"))
+      request.spec.config.output_format = wire::OutputFormat::kParquet;
     request.spec.config.seed = Number(named, "seed", 1);
     request.spec.inputs[0].mtime_ns = Number(named, "mtime", 1);
     std::vector<wire::FileBlock>& blocks = request.spec.inputs[0].blocks;
@@ -458,6 +463,8 @@ wire::RequestBody Script::MakeRegister(const Arguments& arguments) {
   request.data_endpoint = arguments.subject;
   request.scratch_id = Get(arguments.named, "scratch", arguments.subject);
   request.version = "0.9";
+  request.minor = Number(arguments.named, "minor", 0);
+  request.has_parquet = arguments.flags.contains("parquet");
   request.log_head_bytes = LogBounds().head_bytes;
   request.log_tail_bytes = LogBounds().tail_bytes;
   std::tie(request.abi_major, request.abi_minor) = Abi(arguments);

@@ -5,8 +5,9 @@
 //   submit maps=2 reducers=1 [out=/out] [max_attempts=4] [max_running=0] [user=u]
 //          [stage=1 stages=2] [priority=low] [slots=1] [tie=0s] [skip=0] [abi=1.0]
 //          [max_worker_deaths=3] [audit=warn] [again]
-//          [hosts=n1,n2: of the input of each map]
+//          [hosts=n1,n2: of the input of each map] [column=text] [per_file] [parquet: output]
 //   register W [slots=2] [host=H] [abi=1.0] [running=A,…] [outputs=A,…] [same | back]
+//            [minor=0: of its protocol] [parquet: it has the module]
 //            a new process of this name; same: a duplicate of the last registration; back: the same
 //            process after it has lost its session
 //   work W [free=1] [room=0: in its queue] [hold=1s] [accepted=A,…] [waiting=A/POSITION,…] [same]
