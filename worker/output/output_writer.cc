@@ -47,7 +47,7 @@ class FileWriter final : public PartWriter {
   Status Init() {
     made_directory_ = true;  // perhaps only partly
     MR_RETURN_IF_ERROR(MakeJobDirectory(env_, directory_));
-    return OpenMain();
+    return OpenMainIfKnown();
   }
 
   Status Finish() override {

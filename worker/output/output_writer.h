@@ -16,6 +16,7 @@
 #include "common/base/result.h"
 #include "common/io/env.h"
 #include "common/wire/job.h"
+#include "common/wire/output_name.h"
 
 namespace mr::worker {
 
@@ -35,12 +36,17 @@ class OutputWriter {
                                                       const AttemptId& attempt);
   virtual ~OutputWriter() = default;  // removes unpublished files
 
-  // The main output (part-r-NNNNN or part-m-NNNNN). It always exists, but may be empty.
+  // The main output (part-r-NNNNN or part-m-NNNNN). It always exists, but may be empty. If
+  // wire::MainPartFormat() leaves its format to the task, call OpenMain() before this and Finish().
   virtual File& Main() = 0;
+  // Creates the main output, unless it exists.
+  virtual Status OpenMain(wire::PartFormat format) = 0;
   // Another output, NAME-r-NNNNN, created at first use. Errors: kInvalidArgument for a bad name. It
   // may contain letters, digits, '_' and '.', must not start with '.' or '_', and must not be
   // "part". "./FILE" is an uncompressed file of exactly that name, which no other task may use.
-  virtual Result<File*> Named(std::string_view name) = 0;
+  // The first use decides the format.
+  virtual Result<File*> Named(std::string_view name,
+                              wire::PartFormat format = wire::PartFormat::kText) = 0;
 
   // Flushes, fsyncs and closes all files, and fsyncs the directory.
   virtual Status Finish() = 0;

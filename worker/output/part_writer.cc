@@ -37,33 +37,40 @@ Status CheckVerbatimName(std::string_view name) {
 
 }  // namespace
 
-Status PartWriter::OpenMain() {
-  MR_ASSIGN_OR_RETURN(main_, AddFile("part", kMainBufferBytes));
-  return {};
-}
-
-Result<OutputWriter::File*> PartWriter::Named(std::string_view name) {
-  if (const auto found = named_.find(name); found != named_.end()) return found->second;
+Status CheckNewOutput(std::string_view name, size_t count) {
   MR_RETURN_IF_ERROR(name.starts_with(kVerbatimPrefix)
                          ? CheckVerbatimName(name.substr(kVerbatimPrefix.size()))
                          : CheckOutputName(name));
-  if (named_.size() >= kNamedOutputsMax) {
-    return Fail(ErrorCode::kInvalidArgument,
-                StrCat("output '", name, "' is above the limit of ", kNamedOutputsMax,
-                       " outputs per task; write a key column instead"));
-  }
+  if (count < kNamedOutputsMax) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("output '", name, "' is above the limit of ", kNamedOutputsMax,
+                     " outputs per task; write a key column instead"));
+}
+
+Status PartWriter::OpenMain(wire::PartFormat format) {
+  if (main_ != nullptr) return {};
+  MR_ASSIGN_OR_RETURN(main_, AddFile("part", format, kMainBufferBytes));
+  return {};
+}
+
+Result<OutputWriter::File*> PartWriter::Named(std::string_view name, wire::PartFormat format) {
+  if (const auto found = named_.find(name); found != named_.end()) return found->second;
+  MR_RETURN_IF_ERROR(CheckNewOutput(name, named_.size()));
   CHECK(!finished_) << "Named after Finish";
-  MR_ASSIGN_OR_RETURN(File* const file, AddFile(name, kNamedBufferBytes));
+  MR_ASSIGN_OR_RETURN(File* const file, AddFile(name, format, kNamedBufferBytes));
   return named_.emplace(name, file).first->second;
 }
 
-Result<PartFile*> PartWriter::AddFile(std::string_view output, size_t buffer_bytes) {
+Result<PartFile*> PartWriter::AddFile(std::string_view output, wire::PartFormat format,
+                                      size_t buffer_bytes) {
   DCHECK(attempt_.task.phase != Phase::kFinish) << ToString(attempt_.task) << " writes no records";
   const bool is_verbatim = output.starts_with(kVerbatimPrefix);
-  std::string name = is_verbatim ? std::string(output.substr(kVerbatimPrefix.size()))
-                                 : wire::OutputFileName(output, attempt_.task, compression_);
+  std::string name = is_verbatim
+                         ? std::string(output.substr(kVerbatimPrefix.size()))
+                         : wire::OutputFileName(output, attempt_.task, compression_, format);
+  const bool is_plain = is_verbatim || format == wire::PartFormat::kParquet;
   MR_ASSIGN_OR_RETURN(auto compressor,
-                      MakeCompressor(is_verbatim ? wire::Compression::kNone : compression_));
+                      MakeCompressor(is_plain ? wire::Compression::kNone : compression_));
   MR_ASSIGN_OR_RETURN(auto file, CreateFile(name));
   files_.push_back(std::make_unique<PartFile>(std::move(name), buffer_bytes, std::move(file),
                                               std::move(compressor)));

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,16 +15,22 @@
 
 namespace mr::worker {
 
+// Checks whether a task that has `count` named outputs may add this one (OutputWriter::Named).
+Status CheckNewOutput(std::string_view name, size_t count);
+
 class PartWriter : public OutputWriter {
  public:
   File& Main() override { return *main_; }
-  Result<File*> Named(std::string_view name) override;
+  Status OpenMain(wire::PartFormat format) override;
+  Result<File*> Named(std::string_view name, wire::PartFormat format) override;
 
  protected:
   PartWriter(const wire::JobConfig& config, const AttemptId& attempt)
-      : attempt_(attempt), compression_(config.output_compression) {}
+      : attempt_(attempt),
+        compression_(config.output_compression),
+        main_format_(wire::MainPartFormat(config)) {}
 
-  Status OpenMain();
+  Status OpenMainIfKnown() { return main_format_ ? OpenMain(*main_format_) : Status(); }
   // Creates the file that will be published as `name`.
   virtual Result<std::unique_ptr<WritableFile>> CreateFile(const std::string& name) = 0;
 
@@ -32,9 +39,10 @@ class PartWriter : public OutputWriter {
   bool finished_ = false;
 
  private:
-  Result<PartFile*> AddFile(std::string_view output, size_t buffer_bytes);
+  Result<PartFile*> AddFile(std::string_view output, wire::PartFormat format, size_t buffer_bytes);
 
   const wire::Compression compression_;
+  const std::optional<wire::PartFormat> main_format_;
   PartFile* main_ = nullptr;
   std::map<std::string, File*, std::less<>> named_;
 };

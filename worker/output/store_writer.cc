@@ -32,7 +32,7 @@ class StoreWriter final : public PartWriter {
       const Status discarded = output_.Discard(author_, name);
   }
 
-  Status Init() { return OpenMain(); }
+  Status Init() { return OpenMainIfKnown(); }
 
   Status Finish() override {
     CHECK(!finished_) << "Finish twice";

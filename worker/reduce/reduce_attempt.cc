@@ -37,7 +37,7 @@ Merger OpenMerger(AttemptContext& context, const std::vector<Segment>& segments)
   inputs.reserve(segments.size());
   for (const Segment& segment : segments) inputs.push_back(SegmentInput::From(segment));
   MergeOptions options;
-  const ReduceMemory memory = ReduceMemory::Of(context.assignment.config.task_memory_bytes);
+  const ReduceMemory memory = ReduceMemory::Of(context.assignment.config);
   options.fan_in = memory.FanIn(segments);
   options.memory_bytes = memory.MergeBytes(segments);
   options.scratch_prefix = JoinPath(context.scratch_dir, "merge-");
@@ -171,7 +171,8 @@ Attempted<wire::ReduceResult> ReduceSegments(AttemptContext& context, const mr_j
   auto writer = OutputWriter::Create(context.outputs(), context.assignment.config,
                                      context.assignment.attempt);
   if (!writer) return tl::unexpected(FailureOfOutput(writer.error()));
-  OutputSinks sinks(**writer, context, CountsLines(def));
+  OutputSinks sinks(**writer, context, def);
+  if (auto sound = sinks.Check(); !sound) return tl::unexpected(std::move(sound).error());
   auto job = UserJob::Create(def, context);
   if (!job) return tl::unexpected(std::move(job).error());
   wire::ReduceResult result;
@@ -214,7 +215,7 @@ Attempted<wire::ReduceResult> ReduceSegments(AttemptContext& context, const mr_j
 Attempted<wire::ReduceResult> RunReduceAttempt(AttemptContext& context, const mr_job_def& job,
                                                const wire::ReduceWork& work,
                                                const FetchOptions& options) {
-  const ReduceMemory memory = ReduceMemory::Of(context.assignment.config.task_memory_bytes);
+  const ReduceMemory memory = ReduceMemory::Of(context.assignment.config);
   FetchOptions within = options;
   within.memory_bytes = memory.fetch_bytes;
   within.parallel = memory.parallel;

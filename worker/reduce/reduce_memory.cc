@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "worker/output/row_writer.h"
 #include "worker/run/block_codec.h"
 #include "worker/run/process_budget.h"
 #include "worker/shuffle/segment_fetcher.h"
@@ -17,8 +18,9 @@ constexpr uint64_t kReduceFanInMax = 256;
 
 }  // namespace
 
-ReduceMemory ReduceMemory::Of(uint64_t budget) {
+ReduceMemory ReduceMemory::Of(uint64_t budget, bool writes_parquet) {
   budget = BudgetWithinLimit(budget);
+  if (writes_parquet) budget -= budget / kRowWritersDivisor;
   ReduceMemory memory;
   memory.usable = budget > 2 * kReduceFixedBytes ? budget - kReduceFixedBytes : budget / 2;
   memory.fetch_bytes = memory.usable / 2;

@@ -1,11 +1,12 @@
 // How a reduce attempt divides its memory budget (--task-memory). The fetch divides it between
 // fetched segments and connections, the merge between the segments that stayed in memory and the
-// cursors.
+// cursors. Writers of Parquet get their share first.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
+#include "common/wire/job.h"
 #include "worker/run/segment.h"
 
 namespace mr::worker {
@@ -13,7 +14,10 @@ namespace mr::worker {
 struct ReduceMemory {
   // `budget` is in bytes, and is lowered to fit the limit of the process. Below about 8 MiB, an
   // attempt needs more than its budget: at least one connection, and a merge of two segments.
-  static ReduceMemory Of(uint64_t budget);
+  static ReduceMemory Of(uint64_t budget, bool writes_parquet = false);
+  static ReduceMemory Of(const wire::JobConfig& config) {
+    return Of(config.task_memory_bytes, config.output_format == wire::OutputFormat::kParquet);
+  }
 
   // The memory that is left for the merge after `segments` were fetched.
   uint64_t MergeBytes(const std::vector<Segment>& segments) const;

@@ -3,9 +3,15 @@
 #include <algorithm>
 #include <cstring>
 #include <utility>
+#include <variant>
+#include <vector>
 
+#include "common/base/strings.h"
 #include "common/wire/key_types.h"
+#include "common/wire/tables.h"
 #include "worker/output/output_layout.h"
+#include "worker/output/part_writer.h"
+#include "worker/run/process_budget.h"
 
 namespace mr::worker {
 namespace {
@@ -13,75 +19,273 @@ namespace {
 // Large enough for the file to write a window directly, without copying it into its own buffer.
 constexpr size_t kMainWindowBytes = 256u << 10;
 
+bool WritesRows(const mr_job_def& job) {
+  return job.output_format != nullptr && std::strcmp(job.output_format, "rows") == 0;
+}
+
+tl::unexpected<wire::Failure> SinkFailure(wire::FailureCause cause, std::string message) {
+  wire::Failure failure;
+  failure.cause = cause;
+  failure.message = std::move(message);
+  return tl::unexpected(std::move(failure));
+}
+
+std::string DescribeOutput(const std::string& name) {
+  return name.empty() ? "the main output" : StrCat("output '", name, "'");
+}
+
+// For the error of a writer of rows. Errors of its file have already made the sink fail, and the
+// first failure counts. So kNoSpace is about memory here, and another attempt would have no more.
+tl::unexpected<wire::Failure> RowWriterFailure(const std::string& output, const Error& error) {
+  using enum wire::FailureCause;
+  const wire::FailureCause cause = error.code == ErrorCode::kNoSpace           ? kBadParameter
+                                   : error.code == ErrorCode::kInvalidArgument ? kBadOutput
+                                   : error.code == ErrorCode::kUnsupported
+                                       ? kBadPlugin  // another worker may have the module
+                                       : FailureOf(error).cause;
+  return SinkFailure(cause, StrCat("cannot write ", DescribeOutput(output), ": ", error.text));
+}
+
+wire::PartFormat PartFormatOf(table::FileFormat format, const wire::Assignment& assignment) {
+  if (format == table::FileFormat::kParquet) return wire::PartFormat::kParquet;
+  if (format == table::FileFormat::kJsonLines) return wire::PartFormat::kText;
+  const auto* work = std::get_if<wire::MapWork>(&assignment.work);
+  const bool is_tsv = work != nullptr && !work->splits.empty() &&
+                      wire::CsvSuffixOf(work->splits.front().file.path) == ".tsv";
+  return is_tsv ? wire::PartFormat::kTsv : wire::PartFormat::kCsv;
+}
+
 }  // namespace
 
-OutputSinks::OutputSinks(OutputWriter& writer, AttemptContext& context, bool count_lines)
-    : writer_(writer), context_(context), count_lines_(count_lines) {
-  main_ = MakeSink(
-      writer.Main(), [this](std::string_view name) { return Named(name); }, kMainWindowBytes);
+OutputSinks::OutputSinks(OutputWriter& writer, AttemptContext& context, const mr_job_def& job)
+    : writer_(writer),
+      context_(context),
+      count_lines_(CountsLines(job)),
+      writes_rows_(WritesRows(job)),
+      keeps_rows_(writes_rows_ && (job.flags & MR_JOB_KEEPS_ROWS) != 0),
+      batches_are_parquet_(keeps_rows_ ? context.assignment.config.needs_parquet
+                                       : context.assignment.config.output_format ==
+                                             wire::OutputFormat::kParquet) {
+  main_.content = keeps_rows_    ? Content::kKeptRows
+                  : writes_rows_ ? Content::kBatches
+                                 : Content::kBytes;
+  MakeSink(
+      main_, [this](std::string_view name) { return Named(name); }, kMainWindowBytes);
+  if (auto begun = BeginMain(job); !begun) main_.sink->Fail(std::move(begun).error());
 }
 
-std::unique_ptr<WindowSink> OutputSinks::MakeSink(OutputWriter::File& file, WindowSink::Namer namer,
-                                                  size_t bytes) {
-  auto sink = std::make_unique<WindowSink>(
-      context_.black_box, [this, &file](std::string_view piece) { return Write(file, piece); },
+void OutputSinks::MakeSink(Output& output, WindowSink::Namer namer, size_t bytes) {
+  output.sink = std::make_unique<WindowSink>(
+      context_.black_box,
+      [this, &output](std::string_view piece) { return WriteBytes(output, piece); },
       std::move(namer), bytes);
+  output.sink->OfferRows({[this, &output](const ArrowSchema& schema, const ArrowArray& batch) {
+                            return WriteBatch(output, schema, batch);
+                          },
+                          [this, &output](const uint8_t* bitmap) { return Keep(output, bitmap); }});
   const bool json = context_.assignment.config.output_format == wire::OutputFormat::kJsonLines;
-  sink->set_format(json ? MR_OUTPUT_JSON_LINES : MR_OUTPUT_TSV);
-  return sink;
+  output.sink->set_format(json ? MR_OUTPUT_JSON_LINES : MR_OUTPUT_TSV);
 }
 
-Attempted<void> OutputSinks::Write(OutputWriter::File& file, std::string_view bytes) {
-  if (auto written = file.Append(bytes); !written)
-    return tl::unexpected(FailureOf(written.error()));
-  bytes_ += bytes.size();
-  if (count_lines_) {
-    auto lines = static_cast<uint64_t>(std::count(bytes.begin(), bytes.end(), '\n'));
-    records_ += lines;
-    file.CountRecords(lines);
+Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
+  const wire::JobConfig& config = context_.assignment.config;
+  const wire::OutputFormat format = config.output_format;
+  const char* misfit = nullptr;
+  if (keeps_rows_ && wire::MainPartFormat(config))
+    misfit = "keeps rows as its input has them: leave out --output-format";
+  else if (writes_rows_ && format == wire::OutputFormat::kTsv)
+    misfit = "writes rows: choose --output-format parquet or jsonl";
+  else if (!writes_rows_ && format == wire::OutputFormat::kParquet)
+    misfit = "writes no rows, which --output-format parquet needs: choose another format";
+  if (misfit != nullptr)
+    return SinkFailure(wire::FailureCause::kBadParameter, StrCat("the job ", misfit));
+  if (keeps_rows_) return Succeeded();
+  if (writes_rows_ && job.output_schema != nullptr) return BeginBatches(main_, *job.output_schema);
+  return Open(main_, batches_are_parquet_ ? wire::PartFormat::kParquet : wire::PartFormat::kText);
+}
+
+Attempted<void> OutputSinks::EnterFile(const table::SourceFile& file) {
+  if (!keeps_rows_ || main_.sink->failure()) return Check();
+  if (source_) {
+    return SinkFailure(wire::FailureCause::kBadParameter,
+                       "the job keeps rows as its input has them, so a task cannot read several "
+                       "files: submit it with --per-file");
   }
-  context_.black_box.Beat();
-  return {};
+  source_head_ = file.head;
+  source_ = table::SourceFile{file.format, file.schema, source_head_};
+  if (auto begun = BeginKeptRows(main_, file); !begun) main_.sink->Fail(std::move(begun).error());
+  return Check();
 }
 
+// In a job that writes rows, the file is created by the first write, because its name has the
+// format.
 WindowSink* OutputSinks::Named(std::string_view name) {
-  if (auto found = named_.find(name); found != named_.end()) return found->second.get();
-  auto file = writer_.Named(name);
-  if (!file) {
-    wire::Failure failure = FailureOf(file.error());
-    if (file.error().code == ErrorCode::kInvalidArgument) {
-      // Another attempt would exceed the limit, too.
-      const bool at_limit = named_.size() >= kNamedOutputsMax;
-      failure.cause = at_limit ? wire::FailureCause::kFatal : wire::FailureCause::kBadOutput;
-    }
-    main_->Fail(std::move(failure));
+  if (auto found = named_.find(name); found != named_.end()) return found->second.sink.get();
+  if (const Status allowed = CheckNewOutput(name, named_.size()); !allowed) {
+    // Another attempt would exceed the limit, too.
+    const bool at_limit = named_.size() >= kNamedOutputsMax;
+    main_.sink->Fail(
+        SinkFailure(at_limit ? wire::FailureCause::kFatal : wire::FailureCause::kBadOutput,
+                    allowed.error().text)
+            .value());
     return nullptr;
   }
-  return named_.emplace(std::string(name), MakeSink(**file, nullptr, WindowSink::kFirstBytes))
-      .first->second.get();
+  Output& output = named_[std::string(name)];
+  output.name = name;
+  MakeSink(output, nullptr, WindowSink::kFirstBytes);
+  if (writes_rows_) return output.sink.get();
+  output.content = Content::kBytes;
+  auto opened = Open(output, wire::PartFormat::kText);
+  if (opened) return output.sink.get();
+  main_.sink->Fail(std::move(opened).error());
+  return nullptr;
+}
+
+Attempted<void> OutputSinks::Decide(Output& output, Content content) {
+  if (output.content == Content::kUndecided) output.content = content;
+  if (output.content == content) return Succeeded();
+  const auto text = [](Content what) {
+    return what == Content::kBytes     ? "bytes"
+           : what == Content::kBatches ? "rows"
+                                       : "rows of its input";
+  };
+  return SinkFailure(wire::FailureCause::kBadOutput,
+                     StrCat("the job wrote ", text(content), " to ", DescribeOutput(output.name),
+                            ", which takes only ", text(output.content), ": ",
+                            writes_rows_ ? "write them to a named output of their own"
+                                         : "declare that the job writes rows (mr::Rows)"));
+}
+
+Attempted<void> OutputSinks::Open(Output& output, wire::PartFormat format) {
+  if (output.name.empty()) {
+    if (const Status opened = writer_.OpenMain(format); !opened)
+      return tl::unexpected(FailureOfOutput(opened.error()));
+    output.file = &writer_.Main();
+    return Succeeded();
+  }
+  const auto file = writer_.Named(output.name, format);
+  if (!file && file.error().code == ErrorCode::kInvalidArgument)
+    return SinkFailure(wire::FailureCause::kBadOutput, file.error().text);
+  if (!file) return tl::unexpected(FailureOf(file.error()));
+  output.file = *file;
+  return Succeeded();
+}
+
+Attempted<void> OutputSinks::BeginBatches(Output& output, const ArrowSchema& schema) {
+  const auto format = batches_are_parquet_ ? wire::PartFormat::kParquet : wire::PartFormat::kText;
+  if (auto opened = Open(output, format); !opened) return opened;
+  auto batches = BatchWriter::Create(schema, TargetOf(output));
+  if (!batches) return RowWriterFailure(output.name, batches.error());
+  output.batches = std::move(*batches);
+  return Succeeded();
+}
+
+Attempted<void> OutputSinks::BeginKeptRows(Output& output, const table::SourceFile& file) {
+  if (auto opened = Open(output, PartFormatOf(file.format, context_.assignment)); !opened)
+    return opened;
+  auto kept = KeptRowWriter::Create(file, TargetOf(output));
+  if (!kept) return RowWriterFailure(output.name, kept.error());
+  output.kept = std::move(*kept);
+  return Succeeded();
+}
+
+RowTarget OutputSinks::TargetOf(Output& output) {
+  const wire::JobConfig& config = context_.assignment.config;
+  const table::MemoryShare memory{BudgetWithinLimit(config.task_memory_bytes), kRowWritersDivisor};
+  return {batches_are_parquet_,
+          {config.page_compression, config.row_group_bytes, memory},
+          [this, &output](std::string_view bytes) { return Append(output, bytes); }};
+}
+
+// An error makes the sink fail.
+Status OutputSinks::Append(Output& output, std::string_view bytes) {
+  Status written = output.file->Append(bytes);
+  if (!written) output.sink->Fail(FailureOf(written.error()));
+  bytes_ += bytes.size();
+  context_.black_box.Beat();
+  return written;
+}
+
+Attempted<void> OutputSinks::WriteBytes(Output& output, std::string_view bytes) {
+  if (auto fits = Decide(output, Content::kBytes); !fits) return fits;
+  if (output.file == nullptr) {
+    if (auto opened = Open(output, wire::PartFormat::kText); !opened) return opened;
+  }
+  if (const Status written = Append(output, bytes); !written)
+    return tl::unexpected(FailureOf(written.error()));
+  if (!count_lines_) return Succeeded();
+  return CountRows(output, static_cast<uint64_t>(std::count(bytes.begin(), bytes.end(), '\n')));
+}
+
+Attempted<void> OutputSinks::WriteBatch(Output& output, const ArrowSchema& schema,
+                                        const ArrowArray& batch) {
+  if (auto fits = Decide(output, Content::kBatches); !fits) return fits;
+  if (!output.batches) {
+    if (auto begun = BeginBatches(output, schema); !begun) return begun;
+  }
+  return CountRows(output, output.batches->Write(schema, batch));
+}
+
+Attempted<void> OutputSinks::Keep(Output& output, const uint8_t* bitmap) {
+  if (!source_) {
+    return SinkFailure(wire::FailureCause::kBadOutput,
+                       "the plugin called keep(), which needs a job that reads and writes rows and "
+                       "has MR_JOB_KEEPS_ROWS");
+  }
+  const table::SourceFile source = *source_;
+  if (auto fits = Decide(output, Content::kKeptRows); !fits) return fits;
+  if (!output.kept) {
+    if (auto begun = BeginKeptRows(output, source); !begun) return begun;
+  }
+  return CountRows(output, output.kept->Write(source_rows_, bitmap));
+}
+
+Attempted<void> OutputSinks::CountRows(Output& output, const Result<uint64_t>& rows) {
+  if (!rows) return RowWriterFailure(output.name, rows.error());
+  records_ += *rows;
+  output.file->CountRecords(*rows);
+  return Succeeded();
 }
 
 Attempted<void> OutputSinks::Check() const {
-  if (main_->failure()) return tl::unexpected(*main_->failure());
-  for (const auto& [name, sink] : named_) {
-    if (sink->failure()) return tl::unexpected(*sink->failure());
+  if (main_.sink->failure()) return tl::unexpected(*main_.sink->failure());
+  for (const auto& [name, output] : named_) {
+    if (output.sink->failure()) return tl::unexpected(*output.sink->failure());
   }
   return Succeeded();
 }
 
+// The main file must exist, and be valid, even if nothing has told its format or its columns.
+Attempted<void> OutputSinks::FinishMain() {
+  if (main_.file == nullptr) return Open(main_, wire::PartFormat::kText);
+  if (keeps_rows_ || !batches_are_parquet_ || main_.batches) return Succeeded();
+  // Many programs refuse a Parquet file without columns.
+  const table::ExportedSchema placeholder(
+      table::Column::Of("", "+s", false, {table::Column::Of("_no_rows", "b", true)}));
+  return BeginBatches(main_, placeholder.get());
+}
+
 Attempted<void> OutputSinks::Finish(uint64_t raw_records) {
-  main_->Flush();
-  for (auto& [name, sink] : named_) sink->Flush();
+  std::vector<Output*> outputs{&main_};
+  for (auto& [name, output] : named_) outputs.push_back(&output);
+  for (Output* output : outputs) output->sink->Flush();
   if (auto ok = Check(); !ok) return ok;
+  if (auto finished = FinishMain(); !finished) main_.sink->Fail(std::move(finished).error());
+  uint64_t replaced = 0, broken = 0;
+  for (Output* output : outputs) {
+    const Status finished = output->batches ? output->batches->Finish()
+                            : output->kept  ? output->kept->Finish()
+                                            : Status();
+    if (!finished) output->sink->Fail(RowWriterFailure(output->name, finished.error()).value());
+    if (output->sink->failure()) return Check();
+    replaced += output->sink->abi().replaced + (output->batches ? output->batches->replaced() : 0);
+    broken += output->sink->abi().broken_rows;
+  }
   if (!count_lines_) {
-    writer_.Main().CountRecords(raw_records);
+    main_.file->CountRecords(raw_records);
     records_ += raw_records;
   }
-  uint64_t replaced = main_->abi().replaced;
-  for (const auto& [name, sink] : named_) replaced += sink->abi().replaced;
   if (replaced > 0) context_.counters["mr.output_replaced_utf8"] += static_cast<int64_t>(replaced);
-  uint64_t broken = main_->abi().broken_rows;
-  for (const auto& [name, sink] : named_) broken += sink->abi().broken_rows;
   if (broken > 0 && count_lines_)
     context_.counters["mr.output_broken_rows"] += static_cast<int64_t>(std::min(broken, records_));
   context_.counters["mr.output_records"] += static_cast<int64_t>(records_);
@@ -91,7 +295,8 @@ Attempted<void> OutputSinks::Finish(uint64_t raw_records) {
 
 bool CountsLines(const mr_job_def& job) {
   if (job.name != nullptr && wire::IsStreamingJob(job.name)) return true;  // commands write lines
-  return job.output_format == nullptr || std::strcmp(job.output_format, "tsv") == 0;
+  return job.output_format == nullptr || std::strcmp(job.output_format, "tsv") == 0 ||
+         WritesRows(job);
 }
 
 }  // namespace mr::worker

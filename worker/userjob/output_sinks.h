@@ -1,57 +1,93 @@
-// The sinks of a reduce or map-only attempt. They write the bytes to the task's output files
-// unchanged.
+// The sinks of a reduce or map-only attempt. They write bytes to the task's output files unchanged,
+// and rows in the format of the job or of its input.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "worker/output/output_writer.h"
+#include "worker/output/row_writer.h"
 #include "worker/table/source_rows.h"
 #include "worker/userjob/window_sink.h"
 
 namespace mr::worker {
 
-// Counts the records of the output files. With "tsv", a record is a line. With "raw", only user
-// code knows the number: the caller provides the count of the main file (groups reduced, or records
-// mapped), and named files count 0.
+// Counts the records of the output files. With "tsv", a record is a line; with "rows", a row, or a
+// line of a named output that takes text. With "raw", only user code knows the number: the caller
+// provides the count of the main file (groups reduced, or records mapped), and named files count 0.
 class OutputSinks {
  public:
-  // `writer` and `context` must outlive the sinks.
-  OutputSinks(OutputWriter& writer, AttemptContext& context, bool count_lines);
-
+  // `writer` and `context` must outlive the sinks. If the job cannot write its output, Check()
+  // says so.
   OutputSinks(OutputWriter& writer, AttemptContext& context, const mr_job_def& job);
+  OutputSinks(OutputWriter& writer, AttemptContext& context, bool count_lines)
+      : OutputSinks(writer, context, [&] {
+          mr_job_def job{};
+          job.output_format = count_lines ? "tsv" : "raw";
+          return job;
+        }()) {}
 
-  mr_sink& main() { return main_->abi(); }
+  mr_sink& main() { return main_.sink->abi(); }
   // For MR_JOB_KEEPS_ROWS; other jobs ignore both. Call EnterFile() once for the task's input file,
   // even if it has no rows, and EnterRows() before each call of map(). `file` is borrowed until
   // EnterFile() returns, but its schema as long as map() is called.
   Attempted<void> EnterFile(const table::SourceFile& file);
-  void EnterRows(const table::SourceRows& rows);
-  // Flushes all windows to the files. Adds mr.output_records, mr.output_bytes and, unless they
-  // are 0, mr.output_replaced_utf8 and mr.output_broken_rows to the counters. `raw_records` is the
-  // count of the main file if lines are not counted.
+  void EnterRows(const table::SourceRows& rows) { source_rows_ = rows; }
+  // Flushes all windows and rows to the files. Adds mr.output_records, mr.output_bytes and, unless
+  // they are 0, mr.output_replaced_utf8 and mr.output_broken_rows to the counters. `raw_records` is
+  // the count of the main file if lines are not counted.
   Attempted<void> Finish(uint64_t raw_records);
   // Returns the sinks' own failure. Call it after every call into user code: if a sink has failed,
   // that is why the call failed.
   Attempted<void> Check() const;
 
  private:
-  std::unique_ptr<WindowSink> MakeSink(OutputWriter::File& file, WindowSink::Namer namer,
-                                       size_t bytes);
-  Attempted<void> Write(OutputWriter::File& file, std::string_view bytes);
+  // The main output takes what the job has declared. Any other takes what its first write gives.
+  enum class Content : uint8_t { kUndecided, kBytes, kBatches, kKeptRows };
+  struct Output {
+    std::string name;  // empty for the main one
+    Content content = Content::kUndecided;
+    std::unique_ptr<WindowSink> sink;
+    OutputWriter::File* file = nullptr;  // null until its format is known
+    std::unique_ptr<BatchWriter> batches;
+    std::unique_ptr<KeptRowWriter> kept;
+  };
+
+  void MakeSink(Output& output, WindowSink::Namer namer, size_t bytes);
+  Attempted<void> BeginMain(const mr_job_def& job);
   WindowSink* Named(std::string_view name);
+  Attempted<void> Decide(Output& output, Content content);
+  Attempted<void> Open(Output& output, wire::PartFormat format);
+  Attempted<void> BeginBatches(Output& output, const ArrowSchema& schema);
+  Attempted<void> BeginKeptRows(Output& output, const table::SourceFile& file);
+  RowTarget TargetOf(Output& output);
+  Status Append(Output& output, std::string_view bytes);
+  Attempted<void> WriteBytes(Output& output, std::string_view bytes);
+  Attempted<void> WriteBatch(Output& output, const ArrowSchema& schema, const ArrowArray& batch);
+  Attempted<void> Keep(Output& output, const uint8_t* bitmap);
+  Attempted<void> CountRows(Output& output, const Result<uint64_t>& rows);
+  Attempted<void> FinishMain();
 
   OutputWriter& writer_;
   AttemptContext& context_;
-  bool count_lines_;
+  const bool count_lines_;
+  const bool writes_rows_;
+  const bool keeps_rows_;
+  const bool batches_are_parquet_;
   uint64_t records_ = 0;
   uint64_t bytes_ = 0;
-  std::unique_ptr<WindowSink> main_;
-  std::map<std::string, std::unique_ptr<WindowSink>, std::less<>> named_;
+  std::optional<table::SourceFile> source_;  // its head is source_head_
+  std::string source_head_;
+  table::SourceRows source_rows_;
+  Output main_;
+  std::map<std::string, Output, std::less<>> named_;
 };
 
-// True for output_format "tsv".
+// False for output_format "raw".
 bool CountsLines(const mr_job_def& job);
 
 }  // namespace mr::worker

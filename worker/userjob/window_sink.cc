@@ -36,6 +36,12 @@ void WindowSink::OfferKeys(KeyConsumer consumer) {
   face_.sink.key_end = keys_ ? keys_.get() + kKeys : nullptr;
 }
 
+void WindowSink::OfferRows(RowConsumer consumer) {
+  row_consumer_ = std::move(consumer);
+  face_.sink.write_batch = WriteBatch;
+  face_.sink.keep = Keep;
+}
+
 bool WindowSink::Flush() {
   if (failure_) return false;
   char* begin = window_.get();
@@ -95,6 +101,38 @@ int WindowSink::More(mr_sink* sink, size_t need) {
   }
   self.Resize(std::min(std::bit_ceil(need), kMaxBytes));
   return 0;
+}
+
+// `misuse`: what is wrong with the call, or null.
+template <class Take>
+int WindowSink::TakeRows(const char* misuse, Take take) {
+  RefuseForkedOff(black_box_);
+  PhaseScope scope(black_box_, MR_PHASE_NONE);
+  if (!Flush()) return 1;  // the consumer must see bytes and rows in the order of their writing
+  if (misuse != nullptr) {
+    wire::Failure failure;
+    failure.cause = wire::FailureCause::kBadOutput;
+    failure.message = misuse;
+    Fail(std::move(failure));
+  } else if (Attempted<void> taken = take(); !taken) {
+    Fail(std::move(taken).error());
+  }
+  return failure_ ? 1 : 0;
+}
+
+int WindowSink::WriteBatch(mr_sink* sink, const ArrowSchema* schema, const ArrowArray* batch) {
+  WindowSink& self = Of(sink);
+  const bool is_complete = schema != nullptr && batch != nullptr;
+  return self.TakeRows(is_complete ? nullptr : "the plugin called write_batch() with NULL",
+                       [&] { return self.row_consumer_.write_batch(*schema, *batch); });
+}
+
+int WindowSink::Keep(mr_sink* sink, const uint8_t* bitmap) {
+  WindowSink& self = Of(sink);
+  const char* misuse = bitmap == nullptr ? "the plugin called keep() with NULL" : nullptr;
+  if (self.black_box_.where.phase != MR_PHASE_MAP)
+    misuse = "the plugin called keep() outside map(), where there are no rows to keep";
+  return self.TakeRows(misuse, [&] { return self.row_consumer_.keep(bitmap); });
 }
 
 mr_sink* WindowSink::Named(mr_sink* sink, mr_bytes name) {

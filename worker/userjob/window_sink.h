@@ -41,6 +41,14 @@ class WindowSink {
   using KeyConsumer = std::function<Attempted<void>(std::span<const mr_input_key> keys)>;
   void OfferKeys(KeyConsumer consumer);
 
+  // Also offers user code mr_sink.write_batch and keep. Failures are those of the sink. `keep` is
+  // called only during map().
+  struct RowConsumer {
+    std::function<Attempted<void>(const ArrowSchema& schema, const ArrowArray& batch)> write_batch;
+    std::function<Attempted<void>(const uint8_t* bitmap)> keep;
+  };
+  void OfferRows(RowConsumer consumer);
+
   mr_sink& abi() { return face_.sink; }
   void set_format(uint32_t format) { face_.sink.format = format; }  // MR_OUTPUT_*
   // Passes the content of the window to the consumer. Returns false after a failure: see failure().
@@ -58,6 +66,10 @@ class WindowSink {
   static WindowSink& Of(mr_sink* sink) { return *reinterpret_cast<Face*>(sink)->owner; }
   static int More(mr_sink* sink, size_t need);
   static mr_sink* Named(mr_sink* sink, mr_bytes name);
+  static int WriteBatch(mr_sink* sink, const ArrowSchema* schema, const ArrowArray* batch);
+  static int Keep(mr_sink* sink, const uint8_t* bitmap);
+  template <class Take>
+  int TakeRows(const char* misuse, Take take);
   void Resize(size_t bytes);
   void FailOutside();
 
@@ -68,6 +80,7 @@ class WindowSink {
   std::unique_ptr<char[]> window_;
   size_t capacity_ = 0;
   KeyConsumer key_consumer_;
+  RowConsumer row_consumer_;
   std::unique_ptr<mr_input_key[]> keys_;  // kKeys of them, or null
   std::optional<wire::Failure> failure_;
 };

@@ -170,5 +170,14 @@ TEST(ReduceMemory, Of_DividesAnyBudget) {
   EXPECT_EQ(ReduceMemory::Of(512u << 20).FanIn({}), 256u);
 }
 
+TEST(ReduceMemory, Of_LeavesAQuarterToWritersOfParquet) {
+  wire::JobConfig config;
+  config.task_memory_bytes = 64u << 20;
+  config.output_format = wire::OutputFormat::kJsonLines;
+  EXPECT_EQ(ReduceMemory::Of(config).usable, ReduceMemory::Of(64u << 20).usable);
+  config.output_format = wire::OutputFormat::kParquet;
+  EXPECT_EQ(ReduceMemory::Of(config).usable, ReduceMemory::Of(48u << 20).usable);
+}
+
 }  // namespace
 }  // namespace mr::worker::test

@@ -23,7 +23,8 @@ class FakeWriter final : public OutputWriter {
     void CountRecords(uint64_t count) override { records += count; }
   };
   File& Main() override { return files[""]; }
-  Result<File*> Named(std::string_view name) override {
+  Status OpenMain(wire::PartFormat) override { return {}; }
+  Result<File*> Named(std::string_view name, wire::PartFormat) override {
     if (name == "bad/name") return Fail(ErrorCode::kInvalidArgument, "bad name");
     return &files[std::string(name)];
   }

@@ -1,0 +1,71 @@
+// Turns rows into the bytes of one output file.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "common/abi/mr_abi.h"
+#include "common/base/result.h"
+#include "worker/table/batch_check.h"
+#include "worker/table/parquet/parquet_file.h"
+#include "worker/table/schema.h"
+#include "worker/table/source_rows.h"
+
+namespace mr::worker {
+
+// All writers of a task together may use this fraction of --task-memory.
+inline constexpr uint32_t kRowWritersDivisor = 4;
+
+// Where and how rows are written.
+struct RowTarget {
+  bool is_parquet = false;  // otherwise text
+  table::ParquetWriter::Options options;
+  table::ParquetWriter::Append append;
+};
+
+// Writes the batches of a plugin as Parquet or JSON lines. Errors: those of table::ParquetWriter;
+// kInvalidArgument if the plugin has broken a rule of the ABI. One thread.
+class BatchWriter {
+ public:
+  static Result<std::unique_ptr<BatchWriter>> Create(const ArrowSchema& schema, RowTarget target);
+
+  // Returns the number of rows. `schema` must have the columns that Create() got.
+  Result<uint64_t> Write(const ArrowSchema& schema, const ArrowArray& batch);
+  Status Finish() { return parquet_ ? parquet_->Finish() : Status(); }
+
+  uint64_t replaced() const { return replaced_; }  // U+FFFD for bytes that were not UTF-8
+
+ private:
+  BatchWriter(table::Column columns, RowTarget target);
+
+  const table::Column columns_;
+  const table::ExportedSchema schema_;
+  const RowTarget target_;
+  const std::unique_ptr<table::BatchChecker> checker_;
+  std::unique_ptr<table::ParquetWriter> parquet_;  // null: JSON lines
+  std::string text_;
+  uint64_t replaced_ = 0;
+};
+
+// Writes chosen rows of an input file as that file has them. Errors: those of table::ParquetWriter.
+// One thread.
+class KeptRowWriter {
+ public:
+  // Writes the head of a CSV file. Ignores RowTarget::is_parquet.
+  static Result<std::unique_ptr<KeptRowWriter>> Create(const table::SourceFile& file,
+                                                       RowTarget target);
+
+  // Writes the rows whose bits are set in `keep`, and returns their number.
+  Result<uint64_t> Write(const table::SourceRows& rows, const uint8_t* keep);
+  Status Finish() { return parquet_ ? parquet_->Finish() : Status(); }
+
+ private:
+  explicit KeptRowWriter(table::ParquetWriter::Append append) : append_(std::move(append)) {}
+
+  const table::ParquetWriter::Append append_;
+  std::unique_ptr<table::ParquetWriter> parquet_;  // null: text
+};
+
+}  // namespace mr::worker
