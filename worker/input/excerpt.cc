@@ -7,6 +7,7 @@
 #include "common/wire/file_cuts.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/record_reader.h"
+#include "worker/input/table_reader.h"
 
 namespace mr::worker {
 namespace {
@@ -68,6 +69,28 @@ std::string ExcerptAt(Env& env, const wire::InputFile& file, uint64_t offset, si
     text.resize(newline > 0 && text[newline - 1] == '\r' ? newline - 1 : newline);
   }
   return text;
+}
+
+std::string ParquetRowAt(Env& env, const wire::InputFile& file, uint64_t row) {
+  const auto opened = TableReader::Open(env, {file, 0, 0}, wire::JobConfig());
+  table::ParquetReader* const reader = opened ? (*opened)->parquet() : nullptr;
+  if (reader == nullptr || !reader->Select(nullptr)) return "";
+  const auto groups = reader->row_groups();
+  const auto group = std::ranges::find_if(
+      groups, [row](const table::RowGroup& each) { return row <= each.first_row + each.rows; });
+  if (group == groups.end() || !reader->Start(static_cast<size_t>(group - groups.begin())))
+    return "";
+  const auto deadline = std::chrono::steady_clock::now() + kTimeMax;
+  for (uint64_t index = row - 1 - group->first_row; std::chrono::steady_clock::now() < deadline;) {
+    const ArrowArray* const stored = reader->Next().value_or(nullptr);
+    if (stored == nullptr) break;
+    const auto count = static_cast<uint64_t>(stored->length);
+    if (index < count)
+      return RecordReader::Batch{.stored = *stored, .stored_columns = &reader->selected()}.TextOf(
+          index);
+    index -= count;
+  }
+  return "";
 }
 
 }  // namespace mr::worker

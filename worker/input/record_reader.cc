@@ -9,6 +9,7 @@
 #include "common/options/input_format.h"
 #include "worker/input/readers.h"
 #include "worker/input/same_input.h"
+#include "worker/table/json_rows.h"
 
 namespace mr::worker {
 namespace {
@@ -173,6 +174,7 @@ Result<std::unique_ptr<RecordReader>> Make(std::unique_ptr<InputBuffer> buffer, 
       return MakeCsvReader(std::move(buffer), range, split_bytes, header, separator, bounds);
     }
     case wire::InputFormat::kFile:
+    case wire::InputFormat::kRows:
       break;
   }
   return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config),
@@ -184,6 +186,28 @@ Result<std::unique_ptr<RecordReader>> Make(std::unique_ptr<InputBuffer> buffer, 
 uint64_t ConsumedBytes(InputBuffer& buffer, RecordRange range) {
   if (range.end == kToTheEnd) return buffer.source().raw_bytes();
   return std::clamp(buffer.offset(), range.begin, range.end) - range.begin;
+}
+
+RecordReader::Batch RecordReader::Batch::Slice(size_t begin, size_t count,
+                                               std::vector<mr_bytes>& list) const {
+  list.assign(records->data() + begin, records->data() + begin + count);
+  Batch part = *this;
+  part.records = &list;
+  part.first_offset = OffsetOf(begin);
+  part.rows = SliceOfRows(rows, begin, count);
+  part.stored = SliceOfRows(stored, begin, count);
+  if (first_row > 0) part.first_row += begin;
+  return part;
+}
+
+std::string RecordReader::Batch::TextOf(size_t index) const {
+  if (stored_columns == nullptr) return {(*records)[index].data, (*records)[index].size};
+  if (!table::CheckWritableAsJson(*stored_columns)) return "";
+  std::string text;
+  const auto row = static_cast<int64_t>(index);
+  table::AppendJsonRows(*stored_columns, stored, row, row + 1, text);
+  text.pop_back();
+  return text;
 }
 
 Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::Split& split,

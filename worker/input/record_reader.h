@@ -49,6 +49,11 @@ inline ArrowArray SliceOfRows(ArrowArray rows, size_t begin, size_t count) {
 //            that the caller must check (row_bounds). Without it, all rows belong to the split that
 //            begins at 0.
 //
+// OpenForJob() (row_reader.h) also reads tables. With JobConfig::column, a record of kLines is a
+// value, and one of kBlocks is several values, each with "\n" behind it. Nulls are left out. A
+// value's offset is that of its line. In Parquet, it is 2^24 times the first row of its row group,
+// plus the bytes of the values before it there, each with a line end.
+//
 // The first JobConfig::skip_header records of a file are left out; for kBlocks, lines. With
 // JobConfig::growing_inputs, a file may have more data than at submission. Then only the records
 // count that had an end at that time.
@@ -85,6 +90,8 @@ class RecordReader {
     // Parquet, kRows: the same rows as the file has them, and their columns.
     ArrowArray stored = {};
     const table::Column* stored_columns = nullptr;
+    // Text: where the bytes of the file end in the records' buffer.
+    const char* text_end = nullptr;
 
     uint64_t OffsetOf(size_t index) const {
       return first_offset + static_cast<uint64_t>((*records)[index].data - records->front().data);
@@ -139,5 +146,9 @@ uint64_t LineNumberAt(Env& env, const wire::InputFile& file, uint64_t offset);
 // Returns up to max_bytes of the (decompressed) file from `offset`, cut at the end of the line;
 // empty if the file cannot be read.
 std::string ExcerptAt(Env& env, const wire::InputFile& file, uint64_t offset, size_t max_bytes);
+
+// Returns a row of a Parquet file as JSON, or nothing if it cannot be read. `row` counts from 1.
+// Reads the row group up to that row.
+std::string ParquetRowAt(Env& env, const wire::InputFile& file, uint64_t row);
 
 }  // namespace mr::worker

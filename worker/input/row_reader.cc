@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstring>
 #include <mr/row_layout.hpp>
 #include <string>
@@ -11,8 +12,10 @@
 #include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
+#include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/input_buffer.h"
+#include "worker/input/table_formats.h"
 
 namespace mr::worker {
 namespace {
@@ -132,10 +135,15 @@ class RowReader final : public RecordReader {
   std::vector<mr_bytes> rows_;
 };
 
-// `beginning` gets the first bytes of the file, unless the layout does not depend on them.
+// What ReadRowLayout() has seen of a file. Empty if the layout does not depend on its content.
+struct FileBeginning {
+  std::string bytes;
+  std::string head_end;  // the line end of the head
+};
+
 Result<rows::Layout> ReadRowLayout(Env& env, const wire::InputFile& file,
                                    const wire::JobConfig& config, uint32_t job_flags,
-                                   std::string& beginning) {
+                                   FileBeginning& beginning) {
   const bool is_csv = (job_flags & (MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW)) != 0;
   MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config));
   const auto find = [&](std::string_view text, bool is_all) {
@@ -154,22 +162,18 @@ Result<rows::Layout> ReadRowLayout(Env& env, const wire::InputFile& file,
     const std::string_view text(buffer.data(), buffer.size());
     if (buffer.source().is_decoder())
       MR_RETURN_IF_ERROR(CheckDecompressed(file.path, text.substr(0, kContentHeadBytes)));
-    beginning = text.substr(0, rows::kSampleBytes + 1);
-    if (std::optional<rows::Layout> layout = find(text, !more)) return std::move(*layout);
+    std::optional<rows::Layout> layout = find(text, !more);
+    if (!layout) continue;
+    beginning.bytes = text.substr(0, rows::kSampleBytes + 1);
+    const std::string_view rest = text.substr(layout->head_offset + layout->head.size());
+    beginning.head_end = rest.substr(0, rows::LineEndSize(rest));
+    return std::move(*layout);
   }
 }
 
-}  // namespace
-
-Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
+Result<std::unique_ptr<RowReader>> OpenRowReader(Env& env, const wire::Split& split,
                                                  const wire::JobConfig& config, uint32_t job_flags,
-                                                 mr_records& records) {
-  const bool is_lines = config.input_format == wire::InputFormat::kLines;
-  if ((job_flags & (rows::kRowFlags | MR_JOB_HEAD_ROW)) == 0 ||
-      (!is_lines && config.input_format != wire::InputFormat::kCsv)) {
-    return RecordReader::Open(env, split, config);
-  }
-  std::string beginning;
+                                                 FileBeginning& beginning) {
   MR_ASSIGN_OR_RETURN(rows::Layout layout,
                       ReadRowLayout(env, split.file, config, job_flags, beginning));
   // The layout says where the data begins, because it knows sep= lines and all kinds of line ends.
@@ -179,10 +183,48 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
   reading.skip_header = 0;
   reading.csv_separator = std::string(1, layout.separator);
   MR_ASSIGN_OR_RETURN(auto lines, RecordReader::Open(env, whole_split, reading));
-  const bool cuts_lines = is_lines && (job_flags & rows::kRowFlags) != 0;
+  const bool cuts_lines =
+      config.input_format == wire::InputFormat::kLines && (job_flags & rows::kRowFlags) != 0;
   auto reader = std::make_unique<RowReader>(std::move(lines), std::move(layout), split.file.path,
                                             cuts_lines, split.begin == 0);
-  if (!beginning.empty()) reader->CheckEncoding(beginning);  // the split may be shorter
+  if (!beginning.bytes.empty()) reader->CheckEncoding(beginning.bytes);  // the split may be shorter
+  return reader;
+}
+
+Status SelectColumnsOfJob(const mr_job_def& job, TableReader& reader) {
+  const bool stores_all = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
+  if (job.size < offsetof(mr_job_def, output_schema) || job.input_schema == nullptr)
+    return reader.Select({.stores_all = stores_all});
+  MR_ASSIGN_OR_RETURN(const table::Column declared, table::ImportSchema(*job.input_schema));
+  MR_RETURN_IF_ERROR(table::CheckDeclarable(declared));
+  return reader.Select({.declared = &declared, .stores_all = stores_all});
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
+                                                 const wire::JobConfig& config,
+                                                 const mr_job_def& job, mr_records& records,
+                                                 std::optional<uint64_t> task_bytes) {
+  if (!wire::ReadsTables(config)) return OpenForJob(env, split, config, job.flags, records);
+  MR_ASSIGN_OR_RETURN(auto reader, TableReader::Open(env, split, config, task_bytes));
+  if (config.input_format != wire::InputFormat::kRows)
+    return MakeColumnReader(std::move(reader), config);
+  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, *reader));
+  records.schema = &reader->schema();
+  return reader;
+}
+
+Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
+                                                 const wire::JobConfig& config, uint32_t job_flags,
+                                                 mr_records& records) {
+  if ((job_flags & (rows::kRowFlags | MR_JOB_HEAD_ROW)) == 0 ||
+      (config.input_format != wire::InputFormat::kLines &&
+       config.input_format != wire::InputFormat::kCsv)) {
+    return RecordReader::Open(env, split, config);
+  }
+  FileBeginning beginning;
+  MR_ASSIGN_OR_RETURN(auto reader, OpenRowReader(env, split, config, job_flags, beginning));
   const rows::Layout& found = reader->layout();
   records.head = {found.head.data(), found.head.size()};
   records.head_offset = found.head_offset;
@@ -191,9 +233,28 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
   return reader;
 }
 
+Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
+                                  const wire::JobConfig& config) {
+  const uint32_t flags = config.input_format == wire::InputFormat::kCsv
+                             ? MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW
+                             : MR_JOB_JSON_ROWS;
+  FileBeginning beginning;
+  MR_ASSIGN_OR_RETURN(auto reader, OpenRowReader(env, split, config, flags, beginning));
+  const rows::Layout& found = reader->layout();
+  if (!found.problem.empty())
+    return Fail(ErrorCode::kInvalidArgument, StrCat(split.file.path, ": ", found.problem));
+  TableLines lines;
+  lines.csv = {found.head, found.separator, found.exact_width};
+  lines.head_offset = found.head_offset;
+  if (!found.head.empty())
+    lines.head_line = found.head + (beginning.head_end.empty() ? "\n" : beginning.head_end);
+  lines.reader = std::move(reader);
+  return lines;
+}
+
 Result<char> FindCsvSeparator(Env& env, const wire::InputFile& file,
                               const wire::JobConfig& config) {
-  std::string beginning;
+  FileBeginning beginning;
   MR_ASSIGN_OR_RETURN(
       const rows::Layout layout,
       ReadRowLayout(env, file, config, MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW, beginning));

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "worker/input/record_reader.h"
+#include "worker/table/text/text_columns.h"
 
 namespace mr::worker {
 
@@ -26,6 +28,19 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
 Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
                                                  const wire::JobConfig& config, uint32_t job_flags,
                                                  mr_records& records);
+
+// The rows of a table in a text format, as text.
+struct TableLines {
+  std::unique_ptr<RecordReader> reader;
+  // The rest is for CSV, and valid as long as the reader.
+  table::CsvLayout csv;
+  uint64_t head_offset = 0;  // the head may be among the records
+  std::string head_line;     // with a line end, unless the file has no head
+};
+// `config` has the format kCsv, or kLines for JSON lines. Errors: those of RecordReader::Open();
+// kInvalidArgument if the layout is unclear.
+Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
+                                  const wire::JobConfig& config);
 
 // The separator of a CSV file: that of `config`, or else the one that its first rows show. Errors:
 // those of RecordReader.

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "worker/input/record_reader.h"
@@ -61,11 +63,16 @@ class TableReader : public RecordReader {
   const table::SourceFile* source_file() const final { return &source_file_; }
 
  protected:
+  TableReader(std::string path, table::FileFormat format) : path_(std::move(path)) {
+    source_file_.format = format;
+  }
+
   // `required`: columns(), but none is nullable if Selection::needs_all is set.
   virtual Status Prepare(const table::Column& required, bool stores_all) = 0;
   // As Next(), but the batch includes the bad rows, which `bad` lists.
   virtual Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) = 0;
 
+  const std::string path_;
   table::SourceFile source_file_;
 
  private:

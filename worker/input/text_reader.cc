@@ -88,6 +88,7 @@ bool TextReader::Deliver(Batch& batch, uint64_t first_offset) {
   batch.records = &records_;
   batch.first_offset = buffer_->source().RecordOffset(first_offset);
   batch.input_bytes = ConsumedBytes(*buffer_, range_);
+  batch.text_end = buffer_->data() + buffer_->size();
   return !records_.empty();
 }
 

@@ -1,0 +1,183 @@
+// Reads the row groups of a Parquet file that begin in a split.
+#include <algorithm>
+#include <array>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/base/location.h"
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "worker/input/input_buffer.h"
+#include "worker/input/same_input.h"
+#include "worker/input/table_formats.h"
+#include "worker/table/convert.h"
+
+namespace mr::worker {
+namespace {
+
+// The bytes that were read to open the last file in a store. A task process runs many attempts, and
+// each of them needs the footer, even if it only learns that no row group begins in its split.
+struct LastFooter {
+  std::string version;                                       // identifies the file and its content
+  std::map<std::pair<uint64_t, size_t>, std::string> reads;  // by offset and size
+  uint64_t bytes = 0;
+};
+
+// Until EndOpening(), reads through the LastFooter of this thread.
+class FooterCachingFile final : public ReadableFile {
+ public:
+  FooterCachingFile(std::unique_ptr<ReadableFile> file, const FileStat& stat, uint64_t bytes_max)
+      : file_(std::move(file)), bytes_max_(bytes_max) {
+    if (PlaceOf(path()) == Scheme::kFile) return;  // the kernel caches it
+    thread_local LastFooter last;
+    std::string version = StrCat(stat.size_bytes, " ", stat.mtime_ns, " ", stat.etag, " ", path());
+    if (last.version != version) last = {std::move(version), {}, 0};
+    footer_ = &last;
+  }
+
+  void EndOpening() { footer_ = nullptr; }
+
+  Result<size_t> ReadAt(uint64_t offset, std::span<char> buffer) const override {
+    if (footer_ == nullptr) return file_->ReadAt(offset, buffer);
+    const std::pair key(offset, buffer.size());
+    if (const auto found = footer_->reads.find(key); found != footer_->reads.end())
+      return found->second.copy(buffer.data(), buffer.size());
+    MR_ASSIGN_OR_RETURN(const size_t got, file_->ReadAt(offset, buffer));
+    if (footer_->bytes + got > bytes_max_) return got;
+    footer_->reads.emplace(key, std::string(buffer.data(), got));
+    footer_->bytes += got;
+    return got;
+  }
+  Result<FileStat> Stat() const override { return file_->Stat(); }
+  const std::string& path() const override { return file_->path(); }
+  int descriptor() const override { return file_->descriptor(); }
+  void AdviseSequential() const override { file_->AdviseSequential(); }
+  void AdviseWillNeed(uint64_t offset, uint64_t bytes) const override {
+    file_->AdviseWillNeed(offset, bytes);
+  }
+
+ private:
+  const std::unique_ptr<ReadableFile> file_;
+  const uint64_t bytes_max_;
+  LastFooter* footer_ = nullptr;
+};
+
+class ParquetRows final : public TableReader {
+ public:
+  ParquetRows(std::unique_ptr<ReadableFile> file, std::unique_ptr<table::ParquetReader> reader,
+              const wire::Split& split)
+      : TableReader(split.file.path, table::FileFormat::kParquet),
+        input_(split.file),
+        split_bytes_(split.end - split.begin),
+        file_(std::move(file)),
+        reader_(std::move(reader)) {
+    const std::span<const table::RowGroup> all = reader_->row_groups();
+    for (size_t i = 0; i < all.size(); ++i) {
+      if (all[i].first_byte < split.begin || all[i].first_byte >= split.end) continue;
+      groups_.push_back(i);
+      rows_total_ += all[i].rows;
+    }
+  }
+
+  table::ParquetReader* parquet() override { return reader_.get(); }
+  Result<table::Column> FindColumns() override { return reader_->columns(); }
+
+  Status CheckUnchanged(const wire::InputFile& file) const override {
+    MR_ASSIGN_OR_RETURN(const FileStat now, file_->Stat());
+    return worker::CheckUnchanged(file, now, "while it was read");
+  }
+
+ private:
+  Status Prepare(const table::Column& required, bool stores_all) override {
+    // Compares with all columns, so that the error lists them.
+    MR_RETURN_IF_ERROR(table::MatchColumns(required, reader_->columns(), path_));
+    MR_RETURN_IF_ERROR(reader_->Select(stores_all ? nullptr : &columns()));
+    MR_ASSIGN_OR_RETURN(converter_,
+                        table::BatchConverter::Create(columns(), reader_->selected(), path_));
+    source_file_.schema = &reader_->selected_schema();
+    return {};
+  }
+
+  Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
+    const Result<const ArrowArray*> stored = NextStored();
+    if (!stored) {
+      // A file that is being overwritten looks damaged.
+      const Status same = CheckUnchanged(input_);
+      const bool has_changed = !same && same.error().code == ErrorCode::kInvalidArgument;
+      return Fail(has_changed ? same.error() : stored.error());
+    }
+    const auto count = static_cast<size_t>(*stored == nullptr ? 0 : (*stored)->length);
+    ResizePlaces(count);
+    batch = {&places_, next_row_, split_bytes_};
+    if (*stored == nullptr) return false;
+    batch.rows = converter_->Convert(**stored, bad);
+    batch.first_row = next_row_ + 1;
+    batch.stored = **stored;
+    batch.stored_columns = &reader_->selected();
+    next_row_ += count;
+    rows_done_ += count;
+    if (rows_done_ < rows_total_)
+      batch.input_bytes = static_cast<unsigned __int128>(split_bytes_) * rows_done_ / rows_total_;
+    return true;
+  }
+
+  // Null at the end of the split.
+  Result<const ArrowArray*> NextStored() {
+    for (;;) {
+      if (started_ > 0) {
+        MR_ASSIGN_OR_RETURN(const ArrowArray* const stored, reader_->Next());
+        if (stored != nullptr) return stored;
+      }
+      if (started_ == groups_.size()) return nullptr;
+      const size_t group = groups_[started_++];
+      MR_RETURN_IF_ERROR(reader_->Start(group));
+      next_row_ = reader_->row_groups()[group].first_row;
+    }
+  }
+
+  // Each row has a record of one byte, so that its offset is its number.
+  void ResizePlaces(size_t count) {
+    static constexpr std::array<char, table::kBatchRowsMax + kSlackBytes> kBytes{};
+    CHECK_LE(count, static_cast<size_t>(table::kBatchRowsMax));
+    places_.resize(std::min(count, places_.size()));
+    while (places_.size() < count) places_.push_back({&kBytes[places_.size()], 1});
+  }
+
+  const wire::InputFile input_;
+  const uint64_t split_bytes_;
+  const std::unique_ptr<ReadableFile> file_;
+  const std::unique_ptr<table::ParquetReader> reader_;
+  std::unique_ptr<table::BatchConverter> converter_;
+  std::vector<size_t> groups_;  // the row groups of the split
+  size_t started_ = 0;          // how many of them
+  uint64_t rows_total_ = 0;
+  uint64_t rows_done_ = 0;
+  uint64_t next_row_ = 0;  // in the file, from 0
+  std::vector<mr_bytes> places_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<TableReader>> OpenParquetRows(Env& env, const wire::Split& split,
+                                                     const wire::JobConfig& config,
+                                                     table::MemoryShare memory) {
+  MR_ASSIGN_OR_RETURN(auto opened, env.OpenForRead(split.file.path));
+  MR_ASSIGN_OR_RETURN(const FileStat stat, opened->Stat());
+  auto file = std::make_unique<FooterCachingFile>(std::move(opened), stat, memory.bytes() / 16);
+  std::array<char, 4> head{};
+  MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, head));
+  const std::string_view magic(head.data(), got);
+  // PARE begins an encrypted file, or perhaps a title above JSON lines.
+  if (magic != "PAR1" && (magic != "PARE" || config.skip_header > 0)) return nullptr;
+  MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, stat, false));
+  MR_ASSIGN_OR_RETURN(auto reader, table::ParquetReader::Open(*file, size, memory));
+  file->EndOpening();
+  return std::make_unique<ParquetRows>(std::move(file), std::move(reader), split);
+}
+
+}  // namespace mr::worker
