@@ -23,19 +23,19 @@ class GatedReader final : public RecordReader {
     if (gate_.alone() && !target) return false;  // the record belongs to another split
     uint64_t left_out = 0;
     for (;;) {
-      if (begin_ == all_.size()) {
+      if (begin_ == size_) {
         MR_ASSIGN_OR_RETURN(const bool more, Refill());
         if (!more) return false;
         continue;
       }
-      const uint64_t before = target ? *target - number_ : all_.size();
-      const size_t count = std::clamp<uint64_t>(before, 1, all_.size() - begin_);
+      const uint64_t before = target ? *target - number_ : size_;
+      const size_t count = std::clamp<uint64_t>(before, 1, size_ - begin_);
       if (before > 0 && gate_.alone()) {
         left_out += count;
         Pass(count);
         continue;
       }
-      Cut(count, batch);
+      batch = whole_.Slice(begin_, count, cut_);
       batch.left_out = left_out;
       if (before == 0) Reach(batch);
       Pass(count);
@@ -46,18 +46,9 @@ class GatedReader final : public RecordReader {
  private:
   Result<bool> Refill() {
     MR_ASSIGN_OR_RETURN(const bool more, reader_->Next(whole_));
-    all_ = more ? *whole_.records : std::vector<mr_bytes>();
+    size_ = more ? whole_.records->size() : 0;
     begin_ = 0;
     return more;
-  }
-
-  // The next `count` records, as a batch.
-  void Cut(size_t count, Batch& batch) {
-    const auto first = all_.begin() + static_cast<ptrdiff_t>(begin_);
-    cut_.assign(first, first + static_cast<ptrdiff_t>(count));
-    batch = whole_;
-    batch.records = &cut_;
-    batch.first_offset += static_cast<uint64_t>(first->data - all_.front().data);
   }
 
   void Pass(size_t count) {
@@ -68,12 +59,16 @@ class GatedReader final : public RecordReader {
   void Reach(const Batch& batch) {
     std::string place =
         StrCat("record ", FormatCount(number_ + 1), " of ", BaseName(split_.file.path));
-    if (gate_.stops() && IsText(format_)) {
+    if (batch.first_row > 0) {
+      place += StrCat(" row ", FormatCount(batch.first_row));
+    } else if (gate_.stops() && IsText(format_)) {
       const uint64_t line = LineNumberAt(env_, split_.file, batch.first_offset);
       if (line > 0) place += StrCat(" line ", FormatCount(line));
     }
-    const mr_bytes& record = cut_.front();
-    gate_.Reach("map", place, {record.data, record.size}, number_);
+    // A debugger may watch the bytes of a record, so it gets them and not a copy.
+    const std::string row = batch.stored_columns != nullptr ? batch.TextOf(0) : "";
+    const std::string_view record(cut_.front().data, cut_.front().size);
+    gate_.Reach("map", place, batch.stored_columns != nullptr ? row : record, number_);
   }
 
   Env& env_;
@@ -82,10 +77,10 @@ class GatedReader final : public RecordReader {
   const wire::InputFormat format_;
   RecordGate& gate_;
 
-  Batch whole_;                // as read
-  std::vector<mr_bytes> all_;  // its records
-  size_t begin_ = 0;           // the first one that is not passed yet
-  uint64_t number_ = 0;        // its number in the split
+  Batch whole_;          // as read
+  size_t size_ = 0;      // the number of its records
+  size_t begin_ = 0;     // the first one that is not passed yet
+  uint64_t number_ = 0;  // its number in the split
   std::vector<mr_bytes> cut_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "worker/input/table_reader.h"
 #include "worker/run/block_codec.h"
 #include "worker/run/process_budget.h"
 
@@ -15,8 +16,9 @@ constexpr uint64_t kFanInMax = 128;
 
 }  // namespace
 
-MapMemory MapMemory::Of(uint64_t budget, uint64_t decoder) {
+MapMemory MapMemory::Of(uint64_t budget, uint64_t decoder, bool reads_parquet) {
   budget = BudgetWithinLimit(budget);
+  if (reads_parquet) decoder = std::max(decoder, ParquetReaderShare(budget).bytes());
   MapMemory memory;
   const uint64_t others = std::min(budget, kFixedBytes + decoder);
   memory.collector_bytes = std::max(budget - others, budget / 4);

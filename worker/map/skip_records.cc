@@ -1,6 +1,7 @@
 #include "worker/map/skip_records.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
@@ -8,6 +9,7 @@
 namespace mr::worker {
 
 void SkipRecords::EnterSplit(std::string_view path) {
+  path_ = path;
   here_.clear();
   next_ = 0;
   for (const wire::BadRecord& record : bad_) {
@@ -33,28 +35,30 @@ size_t SkipRecords::Next(const RecordReader::Batch& batch, size_t begin) {
   return records.size();
 }
 
-void SkipRecords::Skip(const mr_bytes& record, uint64_t number) {
+void SkipRecords::Skip(const RecordReader::Batch& batch, size_t index, uint64_t number) {
   DCHECK_LT(next_, here_.size()) << "Next has found no record to skip";
-  wire::BadRecord taken = *here_[next_++];
-  taken.number = number;
-  taken.bytes = record.size;
-  taken.data.assign(record.data, std::min<size_t>(record.size, wire::kMaxBadRecordData));
-  taken_.push_back(std::move(taken));
+  Take(batch, index, number, here_[next_++]->error);
 }
 
-bool SkipRecords::SkipMalformed(const mr_records& records, uint32_t index, std::string_view why) {
+bool SkipRecords::SkipMalformed(const RecordReader::Batch& batch, size_t index, uint64_t number,
+                                std::string_view why) {
   constexpr size_t kErrorBytesMax = 300;
   if (bad_.size() + malformed_ >= limit_) return false;
   ++malformed_;
-  const mr_bytes& record = records.records[index];
-  taken_.push_back(
-      {{records.input_name.data, records.input_name.size},
-       records.first_offset + static_cast<uint64_t>(record.data - records.records->data),
-       records.first_no + index,
-       record.size,
-       {record.data, std::min<size_t>(record.size, wire::kMaxBadRecordData)},
-       Printable(StrCat("mr::BadRecord: ", why), kErrorBytesMax)});
+  Take(batch, index, number, Printable(StrCat("mr::BadRecord: ", why), kErrorBytesMax));
   return true;
+}
+
+void SkipRecords::Take(const RecordReader::Batch& batch, size_t index, uint64_t number,
+                       std::string error) {
+  const mr_bytes& record = (*batch.records)[index];
+  // A record may be too large to copy.
+  const std::string row = batch.stored_columns != nullptr ? batch.TextOf(index) : "";
+  const std::string_view text =
+      batch.stored_columns != nullptr ? row : std::string_view(record.data, record.size);
+  taken_.push_back({path_, batch.OffsetOf(index), number, text.size(),
+                    std::string(text.substr(0, wire::kMaxBadRecordData)), std::move(error),
+                    batch.first_row > 0 ? batch.first_row + index : 0});
 }
 
 }  // namespace mr::worker

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -24,18 +25,22 @@ class SkipRecords {
   // there is none.
   size_t Next(const RecordReader::Batch& batch, size_t begin);
   // Skips the record that Next() found. `number` is its number in the split.
-  void Skip(const mr_bytes& record, uint64_t number);
-  // Leaves out records[index], which is malformed. Returns false if the limit does not allow it.
-  bool SkipMalformed(const mr_records& records, uint32_t index, std::string_view why);
+  void Skip(const RecordReader::Batch& batch, size_t index, uint64_t number);
+  // Leaves out a record that is malformed. Returns false if the limit does not allow it.
+  bool SkipMalformed(const RecordReader::Batch& batch, size_t index, uint64_t number,
+                     std::string_view why);
   // Whether the limit is reached, although the coordinator knows of fewer records.
   bool is_used_up() const { return malformed_ > 0 && bad_.size() + malformed_ >= limit_; }
 
   const std::vector<wire::BadRecord>& taken() const { return taken_; }
 
  private:
+  void Take(const RecordReader::Batch& batch, size_t index, uint64_t number, std::string error);
+
   const std::vector<wire::BadRecord>& bad_;
   const uint32_t limit_;
   size_t malformed_ = 0;
+  std::string path_;                          // of the current split
   std::vector<const wire::BadRecord*> here_;  // bad records of this split's file, by offset
   size_t next_ = 0;  // index in here_ of the first record that is not passed yet
   std::vector<wire::BadRecord> taken_;

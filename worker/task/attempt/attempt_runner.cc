@@ -19,6 +19,7 @@
 #include "common/io/process_use.h"
 #include "common/options/input_format.h"
 #include "common/output/place_mark.h"
+#include "common/wire/tables.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/input/record_reader.h"
 #include "worker/map/map_attempt.h"
@@ -55,6 +56,9 @@ const wire::InputFile* InputNamed(const wire::Assignment& assignment, const std:
 void AddLineNumber(Env& env, const wire::Assignment& assignment, wire::Failure& failure) {
   const bool text = IsText(assignment.config.input_format);
   if (!text || failure.input_path.empty() || failure.record_offset > kLineCountBytesMax) return;
+  // A table may be a Parquet file, which has no lines.
+  if (wire::ReadsTables(assignment.config) && !failure.at_record) return;
+  if (failure.row > 0 || failure.line_no > 0) return;
   if (const wire::InputFile* file = InputNamed(assignment, failure.input_path)) {
     failure.line_no = LineNumberAt(env, *file, failure.record_offset);
   }
@@ -199,6 +203,7 @@ void AttemptRunner::ResetBlackBox(const AttemptId& attempt) {
   black_box_.records_done = 0;
   black_box_.shuffle_bytes_done = 0;
   black_box_.input_path[0] = '\0';
+  black_box_.row_base = 0;
   black_box_.status[0] = '\0';
   black_box_.excerpt_size = 0;
   black_box_.record_offset = 0;

@@ -1,0 +1,314 @@
+#include "worker/map/map_input.h"
+
+#include <algorithm>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/logging.h"
+#include "common/base/strings.h"
+#include "common/wire/tables.h"
+#include "worker/input/csv_row.h"
+#include "worker/input/file_input.h"
+#include "worker/input/row_reader.h"
+#include "worker/map/gated_reader.h"
+#include "worker/run/process_budget.h"
+#include "worker/userjob/output_sinks.h"
+#include "worker/userjob/record_gate.h"
+
+namespace mr::worker {
+namespace {
+
+void SetExcerpt(const std::string& text, wire::Failure& failure) {
+  failure.record_bytes = text.size();
+  failure.excerpt = text.substr(0, sizeof BlackBox::excerpt);
+}
+
+Result<bool> ReadTimedBatch(StageClock& stages, RecordReader& reader, RecordReader::Batch& batch) {
+  const StageScope reading(stages, wire::Stage::kRead);
+  return reader.Next(batch);
+}
+
+}  // namespace
+
+MapInput::MapInput(AttemptContext& context, const mr_job_def& def, const wire::MapWork& work)
+    : context_(context),
+      config_(context.assignment.config),
+      box_(context.black_box),
+      def_(def),
+      work_(work),
+      task_bytes_(BudgetWithinLimit(config_.task_memory_bytes)),
+      skip_(context.assignment.skip, config_.skip_bad_records) {}
+
+Attempted<void> MapInput::MapAll(const Target& target) {
+  const StageScope mapping(context_.stages, wire::Stage::kMap);
+  for (const wire::Split& split : work_.splits) {
+    auto mapped = config_.input_format == wire::InputFormat::kFile ? MapFile(target, split)
+                                                                   : MapSplit(target, split);
+    if (!mapped) return mapped;
+  }
+  box_.where.record_data = nullptr;
+  auto finished = target.job.Finish(target.sink);
+  if (Attempted<void> sound = target.check(); !sound) return sound;
+  if (!finished) return finished;
+  const uint64_t skipped = skip_.taken().size();
+  DCHECK_LE(skipped, input_records_) << "skipped records are input records too";
+  if (skipped > 0) Count("mr.skipped_records", skipped);
+  Count("mr.map_input_records", mapped_records());
+  Count("mr.map_input_bytes", input_bytes_);
+  return {};
+}
+
+// What all records of a split have in common. `split` must outlive the result.
+mr_records MapInput::EnterSplit(const wire::Split& split) {
+  std::string_view path = std::string_view(split.file.path).substr(0, sizeof box_.input_path - 1);
+  box_.input_path[path.size()] = '\0';
+  std::memcpy(box_.input_path, path.data(), path.size());
+  box_.where.record_no = 0;
+  box_.row_base = 0;
+  mr_records records{};
+  records.size = sizeof records;
+  records.input_name = {split.file.path.data(), split.file.path.size()};
+  records.input_tag = {split.file.tag.data(), split.file.tag.size()};
+  return records;
+}
+
+void MapInput::LeaveSplit(const wire::Split& split, uint64_t records) {
+  input_bytes_ += split.end - split.begin;
+  input_records_ += records;
+  box_.bytes_done.store(input_bytes_, std::memory_order_relaxed);
+}
+
+Attempted<void> MapInput::MapSplit(const Target& target, const wire::Split& split) {
+  mr_records records = EnterSplit(split);
+  records.host = this;
+  records.leave_out = LeaveOut;
+  auto reader = OpenForJob(context_.env, split, config_, def_, records, task_bytes_);
+  if (!reader) return tl::unexpected(ReadFailure(reader.error(), split));
+  box_.Beat();
+  const table::SourceFile* const source = (*reader)->source_file();
+  if (source != nullptr && target.outputs != nullptr) {
+    if (auto entered = target.outputs->EnterFile(*source); !entered) return entered;
+  }
+  if (context_.gate != nullptr) {
+    *reader = MakeGatedReader(context_.env, std::move(*reader), split, config_.input_format,
+                              *context_.gate);
+  }
+  skip_.EnterSplit(split.file.path);
+  for (batch_ = {};;) {
+    const Result<bool> more = ReadTimedBatch(context_.stages, **reader, batch_);
+    if (!more) {
+      // If the file is malformed or a record exceeds a limit, another worker would fail, too. The
+      // type tells that from a file that this worker cannot reach.
+      wire::Failure failure = ReadFailure(more.error(), split);
+      if (more.error().code == ErrorCode::kInvalidArgument) failure.type = "unusable input";
+      return tl::unexpected(std::move(failure));
+    }
+    if (!*more) break;
+    box_.Beat();
+    records.first_no += batch_.left_out;
+    if (auto mapped = MapBatch(target, split, records); !mapped) return mapped;
+    box_.bytes_done.store(input_bytes_ + batch_.input_bytes, std::memory_order_relaxed);
+    box_.records_done.store(input_records_ + records.first_no, std::memory_order_relaxed);
+  }
+  if (Status same = (*reader)->CheckUnchanged(split.file); !same)
+    return tl::unexpected(ReadFailure(same.error(), split));
+  const wire::RowBounds& bounds = (*reader)->row_bounds();
+  row_bounds_ = {split.begin > 0 ? bounds.first : row_bounds_.first, bounds.next,
+                 bounds.next_guess};
+  ReportDropped(split.file, (*reader)->dropped());
+  LeaveSplit(split, records.first_no);
+  return {};
+}
+
+// User code reads the file itself, in one call.
+Attempted<void> MapInput::MapFile(const Target& target, const wire::Split& split) {
+  const auto file = FileInput::Open(context_, split);
+  if (!file) return tl::unexpected(ReadFailure(file.error(), split));
+  mr_records records = EnterSplit(split);
+  records.file = &(*file)->abi();
+  box_.where.record_data = box_.where.batch_data = nullptr;
+  box_.where.batch_offset = split.begin;
+  box_.Beat();
+  auto mapped = target.job.Map(records, target.sink);
+  if (Attempted<void> sound = target.check(); !sound) return sound;
+  if (Status read = (*file)->Check(split.file); !read)
+    return tl::unexpected(ReadFailure(read.error(), split));
+  if (mapped) LeaveSplit(split, 1);
+  return mapped;
+}
+
+// Passes the batch to user code in one call, or in several calls if records between them are
+// skipped.
+Attempted<void> MapInput::MapBatch(const Target& target, const wire::Split& split,
+                                   mr_records& records) {
+  const size_t size = batch_.records->size();
+  for (begin_ = 0; begin_ < size;) {
+    const size_t end = skip_.Next(batch_, begin_);
+    records.count = static_cast<uint32_t>(end - begin_);
+    if (records.count > 0) {
+      auto done = batch_.why_bad.empty() ? MapRecords(target, records)
+                                         : LeaveOutBadRow(split, records.first_no);
+      if (!done) return done;
+    }
+    records.first_no += records.count;
+    begin_ = end;
+    if (begin_ < size) skip_.Skip(batch_, begin_++, records.first_no++);
+  }
+  return Succeeded();
+}
+
+// Calls map() with records.count records of the batch.
+Attempted<void> MapInput::MapRecords(const Target& target, mr_records& records) {
+  records.records = batch_.records->data() + begin_;
+  records.first_offset = batch_.OffsetOf(begin_);
+  const mr_bytes& first = records.records[0];
+  const mr_bytes& last = records.records[records.count - 1];
+  mapped_ = {first.data, static_cast<size_t>(last.data + last.size - first.data)};
+  records_ = &records;
+  const ArrowArray rows = SliceOfRows(batch_.rows, begin_, records.count);
+  const ArrowArray stored = SliceOfRows(batch_.stored, begin_, records.count);
+  if (records.schema != nullptr) records.batch = &rows;
+  if (records.schema != nullptr && target.outputs != nullptr) {
+    target.outputs->EnterRows({batch_.stored_columns != nullptr ? &stored : nullptr,
+                               {records.records, records.count},
+                               batch_.text_end});
+  }
+  // A crash from here on is attributed to these records.
+  mr_where& where = box_.where;
+  where.record_data = nullptr;
+  where.record_size = 0;
+  where.batch_data = first.data;
+  where.batch_offset = records.first_offset;
+  box_.row_base = batch_.first_row == 0 ? 0 : batch_.first_row + begin_ - records.first_no;
+  box_.Beat();
+  auto mapped = target.job.Map(records, target.sink);
+  records.batch = nullptr;
+  if (Attempted<void> sound = target.check(); !sound) return sound;
+  mapped_ = {};
+  if (!mapped) return tl::unexpected(JudgeRow(std::move(mapped).error(), records));
+  return mapped;
+}
+
+// The batch is a row that does not have the declared types. `number`: its number in the split.
+Attempted<void> MapInput::LeaveOutBadRow(const wire::Split& split, uint64_t number) {
+  const bool is_alone = context_.gate != nullptr && context_.gate->alone();
+  if (!is_alone && skip_.SkipMalformed(batch_, 0, number, batch_.why_bad)) return {};
+  wire::Failure failure;
+  failure.cause = wire::FailureCause::kBadRecord;
+  failure.input_path = split.file.path;
+  failure.record_offset = batch_.first_offset;
+  failure.record_no = number;
+  failure.at_record = true;
+  failure.row = batch_.first_row;
+  if (failure.row == 0)
+    failure.line_no = LineNumberAt(context_.env, split.file, batch_.first_offset);
+  SetExcerpt(batch_.TextOf(0), failure);
+  const std::string place = failure.row > 0       ? StrCat(" row ", FormatCount(failure.row))
+                            : failure.line_no > 0 ? StrCat(" line ", FormatCount(failure.line_no))
+                                                  : "";
+  failure.message = StrCat(split.file.path, place, ", ", batch_.why_bad);
+  return tl::unexpected(std::move(failure));
+}
+
+// mr_records::leave_out. A replay of a single record must show its failure.
+int MapInput::LeaveOut(void* host, uint32_t index, mr_bytes why) {
+  MapInput& self = *static_cast<MapInput*>(host);
+  const mr_records& records = *self.records_;
+  const RecordGate* gate = self.context_.gate;
+  if (index >= records.count || (gate != nullptr && gate->alone()) ||
+      self.MayContinueOnNextLine(records, index)) {
+    return 0;
+  }
+  const bool left_out = self.skip_.SkipMalformed(self.batch_, self.begin_ + index,
+                                                 records.first_no + index, {why.data, why.size});
+  return left_out ? 1 : 0;
+}
+
+// With --input-format lines, a job for CSV rows treats each line as a row.
+// If a quoted field does not end on its line, the next lines may belong to it. Skipping only
+// this line would turn them into rows.
+bool MapInput::MayContinueOnNextLine(const mr_records& records, uint64_t index) const {
+  const bool cuts_rows = config_.input_format == wire::InputFormat::kLines &&
+                         config_.column.empty() && def_.input_format != nullptr &&
+                         std::string_view(def_.input_format) == "csv";
+  if (!cuts_rows || index >= records.count) return false;
+  const mr_bytes& line = records.records[index];
+  CsvRowEnd row(records.separator != 0 ? records.separator : ',');
+  return !row.Find({line.data, line.size}, false).has_value() && row.in_quotes();
+}
+
+// Completes a failure of map().
+wire::Failure MapInput::JudgeRow(wire::Failure failure, const mr_records& records) const {
+  const uint64_t index = failure.record_no - records.first_no;
+  if (batch_.first_row > 0 && !failure.input_path.empty()) {
+    const bool is_known = failure.at_record && index < records.count;
+    failure.row = batch_.first_row + begin_ + (is_known ? index : 0);
+    if (is_known) SetExcerpt(batch_.TextOf(begin_ + index), failure);
+  }
+  if (failure.cause != wire::FailureCause::kBadRecord || !MayContinueOnNextLine(records, index))
+    return failure;
+  failure.cause = wire::FailureCause::kFatal;
+  failure.message +=
+      ". If the field continues on the next line, leave out --input-format lines, so that rows are "
+      "read whole";
+  return failure;
+}
+
+// An unusable input is the job's fault, unless the disk or the network failed at that moment.
+wire::Failure MapInput::ReadFailure(const Error& error, const wire::Split& split) const {
+  wire::Failure failure = FailureOf(error);
+  failure.input_path = split.file.path;
+  switch (error.code) {
+    case ErrorCode::kNotFound:
+    case ErrorCode::kPermission:
+      failure.message += "; every worker must be able to read the inputs";
+      [[fallthrough]];
+    case ErrorCode::kInvalidArgument:
+    case ErrorCode::kDataLoss:
+    case ErrorCode::kUnsupported:
+      failure.cause = wire::FailureCause::kBadInput;
+      break;
+    case ErrorCode::kNoSpace:
+      if (!wire::ReadsTables(config_)) break;
+      failure.cause = wire::FailureCause::kBadParameter;  // a page exceeds the reader's memory
+      if (task_bytes_ < config_.task_memory_bytes) {
+        failure.message += StrCat("; also raise --memory, which limits --task-memory to ",
+                                  FormatSize(task_bytes_), " on this worker");
+      }
+      break;
+    default:
+      break;
+  }
+  return failure;
+}
+
+// Counts what the reader has left out of a split, and warns of flaws of its file.
+void MapInput::ReportDropped(const wire::InputFile& file, const RecordReader::Dropped& dropped) {
+  const auto warn = [this](const char* counter, const std::string& message) {
+    Count(counter, 1);
+    if (context_.log) context_.log(MR_LOG_WARNING, message);
+  };
+  const TextFlaw flaw = dropped.flaw;
+  if (flaw != TextFlaw::kNone &&
+      (flaw != TextFlaw::kOnlyCr || config_.input_format != wire::InputFormat::kCsv)) {
+    warn(flaw == TextFlaw::kBinary   ? "mr.binary_inputs"
+         : flaw == TextFlaw::kOnlyCr ? "mr.cr_inputs"
+                                     : "mr.recordless_inputs",
+         DescribeTextFlaw(file.path, flaw));
+  }
+  if (dropped.header_records > 0) Count("mr.header_records", dropped.header_records);
+  if (dropped.unfinished_lines > 0) Count("mr.unfinished_lines", dropped.unfinished_lines);
+  if (dropped.empty_rows > 0) Count("mr.empty_rows", dropped.empty_rows);
+  if (dropped.null_values > 0) Count("mr.null_values", dropped.null_values);
+  if (dropped.is_not_utf8) {
+    warn("mr.non_utf8_inputs",
+         StrCat("input file ", file.path,
+                " is not UTF-8, so its text differs from the same text in other files. "
+                "Convert it, for instance: iconv -f WINDOWS-1252 -t UTF-8 OLD >NEW"));
+  }
+}
+
+}  // namespace mr::worker

@@ -1,0 +1,76 @@
+// Reads the splits of a map attempt and passes their records to user code.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "worker/input/record_reader.h"
+#include "worker/map/skip_records.h"
+#include "worker/userjob/attempt_context.h"
+#include "worker/userjob/user_job.h"
+
+namespace mr::worker {
+
+class OutputSinks;
+
+// One thread.
+class MapInput {
+ public:
+  // Where the records go.
+  struct Target {
+    UserJob& job;
+    mr_sink& sink;
+    // Called after each call into user code. Returns the sink's failure, which takes precedence,
+    // because it is why user code stopped.
+    std::function<Attempted<void>()> check;
+    OutputSinks* outputs = nullptr;  // of a map-only attempt
+  };
+
+  // The arguments must outlive the object.
+  MapInput(AttemptContext& context, const mr_job_def& def, const wire::MapWork& work);
+
+  // Calls map() for all splits, and then finish(). Adds the counters of the input.
+  Attempted<void> MapAll(const Target& target);
+
+  // The bytes of the records that user code has now.
+  std::string_view mapped() const { return mapped_; }
+  uint64_t mapped_records() const { return input_records_ - skip_.taken().size(); }
+  const SkipRecords& skip() const { return skip_; }
+  const wire::RowBounds& row_bounds() const { return row_bounds_; }
+
+ private:
+  Attempted<void> MapSplit(const Target& target, const wire::Split& split);
+  Attempted<void> MapFile(const Target& target, const wire::Split& split);
+  mr_records EnterSplit(const wire::Split& split);
+  void LeaveSplit(const wire::Split& split, uint64_t records);
+  Attempted<void> MapBatch(const Target& target, const wire::Split& split, mr_records& records);
+  Attempted<void> MapRecords(const Target& target, mr_records& records);
+  Attempted<void> LeaveOutBadRow(const wire::Split& split, uint64_t number);
+  static int LeaveOut(void* host, uint32_t index, mr_bytes why);
+  bool MayContinueOnNextLine(const mr_records& records, uint64_t index) const;
+  wire::Failure JudgeRow(wire::Failure failure, const mr_records& records) const;
+  wire::Failure ReadFailure(const Error& error, const wire::Split& split) const;
+  void ReportDropped(const wire::InputFile& file, const RecordReader::Dropped& dropped);
+  void Count(const char* name, uint64_t count) {
+    context_.counters[name] += static_cast<int64_t>(count);
+  }
+
+  AttemptContext& context_;
+  const wire::JobConfig& config_;
+  BlackBox& box_;
+  const mr_job_def& def_;
+  const wire::MapWork& work_;
+  const uint64_t task_bytes_;  // --task-memory, or less if the process has a lower limit
+  SkipRecords skip_;
+  uint64_t input_bytes_ = 0;  // of the splits before the current one
+  uint64_t input_records_ = 0;
+  wire::RowBounds row_bounds_;
+  RecordReader::Batch batch_;
+  // User code has the records of batch_ from this one on.
+  size_t begin_ = 0;
+  const mr_records* records_ = nullptr;
+  std::string_view mapped_;
+};
+
+}  // namespace mr::worker
