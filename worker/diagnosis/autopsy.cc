@@ -86,7 +86,7 @@ class Examination {
 
   void FindRecord() {
     if (!request_.input) return;
-    if (request_.wants_excerpt) {
+    if (request_.wants_excerpt && request_.row == 0) {
       findings_.excerpt = ExcerptAt(env_, *request_.input, request_.record_offset, kExcerptBytes);
       Tell();
     }
@@ -94,6 +94,13 @@ class Examination {
       findings_.line_no = LineNumberAt(env_, *request_.input, request_.record_offset);
       Tell();
     }
+  }
+
+  // This step is the last one, because it may have to decode a whole row group.
+  void FindRow() {
+    if (!request_.input || !request_.wants_excerpt || request_.row == 0) return;
+    findings_.excerpt = ParquetRowAt(env_, *request_.input, request_.row).substr(0, kExcerptBytes);
+    Tell();
   }
 
   // Even a short mangled name may expand without limit. Each name is demangled separately, so that
@@ -157,7 +164,7 @@ void Examine(Env& env, const wire::AutopsyRequest& request,
   Examination examination(env, request, tell);
   for (const auto step :
        {&Examination::FindSymbols, &Examination::FindRecord, &Examination::Demangle,
-        &Examination::FindLines, &Examination::NameInlined}) {
+        &Examination::FindLines, &Examination::NameInlined, &Examination::FindRow}) {
     try {
       (examination.*step)();
     } catch (const std::bad_alloc&) {

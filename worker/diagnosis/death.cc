@@ -204,6 +204,7 @@ wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillR
   failure.record_no = death.record_no;
   failure.record_bytes = death.record_bytes;
   failure.line_no = death.line_no;
+  failure.row = death.row;
   failure.excerpt = death.excerpt;
   failure.at_record = death.at_record;
   const bool in_group = death.phase == MR_PHASE_REDUCE || death.phase == MR_PHASE_COMBINE;

@@ -39,6 +39,7 @@ struct DeathReport {
   uint64_t record_no = 0;
   uint64_t record_bytes = 0;
   uint64_t line_no = 0;
+  uint64_t row = 0;  // in a Parquet file, from 1
   std::string excerpt;
   bool at_record = false;     // the position is that of a map's record, or of a reduce's group
   uint64_t group_values = 0;  // values of the group that user code had read

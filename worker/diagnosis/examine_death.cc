@@ -32,7 +32,8 @@ uint64_t OffsetOfRecord(const BlackBox& box) {
 std::optional<wire::InputFile> InputOf(const std::optional<wire::Assignment>& assignment,
                                        const DeathReport& death) {
   const auto* map = assignment ? std::get_if<wire::MapWork>(&assignment->work) : nullptr;
-  if (map == nullptr || death.record_offset > kLinesCountedMax) return std::nullopt;
+  if (map == nullptr || (death.row == 0 && death.record_offset > kLinesCountedMax))
+    return std::nullopt;
   for (const wire::Split& split : map->splits) {
     if (split.file.path == death.input_path) return split.file;
   }
@@ -47,6 +48,7 @@ void ReadPosition(const BlackBox& box, DeathReport& death) {
   if (in_map) {
     death.record_offset = OffsetOfRecord(box);
     death.record_bytes = box.where.record_size;
+    if (box.row_base != 0) death.row = box.row_base + death.record_no;
   } else {
     death.record_offset = in_file ? box.where.batch_offset : box.record_offset;
     death.record_bytes = box.record_size;
@@ -67,7 +69,8 @@ wire::AutopsyRequest RequestFor(const BlackBox& box, const DeathReport& death,
   request.input = InputOf(assignment, death);
   request.record_offset = death.record_offset;
   request.wants_excerpt = death.excerpt.empty();  // after SIGKILL, when no handler could save one
-  request.wants_line = assignment && IsText(assignment->config.input_format);
+  request.wants_line = assignment && IsText(assignment->config.input_format) && death.row == 0;
+  request.row = death.row;
   return request;
 }
 
@@ -106,6 +109,10 @@ DeathReport ExamineDeath(const BlackBox& box, int wait_status, std::string_view 
   death.fault_access = box.fault_access;
   death.used_up_stack_bytes = box.used_up_stack_bytes;
   if (death.phase != MR_PHASE_NONE) ReadPosition(box, death);
+  // The record of a row of Parquet is a byte without meaning.
+  const bool is_row =
+      death.row > 0 && assignment && assignment->config.input_format == wire::InputFormat::kRows;
+  if (is_row) death.excerpt.clear();
   wire::AutopsyRequest request = RequestFor(box, death, assignment);
   const std::optional<wire::AutopsyRequest> of_store = TakeStorePart(request, assignment, keys);
   wire::AutopsyFindings findings = AskForAutopsy(program, request);
@@ -118,6 +125,7 @@ DeathReport ExamineDeath(const BlackBox& box, int wait_status, std::string_view 
   death.busiest_function = BusiestFunction(findings.stack);
   death.lacks_lines = findings.lacks_lines;
   if (death.excerpt.empty()) death.excerpt = std::move(findings.excerpt);
+  if (is_row) death.record_bytes = death.excerpt.size();
   death.line_no = findings.line_no;
   return death;
 }
