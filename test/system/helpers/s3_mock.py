@@ -3,8 +3,8 @@
 usage: s3_mock.py DIRECTORY [BEHAVIOUR...]
 
 The files below DIRECTORY/bucket are the first objects of every bucket. In DIRECTORY, the mock
-writes `port`, a line for each request to `requests`, and the keys of its objects and open uploads
-to `state`. It does not check signatures.
+writes `port`, a line for each request to `requests`, the size and place of each range that it sends
+to `ranges`, and the keys of its objects and open uploads to `state`. It does not check signatures.
 """
 
 import base64
@@ -82,6 +82,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 status, body, headers = refusal.answer
             with (HOME / "requests").open("a") as log:
                 print(status, self.command, self.path, self.signer, region, file=log)
+            if self.command == "GET" and "Range" in self.headers:
+                with (HOME / "ranges").open("a") as log:
+                    print(len(body), self.headers["Range"], self.path, file=log)
             lines = sorted(objects) + [f"upload {upload[0]}" for upload in uploads.values()]
             (HOME / "state").write_text("".join(f"{line}\n" for line in lines))
         body = body.encode() if isinstance(body, str) else body
