@@ -76,8 +76,10 @@ struct AutopsyRequest {
   StoreSettings stores = {};
   std::string user = {};  // of the job
   S3KeyRing s3_keys = {};
+  uint64_t row =
+      0;  // of the record in a Parquet file, from 1; the excerpt is then that row as JSON
   MR_FIELDS(AutopsyRequest, plugin_name, frames, input, record_offset, wants_excerpt, wants_line,
-            stores, user, s3_keys)
+            stores, user, s3_keys, row)
 };
 
 // SourceUpdate may arrive at any time, even for an attempt that has ended.

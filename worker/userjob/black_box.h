@@ -41,6 +41,8 @@ struct BlackBox {
   std::atomic<uint32_t> idle_slot{0};
 
   char input_path[4096] = {};  // of the current batch, NUL-terminated
+  // In a Parquet file, the current record is row row_base + where.record_no, from 1. Otherwise 0.
+  uint64_t row_base = 0;
   char status[256] = {};
 
   // The first bytes of the current record or group key. The host writes them for each group. For
