@@ -99,6 +99,7 @@ class ParquetRows final : public TableReader {
     MR_RETURN_IF_ERROR(reader_->Select(stores_all ? nullptr : &columns()));
     MR_ASSIGN_OR_RETURN(converter_,
                         table::BatchConverter::Create(columns(), reader_->selected(), path_));
+    if (!groups_.empty()) reader_->WillReadUpTo(groups_.back() + 1);
     source_file_.schema = &reader_->selected_schema();
     return {};
   }

@@ -14,8 +14,6 @@
 namespace mr::worker {
 namespace {
 
-bool IsNamedParquet(std::string_view path) { return Lowercase(path).ends_with(".parquet"); }
-
 bool IsNamedJson(std::string_view path) {
   const std::string name = Lowercase(path);
   return name.ends_with(".jsonl") || name.ends_with(".json") || name.ends_with(".ndjson");
@@ -77,7 +75,7 @@ Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Spl
     MR_ASSIGN_OR_RETURN(auto reader, OpenParquetRows(env, split, config, memory));
     if (reader != nullptr) return reader;
   }
-  if (IsNamedParquet(path)) return MisnamedParquetError(env, path);
+  if (HasParquetSuffix(path)) return MisnamedParquetError(env, path);
   return OpenTextRows(env, split, config, table::FileFormat::kJsonLines);
 }
 
@@ -121,7 +119,7 @@ bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
     const std::string& path = split.file.path;
     if (!MayBeUncompressed(split.file) || wire::IsCsvTable(config, path) || IsNamedJson(path))
       return false;
-    return IsNamedParquet(path) || ReadStoredHead(env, path).value_or("").starts_with("PAR1");
+    return HasParquetSuffix(path) || BeginsAsParquet(ReadStoredHead(env, path).value_or(""));
   });
 }
 

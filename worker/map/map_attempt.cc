@@ -174,6 +174,7 @@ Attempted<wire::MapResult> MapAttempt::RunMapOnly() {
   auto writer = OutputWriter::Create(context_.outputs(), config_, context_.assignment.attempt);
   if (!writer) return tl::unexpected(FailureOfOutput(writer.error()));
   OutputSinks sinks(**writer, context_, def_);
+  if (auto usable = sinks.Check(); !usable) return tl::unexpected(std::move(usable).error());
   auto job = UserJob::Create(def_, context_);
   if (!job) return tl::unexpected(std::move(job).error());
   auto mapped = input_.MapAll({**job, sinks.main(), [&sinks] { return sinks.Check(); }, &sinks});
