@@ -1,5 +1,5 @@
 // mrtask: hosts a plugin. As a child of mrworker, it runs attempts (--link-fd). As a tool, it
-// describes or samples a plugin without risk to the program that calls it.
+// describes or samples a plugin without risk to the program that calls it, and reads tables.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -17,6 +17,7 @@
 #include "common/base/open_files.h"
 #include "common/base/output.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/daemon/daemon_options.h"
 #include "common/io/env.h"
 #include "common/io/private_files.h"
@@ -38,6 +39,8 @@
 #include "worker/task/tools/law_check.h"
 #include "worker/task/tools/replay.h"
 #include "worker/task/tools/sample.h"
+#include "worker/task/tools/table_inspect.h"
+#include "worker/task/tools/table_print.h"
 #include "worker/userjob/crash_handler.h"
 #include "worker/userjob/fork_guard.h"
 
@@ -57,6 +60,9 @@ struct Options {
   std::string report;
   std::string capsule;
   std::string earlier;
+  std::string action;
+  std::string columns;
+  uint64_t limit = UINT64_MAX;
   bool here = false;
   bool json = false;
   bool sanitized = false;
@@ -215,16 +221,21 @@ std::string TextOf(const wire::Failure& failure) {
   return failure.type.empty() ? failure.message : StrCat(failure.type, ": ", failure.message);
 }
 
+Result<wire::Assignment> ReadSpec(const std::string& path) {
+  MR_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(PosixEnv(), path));
+  auto message = wire::Decode<wire::ToTaskMessage>(bytes);
+  auto* run = message ? std::get_if<wire::RunAttempt>(&message->body) : nullptr;
+  if (run != nullptr) return std::move(run->assignment);
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat(path, " does not hold an encoded RunAttempt message"));
+}
+
 int RunSample(const Options& options) {
-  auto bytes = ReadWholeFile(PosixEnv(), options.spec, wire::kMaxMessageBytes);
-  if (!bytes) return Refuse(bytes.error().text);
-  auto message = wire::Decode<wire::ToTaskMessage>(*bytes);
-  const auto* run = message ? std::get_if<wire::RunAttempt>(&message->body) : nullptr;
-  if (run == nullptr)
-    return Refuse(StrCat(options.spec, " does not hold an encoded RunAttempt message"));
+  const Result<wire::Assignment> assignment = ReadSpec(options.spec);
+  if (!assignment) return Refuse(assignment.error().text);
   const auto sampled = [&] {
     const StdoutAside aside;
-    return Sample(options, run->assignment);
+    return Sample(options, *assignment);
   }();
   if (!sampled) return Refuse(TextOf(sampled.error()));
   if (sampled->keys.empty() && sampled->failure) {
@@ -235,6 +246,45 @@ int RunSample(const Options& options) {
   for (const std::string& key : sampled->keys) out += ToHex(key) + "\n";
   Print(out);
   return 0;
+}
+
+Result<Json> ReadTables(const Options& options) {
+  constexpr int64_t kStorePatienceMs = 20'000;  // a user waits
+  MR_ASSIGN_OR_RETURN(const wire::Assignment assignment, ReadSpec(options.spec));
+  MR_ASSIGN_OR_RETURN(const std::string columns, ReadWholeFile(PosixEnv(), options.columns));
+  const wire::JobConfig& config = assignment.config;
+  const auto env =
+      MakeStoreEnv(PosixEnv(), {config.stores, config.user.empty() ? UserName() : config.user,
+                                kFindS3Keys, kStorePatienceMs});
+  TableFiles tables{*env, config, {}};
+  if (config.column.empty()) tables.config.input_format = wire::InputFormat::kRows;
+  if (const auto* work = std::get_if<wire::MapWork>(&assignment.work)) {
+    for (const wire::Split& split : work->splits) tables.files.push_back(split.file);
+  }
+  if (options.action == "check") return CheckTableFiles(tables, columns);
+  if (options.action == "describe") return DescribeTableFiles(tables, config.name);
+  if (options.action == "compare") return CompareTableFiles(tables);
+  if (options.action != "cat") {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("'", options.action, "' is not one of check, describe, cat, compare"));
+  }
+  std::vector<std::string> names;
+  for (const std::string_view name : Split(columns, ',')) {
+    if (!name.empty()) names.emplace_back(name);
+  }
+  MR_RETURN_IF_ERROR(PrintTableFiles(tables, names, options.limit, PrintBytes));
+  return Json::object();
+}
+
+// The report has errors too, because their codes decide the exit code of mrsubmit.
+int RunTable(const Options& options) {
+  const Result<Json> result = ReadTables(options);
+  const Json report = result ? *result
+                             : Json{{"error", result.error().text},
+                                    {"code", static_cast<int>(result.error().code)}};
+  const Status written = ReplaceFile(PosixEnv(), options.report, DumpJson(report));
+  if (!written) return Refuse(written.error().text);
+  return result ? 0 : Refuse(result.error().text);
 }
 
 int RunReplay(const Options& options, char* const* arguments) {
@@ -339,6 +389,19 @@ std::vector<Tool> Tools(Options& o) {
            "fetch the map outputs that a reduce reads; exit 5 if some are gone",
            {capsule},
            {"capsule"}},
+          {.name = "table",
+           .summary = "check, describe, cat or compare the tables of a map (used by mrsubmit)",
+           .options = {spec,
+                       {{"columns", 0, kValue, "FILE",
+                         "file with the declared columns (check), or the names to print (cat)"},
+                        &o.columns},
+                       {{"limit", 0, kValue, "N", "with cat: print at most N rows", "", "",
+                         Range{Unit::kCount}},
+                        &o.limit},
+                       {{"report", 0, kValue, "FILE", "file for the result, as JSON"}, &o.report}},
+           .required = {"spec", "columns", "report"},
+           .argument = &o.action,
+           .argument_name = "ACTION"},
           {.name = "autopsy",
            .summary = "examine a dead task (started by mrworker)",
            .options = {ParentRow(o)},
@@ -372,6 +435,7 @@ int Main(int argc, char** argv) {
   if (command == "replay") return RunReplay(options, argv);
   if (command == "collect") return RunCollect(options);
   if (command == "describe") return Describe(options);
+  if (command == "table") return RunTable(options);
   if (command == "sample") return RunSample(options);
   if (options.link_fd >= 0 && options.black_box_fd >= 0) return Serve(options, argv);
   PrintError(

@@ -1,15 +1,18 @@
 #include "worker/task/tools/law_check.h"
 
 #include <algorithm>
+#include <cstring>
 #include <limits>
 #include <map>
 #include <memory>
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/json/json.h"
 #include "common/options/input_format.h"
 #include "common/wire/codec.h"
 #include "worker/diagnosis/death.h"
+#include "worker/input/record_reader.h"
 #include "worker/task/tools/forked_process.h"
 #include "worker/task/tools/law_run.h"
 #include "worker/task/tools/law_sample.h"
@@ -35,6 +38,7 @@ class LawCheck {
 
   Result<wire::LawReport> Check(const InputSample& sample) {
     wire::LawReport report;
+    sample_ = &sample;
     Measure(sample, report);
     if (report.records == 0)
       return Fail(ErrorCode::kInvalidArgument,
@@ -50,6 +54,7 @@ class LawCheck {
   // Runs the job once. Returns its output, or a failure in `report`.
   Result<std::string> Output(const InputSample& everything, wire::LawReport& report) {
     const std::vector<test::Input>& inputs = everything.inputs;
+    sample_ = &everything;
     MR_ASSIGN_OR_RETURN(const ForkedProcess::End end,
                         process_.Run([&](BlackBox& box) { return RunOnce(job_, inputs, box); },
                                      std::chrono::milliseconds(order_.timeout_ms), kMemoryBytes));
@@ -118,8 +123,10 @@ class LawCheck {
     wire::Assignment assignment;  // names the files for which lines are counted
     assignment.config = order_.config;
     wire::MapWork work;
-    for (const wire::InputFile& input : order_.inputs)
-      work.splits.push_back({input, 0, input.size_bytes});
+    for (const wire::InputFile& input : order_.inputs) {
+      if (!sample_->converted.contains(input.path))
+        work.splits.push_back({input, 0, input.size_bytes});
+    }
     assignment.work = std::move(work);
     return process_.Explain(end, place_.program, assignment, kMemoryBytes);
   }
@@ -217,10 +224,11 @@ class LawCheck {
   const wire::LawOrder& order_;
   const LawPlace& place_;
   ForkedProcess& process_;
+  const InputSample* sample_ = nullptr;  // the one that is being run
 };
 
 // Reads all of the input, for the comparison with an expected output.
-Result<InputSample> ReadEverything(Env& env, const wire::LawOrder& order) {
+Result<InputSample> ReadEverything(Env& env, const mr_job_def& job, const wire::LawOrder& order) {
   uint64_t bytes = 0;
   for (const wire::InputFile& input : order.inputs) bytes += input.size_bytes;
   if (bytes > kWholeBytesMax) {
@@ -230,7 +238,52 @@ Result<InputSample> ReadEverything(Env& env, const wire::LawOrder& order) {
                        ". Compare the output of 'mrsubmit run --local' instead"));
   }
   constexpr uint64_t kAll = std::numeric_limits<uint64_t>::max();
-  return SampleInputs(env, order.config, order.inputs, {kAll, kAll});
+  return SampleInputs(env, order.config, order.inputs, {kAll, kAll}, &job);
+}
+
+// A failure in a converted input gets the place that its row has in the file.
+void PlaceInFile(Env& env, const wire::LawOrder& order, const InputSample& sample,
+                 wire::Failure& failure) {
+  constexpr size_t kExcerptBytes = 256;
+  const auto converted = sample.converted.find(failure.input_path);
+  if (!failure.at_record || converted == sample.converted.end()) return;
+  const std::vector<RowPlace>& places = converted->second;
+  const auto next =
+      std::ranges::upper_bound(places, failure.record_offset, {}, &RowPlace::text_offset);
+  if (next == places.begin()) return;
+  const RowPlace& place = *std::prev(next);
+  if (failure.excerpt.empty()) {
+    const auto input = std::ranges::find(sample.inputs, failure.input_path, &test::Input::name);
+    failure.excerpt = input->text.substr(place.text_offset,
+                                         std::min<uint64_t>(failure.record_bytes, kExcerptBytes));
+  }
+  const auto file = std::ranges::find(order.inputs, failure.input_path, &wire::InputFile::path);
+  failure.record_offset = place.file_offset;
+  failure.row = place.row;
+  failure.line_no = place.row > 0 ? 0 : LineNumberAt(env, *file, place.file_offset);
+}
+
+// A table that has the sampled values of JobConfig::column.
+std::string ValuesAsJsonLines(const wire::JobConfig& config, std::string_view values) {
+  const std::string_view end = EndOfValue(config);
+  std::string lines;
+  while (!values.empty()) {
+    const std::string_view value = values.substr(0, values.find(end));
+    lines += DumpJson(Json{{config.column, value}}) + "\n";
+    values.remove_prefix(std::min(value.size() + end.size(), values.size()));
+  }
+  return lines;
+}
+
+// Says in the terms of the user's files what the test host has found in `sample`.
+wire::LawReport ForUsersFiles(Env& env, const wire::LawOrder& order, const InputSample& sample,
+                              wire::LawReport report) {
+  if (report.finding && report.finding->failure)
+    PlaceInFile(env, order, sample, *report.finding->failure);
+  if (order.config.column.empty()) return report;
+  for (wire::FailingInput& input : report.failing_inputs)
+    input.text = ValuesAsJsonLines(order.config, input.text);
+  return report;
 }
 
 }  // namespace
@@ -238,16 +291,21 @@ Result<InputSample> ReadEverything(Env& env, const wire::LawOrder& order) {
 Result<wire::LawReport> CheckLaws(Env& env, const mr_job_def& job, const wire::LawOrder& order,
                                   const LawPlace& place) {
   MR_ASSIGN_OR_RETURN(const std::unique_ptr<ForkedProcess> process, ForkedProcess::Make());
-  LawCheck check(job, order, place, *process);
+  mr_job_def def{};
+  std::memcpy(&def, &job, std::min<size_t>(job.size, sizeof def));
+  if (!order.config.column.empty() && order.config.input_format == wire::InputFormat::kLines)
+    def.input_format = kValueFormat;
+  LawCheck check(def, order, place, *process);
   MR_ASSIGN_OR_RETURN(
       const InputSample sample,
-      SampleInputs(env, order.config, order.inputs, {order.sample_bytes, kSampleBytesMax}));
+      SampleInputs(env, order.config, order.inputs, {order.sample_bytes, kSampleBytesMax}, &def));
   MR_ASSIGN_OR_RETURN(wire::LawReport report, check.Check(sample));
-  if (report.finding || order.output_path.empty()) return report;
-  MR_ASSIGN_OR_RETURN(const InputSample everything, ReadEverything(env, order));
+  if (report.finding || order.output_path.empty())
+    return ForUsersFiles(env, order, sample, std::move(report));
+  MR_ASSIGN_OR_RETURN(const InputSample everything, ReadEverything(env, def, order));
   MR_ASSIGN_OR_RETURN(const std::string output, check.Output(everything, report));
   if (!report.finding) MR_RETURN_IF_ERROR(ReplaceFile(env, order.output_path, output));
-  return report;
+  return ForUsersFiles(env, order, everything, std::move(report));
 }
 
 }  // namespace mr::worker

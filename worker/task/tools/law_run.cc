@@ -2,11 +2,17 @@
 
 #include <algorithm>
 #include <cstring>
+#include <memory>
+#include <stdexcept>
 #include <utility>
 
 #include "common/options/input_format.h"
 #include "common/wire/codec.h"
 #include "worker/diagnosis/examine_death.h"
+#include "worker/input/input_buffer.h"
+#include "worker/table/batch_check.h"
+#include "worker/table/json_rows.h"
+#include "worker/table/text/text_columns.h"
 #include "worker/userjob/attempt_context.h"
 #include "worker/userjob/fork_guard.h"
 #include "worker/userjob/throw_site.h"
@@ -19,6 +25,48 @@ constexpr size_t kLawExcerptBytes = 256;
 // Of the last exception of user code: see CurrentThrowSite().
 using ThrownAt = std::vector<const void*>;
 
+// The test host reports an exception as a failure of the job.
+template <class T>
+T ValueOrThrow(Result<T> result) {
+  if (!result) throw std::runtime_error(result.error().text);
+  return std::move(*result);
+}
+
+// Each batch has its own memory, so that AddressSanitizer finds a view that is kept too long.
+std::shared_ptr<const ArrowArray> ParseTestRows(const ArrowSchema& schema,
+                                                const test::RowsAsText& text) {
+  struct Parsed {
+    std::string bytes;
+    std::unique_ptr<table::TextColumns> parser;
+  };
+  const auto parsed = std::make_shared<Parsed>();
+  const table::Column declared = ValueOrThrow(table::ImportSchema(schema));
+  parsed->parser =
+      text.is_csv ? ValueOrThrow(table::TextColumns::ForCsv(
+                        declared, {text.head, text.separator, text.exact_width}, text.input.name))
+                  : table::TextColumns::ForJson(declared);
+  const char* const first = text.rows.front().data;
+  parsed->bytes.assign(first, text.rows.back().data + text.rows.back().size);
+  parsed->bytes.append(kSlackBytes, '\n');
+  std::vector<mr_bytes> rows = text.rows;
+  for (mr_bytes& row : rows) row.data = parsed->bytes.data() + (row.data - first);
+  std::vector<table::BadRow> bad;
+  const ArrowArray& batch = parsed->parser->Parse(rows, bad);
+  if (!bad.empty()) throw test::BadRow{bad.front().index, bad.front().why};
+  return {parsed, &batch};
+}
+
+// Runs are compared by their rows. As Parquet, the same rows can have different bytes.
+void WriteTestRows(const ArrowSchema& schema, const ArrowArray& batch, std::string& lines) {
+  const table::Column columns = ValueOrThrow(table::ImportSchema(schema));
+  if (const Status valid = table::CheckDeclarable(columns); !valid)
+    throw std::runtime_error(valid.error().text);
+  const auto checker = table::BatchChecker::Create(columns);
+  uint64_t replaced = 0;
+  const ArrowArray& rows = *ValueOrThrow(checker->Check(batch, replaced));
+  table::AppendJsonRows(columns, rows, 0, rows.length, lines);
+}
+
 test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
   test::Options options;
   options.params = job.config.params;
@@ -26,6 +74,7 @@ test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
   options.job_dir = job.config.job_dir;
   options.scratch_dir = job.scratch_dir;
   options.worker_name = "test";
+  options.row_text = {ParseTestRows, WriteTestRows};
   options.observer.where = &box.where;
   options.observer.on_input = [&box](const test::Input& input) {
     RefuseForkedOff(box);

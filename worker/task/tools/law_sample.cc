@@ -2,8 +2,13 @@
 
 #include <algorithm>
 
+#include "common/base/strings.h"
 #include "common/options/input_format.h"
+#include "common/wire/tables.h"
 #include "worker/input/row_reader.h"
+#include "worker/input/table_reader.h"
+#include "worker/table/arrays.h"
+#include "worker/table/json_rows.h"
 
 namespace mr::worker {
 namespace {
@@ -54,7 +59,9 @@ class SampledText {
 Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
                                   const wire::InputFile& file, uint64_t bytes_max) {
   wire::JobConfig reading = config;
-  reading.input_format = FormatRow(config.input_format).sampled_as;
+  reading.input_format = wire::IsCsvTable(config, file.path)
+                             ? wire::InputFormat::kCsv
+                             : FormatRow(config.input_format).sampled_as;
   if (reading.input_format == wire::InputFormat::kCsv) {
     MR_ASSIGN_OR_RETURN(const char separator, FindCsvSeparator(env, file, config));
     reading.csv_separator = std::string(1, separator);
@@ -77,21 +84,97 @@ Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
   }
 }
 
+// Appends row `index` of the batch as the test host reads it. Returns false if there is no such
+// form, because the row is bad.
+bool AppendConvertedRow(const TableReader& reader, const RecordReader::Batch& batch, size_t index,
+                        const wire::JobConfig& config, bool keeps_rows, std::string& text) {
+  const bool is_bad = !batch.why_bad.empty();
+  const auto row = static_cast<int64_t>(index);
+  if (!config.column.empty()) {
+    if (is_bad) return false;
+    const ArrowArray& values = *batch.rows.children[0];
+    const int64_t position = batch.rows.offset + row + values.offset;
+    if (!table::IsNullAt(values, position))
+      text.append(table::BytesAt(values, position)).append(EndOfValue(config));
+    return true;
+  }
+  // With the values that the file has, a bad row is bad in the test host too.
+  if ((is_bad || keeps_rows) && batch.stored_columns != nullptr &&
+      table::CheckWritableAsJson(*batch.stored_columns)) {
+    table::AppendJsonRows(*batch.stored_columns, batch.stored, row, row + 1, text);
+    return true;
+  }
+  if (!is_bad) table::AppendJsonRows(reader.columns(), batch.rows, row, row + 1, text);
+  return !is_bad;
+}
+
+Result<std::string> ConvertBeginning(Env& env, TableReader& reader, const wire::JobConfig& config,
+                                     const mr_job_def* job, const wire::InputFile& file,
+                                     uint64_t bytes_max, std::vector<RowPlace>& places) {
+  table::Column declared =
+      table::Column::Of("", "+s", false, {table::Column::Of(config.column, "u", true)});
+  TableReader::Selection selection{.declared = &declared, .needs_all = true};
+  if (config.column.empty()) {
+    selection = {.stores_all = job != nullptr && (job->flags & MR_JOB_KEEPS_ROWS) != 0};
+    if (job != nullptr && job->input_schema != nullptr) {
+      MR_ASSIGN_OR_RETURN(declared, table::ImportSchema(*job->input_schema));
+      selection.declared = &declared;
+    }
+  }
+  MR_RETURN_IF_ERROR(reader.Select(selection));
+  std::string text;
+  for (RecordReader::Batch batch;;) {
+    MR_ASSIGN_OR_RETURN(const bool more, reader.Next(batch));
+    if (!more) return text;
+    for (size_t i = 0; i < batch.records->size(); ++i) {
+      const RowPlace place{text.size(), batch.OffsetOf(i),
+                           batch.first_row > 0 ? batch.first_row + i : 0};
+      if (!AppendConvertedRow(reader, batch, i, config, selection.stores_all, text)) {
+        const uint64_t number =
+            place.row > 0 ? place.row : LineNumberAt(env, file, place.file_offset);
+        return Fail(ErrorCode::kInvalidArgument,
+                    StrCat(file.path, place.row > 0 ? " row " : " line ", FormatCount(number), ", ",
+                           batch.why_bad));
+      }
+      if (!places.empty() && text.size() > bytes_max) return text.substr(0, place.text_offset);
+      if (text.size() > place.text_offset) places.push_back(place);
+    }
+  }
+}
+
 }  // namespace
 
 Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
                                  const std::vector<wire::InputFile>& files,
-                                 const InputSampleLimits& limits) {
+                                 const InputSampleLimits& limits, const mr_job_def* job) {
   InputSample sample;
   MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config));
-  const uint32_t header = config.input_format == wire::InputFormat::kCsv ? config.skip_header : 0;
   const uint64_t share = limits.total_bytes / std::max<uint64_t>(files.size(), 1);
+  const uint64_t bytes_max = std::min(limits.file_bytes, share);
+  // The smallest failing input is one file, with rows from any of these.
+  const bool are_all_csv = std::ranges::all_of(
+      files, [&](const wire::InputFile& file) { return wire::IsCsvTable(config, file.path); });
   for (const wire::InputFile& file : files) {
     if (sample.bytes >= limits.total_bytes) break;
-    MR_ASSIGN_OR_RETURN(std::string text,
-                        ReadBeginning(env, config, file, std::min(limits.file_bytes, share)));
-    sample.bytes += text.size();
-    sample.inputs.push_back({file.path, std::move(text), file.tag, separator, header});
+    std::unique_ptr<TableReader> reader;
+    if (wire::ReadsTables(config)) {
+      MR_ASSIGN_OR_RETURN(reader, TableReader::Open(env, {file, 0, file.size_bytes}, config));
+    }
+    mr::test::Input input{file.path, "", file.tag, separator};
+    if (reader && (!config.column.empty() ||
+                   (!are_all_csv && reader->format() != table::FileFormat::kJsonLines))) {
+      std::vector<RowPlace>& places = sample.converted[file.path];
+      places.clear();
+      MR_ASSIGN_OR_RETURN(input.text,
+                          ConvertBeginning(env, *reader, config, job, file, bytes_max, places));
+    } else {
+      MR_ASSIGN_OR_RETURN(input.text, ReadBeginning(env, config, file, bytes_max));
+      input.is_csv = are_all_csv;
+      if (are_all_csv || config.input_format == wire::InputFormat::kCsv)
+        input.skip_header = config.skip_header;
+    }
+    sample.bytes += input.text.size();
+    sample.inputs.push_back(std::move(input));
   }
   return sample;
 }

@@ -2,7 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <mr/test/records.hpp>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/io/env.h"
@@ -10,10 +13,27 @@
 
 namespace mr::worker {
 
+// Where a row of a converted input is.
+struct RowPlace {
+  uint64_t text_offset = 0;  // in test::Input::text
+  uint64_t file_offset = 0;
+  uint64_t row = 0;  // in a Parquet file, from 1; otherwise 0
+};
+
 struct InputSample {
   std::vector<mr::test::Input> inputs;
   uint64_t bytes = 0;
+  // By path, for the inputs whose text is not that of their file.
+  std::map<std::string, std::vector<RowPlace>> converted;
 };
+
+// With JobConfig::column, a line-reading job gets a value as one record, with its line breaks. So
+// the test host must end its records at this delimiter, which no UTF-8 text contains.
+inline constexpr char kValueFormat[] = "delimited:\\xff\\xff";
+// What follows each value of JobConfig::column in the sample.
+inline std::string_view EndOfValue(const wire::JobConfig& config) {
+  return config.input_format == wire::InputFormat::kBlocks ? "\n" : "\xff\xff";
+}
 
 struct InputSampleLimits {
   uint64_t file_bytes = 0;   // of each file
@@ -22,9 +42,13 @@ struct InputSampleLimits {
 
 // Takes whole records (from blocks: whole lines) until the total is reached, but at least one from
 // each file. Each text is the decompressed beginning of its file, so offsets are the same in both.
-// Only the last line may have another end: always "\n". Errors: those of RecordReader.
+// Only the last line may have another end: always "\n".
+//
+// The test host knows only text, so some tables are converted: to the values of JobConfig::column,
+// or else Parquet to JSON lines, and CSV as well unless all inputs are CSV. Errors: those of
+// RecordReader and TableReader.
 Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
                                  const std::vector<wire::InputFile>& files,
-                                 const InputSampleLimits& limits);
+                                 const InputSampleLimits& limits, const mr_job_def* job = nullptr);
 
 }  // namespace mr::worker

@@ -19,6 +19,9 @@ struct SampleLimits {
   // Each time the sample grows beyond this, every other key is dropped.
   size_t keys_max = kMaxSampledKeys;
   size_t key_bytes_max = kMaxSampledKeyBytes;  // of all kept keys together
+  // How much of a Parquet file is read, at most, to choose the records of one split.
+  uint64_t parquet_rows_per_split = 256u << 10;
+  uint64_t parquet_bytes_per_split = 2u << 20;
 };
 
 struct SampledKeys {
@@ -26,7 +29,8 @@ struct SampledKeys {
   std::optional<wire::Failure> failure;  // the first one of user code
 };
 
-// Runs map() over the first records of each split of `assignment` (a MapWork). Leaves out records
+// Runs map() over the first records of each split of `assignment` (a MapWork), or over as many rows
+// from all over a Parquet file. Leaves out bad rows, and records
 // at which user code fails: the job itself skips or reports them. Deterministic. Fails if the input
 // cannot be read.
 Attempted<SampledKeys> SampleKeys(Env& env, const mr_job_def& job,

@@ -1,0 +1,337 @@
+#include "worker/task/tools/table_inspect.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "common/base/parallel.h"
+#include "common/base/strings.h"
+#include "common/wire/tables.h"
+#include "worker/input/input_buffer.h"
+#include "worker/input/row_reader.h"
+#include "worker/plugin/describe.h"
+#include "worker/table/convert.h"
+#include "worker/table/struct_text.h"
+#include "worker/table/text/text_columns.h"
+
+namespace mr::worker {
+namespace {
+
+using table::Column;
+using table::FileFormat;
+
+constexpr size_t kInspectingThreads = 16;  // in a store, they mostly wait
+constexpr uint64_t kShortSampleBytes = 64u << 10;
+constexpr uint64_t kLongSampleBytes = 4u << 20;
+// The first files get a long sample before an optional column counts as missing.
+constexpr size_t kLongSampleFiles = 4;
+constexpr size_t kDescribedTextFiles = 300;
+
+// Calls `inspect` for each file, several at a time. Returns the error of the first file with one.
+template <class T, class Inspect>
+Result<std::vector<T>> InspectEach(size_t count, const Inspect& inspect) {
+  std::vector<Result<T>> results(count);
+  // Files are started in order, so all those before a failed one have their results.
+  [[maybe_unused]] const Status ran =
+      RunInParallel(count, kInspectingThreads, [&](size_t index, size_t) -> Status {
+        results[index] = inspect(index);
+        return results[index] ? Status() : Fail(results[index].error());
+      });
+  std::vector<T> all;
+  for (Result<T>& result : results) {
+    if (!result) return Fail(result.error());
+    all.push_back(std::move(*result));
+  }
+  return all;
+}
+
+// The first rows of a text file.
+struct TextSample {
+  // Adds the bytes that the scanners read past the end.
+  std::vector<mr_bytes> Rows() {
+    text.append(kSlackBytes, '\n');
+    std::vector<mr_bytes> rows;
+    rows.reserve(sizes.size());
+    for (const char* next = text.data(); const size_t size : sizes)
+      rows.push_back({std::exchange(next, next + size + 1), size});
+    return rows;
+  }
+
+  std::string text;  // each row with a line end
+  std::vector<size_t> sizes;
+  uint64_t bad_rows = 0;
+  bool is_all = false;
+  std::string first_problem;
+};
+
+// `reader` was opened for `bytes_max` bytes of `file`.
+Result<TextSample> SampleText(TableReader& reader, const wire::InputFile& file,
+                              uint64_t bytes_max) {
+  const Column none = Column::Of("", "+s", false);
+  MR_RETURN_IF_ERROR(reader.Select({.declared = &none}));
+  TextSample sample;
+  RecordReader::Batch batch;
+  while (sample.text.size() < bytes_max) {
+    MR_ASSIGN_OR_RETURN(const bool more, reader.Next(batch));
+    if (!more) {
+      sample.is_all = file.size_bytes <= bytes_max;
+      break;
+    }
+    if (!batch.why_bad.empty() && sample.bad_rows++ == 0) sample.first_problem = batch.why_bad;
+    for (const mr_bytes& row : *batch.records) {
+      sample.text.append(row.data, row.size) += '\n';
+      sample.sizes.push_back(row.size);
+    }
+  }
+  return sample;
+}
+
+tl::unexpected<Error> RefuseAsNoTable(const std::string& path, const TextSample& sample) {
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat(path, " is neither Parquet nor JSON lines (", sample.first_problem,
+                     "). If it is CSV with a header row, add --input-format csv"));
+}
+
+// ---- check
+
+std::vector<Column> ColumnsOfJson(const Json& list) {
+  std::vector<Column> columns;
+  for (const Json& column : list) {
+    columns.push_back(Column::Of(column.value("name", ""), column.value("format", ""),
+                                 column.value("nullable", false),
+                                 ColumnsOfJson(column.value("children", Json::array()))));
+  }
+  return columns;
+}
+
+struct CheckedTable {
+  bool is_parquet = false;
+  // The optional columns that it lacks. None: it has no rows that could tell.
+  std::optional<std::vector<std::string>> missing = {};
+};
+
+// `reader` was opened for a short sample.
+Result<CheckedTable> CheckTextFile(const TableFiles& tables, size_t index, TableReader& reader,
+                                   const Column& declared) {
+  const wire::InputFile& file = tables.files[index];
+  const bool is_csv = reader.format() == FileFormat::kCsv;
+  table::CsvLayout layout{reader.source_file()->head};
+  if (is_csv) {
+    while (layout.head.ends_with('\n') || layout.head.ends_with('\r')) layout.head.remove_suffix(1);
+    if (layout.head.empty()) return CheckedTable();
+    layout.separator = '\t';
+    if (!tables.config.csv_separator.empty() || wire::CsvSuffixOf(file.path) != ".tsv") {
+      MR_ASSIGN_OR_RETURN(layout.separator, FindCsvSeparator(tables.env, file, tables.config));
+    }
+  }
+  const auto match = [&](TextSample& sample) {
+    return table::MatchTextColumns(declared, sample.Rows(), is_csv ? &layout : nullptr, file.path);
+  };
+  MR_ASSIGN_OR_RETURN(TextSample sample, SampleText(reader, file, kShortSampleBytes));
+  Result<std::vector<std::string>> missing = match(sample);
+  const bool has_no_object = !is_csv && sample.bad_rows == sample.sizes.size();
+  if (!sample.is_all &&
+      (!missing || has_no_object || (!missing->empty() && index < kLongSampleFiles))) {
+    MR_ASSIGN_OR_RETURN(const auto again, tables.Open(index, kLongSampleBytes));
+    MR_ASSIGN_OR_RETURN(sample, SampleText(*again, file, kLongSampleBytes));
+    missing = match(sample);
+  }
+  if (!is_csv && sample.bad_rows == sample.sizes.size()) {
+    if (sample.bad_rows <= tables.config.skip_bad_records) return CheckedTable();
+    return RefuseAsNoTable(file.path, sample);
+  }
+  if (!missing) return Fail(missing.error());
+  return CheckedTable{false, std::move(*missing)};
+}
+
+// `declared`: null if the job takes the columns that each file has.
+Result<CheckedTable> CheckTableFile(const TableFiles& tables, size_t index,
+                                    const Column* declared) {
+  const std::string& path = tables.files[index].path;
+  MR_ASSIGN_OR_RETURN(const auto reader, tables.Open(index, kShortSampleBytes));
+  CheckedTable checked{reader->parquet() != nullptr};
+  if (checked.is_parquet) {
+    MR_RETURN_IF_ERROR(reader->Select({.declared = declared}));
+    if (declared == nullptr) return checked;
+    MR_ASSIGN_OR_RETURN(checked.missing,
+                        table::MatchColumns(*declared, reader->parquet()->columns(), path));
+    return checked;
+  }
+  if (declared == nullptr) return checked;
+  return CheckTextFile(tables, index, *reader, *declared);
+}
+
+// ---- describe
+
+// One file, or several of the same format that one struct can read.
+struct DescribedTable {
+  std::string path;
+  std::optional<FileFormat> format;  // none: not a table
+  uint64_t files = 1;
+  uint64_t size_bytes = 0;
+  std::optional<uint64_t> rows;
+  uint64_t row_groups = 0;
+  std::string created_by;
+  Column columns;     // not for JSON lines
+  TextSample sample;  // for JSON lines
+};
+
+Status DescribeText(const TableFiles& tables, size_t index, TableReader& reader,
+                    uint64_t sample_bytes, DescribedTable& described) {
+  const bool is_csv = reader.format() == FileFormat::kCsv;
+  if (is_csv) {
+    MR_ASSIGN_OR_RETURN(described.columns, reader.FindColumns());
+  }
+  MR_ASSIGN_OR_RETURN(TextSample sample, SampleText(reader, tables.files[index], sample_bytes));
+  if (sample.is_all) described.rows = sample.sizes.size();
+  if (is_csv) return {};
+  if (sample.bad_rows > 0 && sample.bad_rows == sample.sizes.size())
+    return RefuseAsNoTable(described.path, sample);
+  described.sample = std::move(sample);
+  return {};
+}
+
+Result<DescribedTable> DescribeTableFile(const TableFiles& tables, size_t index) {
+  const wire::InputFile& file = tables.files[index];
+  const uint64_t sample_bytes = std::max(kShortSampleBytes, kLongSampleBytes / tables.files.size());
+  DescribedTable described;
+  described.path = file.path;
+  described.size_bytes = file.size_bytes;
+  MR_ASSIGN_OR_RETURN(const std::unique_ptr<TableReader> reader, tables.Open(index, sample_bytes));
+  described.format = reader->format();
+  if (const table::ParquetReader* parquet = reader->parquet()) {
+    uint64_t rows = 0;
+    for (const table::RowGroup& group : parquet->row_groups()) rows += group.rows;
+    described.rows = rows;
+    described.row_groups = parquet->row_groups().size();
+    described.created_by = parquet->created_by();
+    described.columns = parquet->columns();
+  } else if (index < kDescribedTextFiles) {
+    MR_RETURN_IF_ERROR(DescribeText(tables, index, *reader, sample_bytes, described));
+  }
+  return described;
+}
+
+bool IsSameTable(const DescribedTable& a, const DescribedTable& b) {
+  if (a.format != b.format) return false;
+  if (a.format == FileFormat::kParquet) return a.columns == b.columns;
+  return b.columns.children.empty() || std::ranges::equal(a.columns.children, b.columns.children,
+                                                          {}, &Column::name, &Column::name);
+}
+
+// A type for the values of two CSV files.
+Column CommonCsvColumn(const Column& a, const Column& b) {
+  using table::Kind;
+  const auto is_number = [](const Column& c) {
+    return c.kind == Kind::kInt || c.kind == Kind::kUint || c.kind == Kind::kFloat;
+  };
+  const std::string format = a.format == b.format || b.kind == Kind::kNull ? a.format
+                             : a.kind == Kind::kNull                       ? b.format
+                             : is_number(a) && is_number(b)                ? "g"
+                                                                           : "u";
+  return Column::Of(a.name, format, a.nullable || b.nullable);
+}
+
+void AddToTable(const DescribedTable& file, DescribedTable& all) {
+  ++all.files;
+  all.size_bytes += file.size_bytes;
+  all.rows = all.rows && file.rows ? std::optional(*all.rows + *file.rows) : std::nullopt;
+  all.row_groups += file.row_groups;
+  all.sample.text += file.sample.text;
+  all.sample.sizes.insert(all.sample.sizes.end(), file.sample.sizes.begin(),
+                          file.sample.sizes.end());
+  if (all.format != FileFormat::kCsv || file.rows == uint64_t{0}) return;
+  for (size_t i = 0; i < file.columns.children.size(); ++i)
+    all.columns.children[i] = CommonCsvColumn(all.columns.children[i], file.columns.children[i]);
+}
+
+Json DescribedTableJson(DescribedTable& described, std::string_view name) {
+  const bool is_parquet = described.format == FileFormat::kParquet;
+  const bool is_json = described.format == FileFormat::kJsonLines;
+  const Column columns =
+      is_json ? table::InferColumns(described.sample.Rows(), nullptr) : described.columns;
+  Json json;
+  json["path"] = described.path;
+  json["format"] = is_parquet ? "parquet" : is_json ? "jsonl" : "csv";
+  json["files"] = described.files;
+  json["size_bytes"] = described.size_bytes;
+  json["rows"] = described.rows ? Json(*described.rows) : Json();
+  json["row_groups"] = is_parquet ? Json(described.row_groups) : Json();
+  json["created_by"] = described.created_by.empty() ? Json() : Json(described.created_by);
+  json["columns"] = ChildColumnsJson(columns);
+  json["struct"] = table::StructText(columns, name);
+  return json;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<TableReader>> TableFiles::Open(size_t index, uint64_t bytes) const {
+  wire::InputFile file = files[index];
+  if (file.size_bytes == 0) {
+    MR_ASSIGN_OR_RETURN(const FileStat stat, env.Stat(file.path));
+    file.size_bytes = stat.size_bytes;
+    file.mtime_ns = stat.mtime_ns;
+    file.etag = stat.etag;
+  }
+  return TableReader::Open(env, {file, 0, std::min(bytes, file.size_bytes)}, config);
+}
+
+Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared) {
+  std::optional<Column> columns;
+  if (!tables.config.column.empty()) {
+    columns = Column::Of("", "+s", false, {Column::Of(tables.config.column, "u", false)});
+  } else if (const Json list = ParseJson(declared); list.is_array()) {
+    columns = Column::Of("", "+s", false, ColumnsOfJson(list));
+  }
+  const auto check = [&](size_t index) {
+    return CheckTableFile(tables, index, columns ? &*columns : nullptr);
+  };
+  MR_ASSIGN_OR_RETURN(const std::vector<CheckedTable> all,
+                      InspectEach<CheckedTable>(tables.files.size(), check));
+  uint64_t parquet_bytes = 0;
+  std::vector<std::string> missing;  // in all files so far
+  bool is_first = true;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (all[i].is_parquet) parquet_bytes += tables.files[i].size_bytes;
+    const std::optional<std::vector<std::string>>& here = all[i].missing;
+    if (!here) continue;
+    const std::vector<std::string>& paths = *here;
+    if (std::exchange(is_first, false)) missing = paths;
+    std::erase_if(missing,
+                  [&](const std::string& path) { return std::ranges::count(paths, path) == 0; });
+  }
+  Json warnings = Json::array();
+  for (const std::string& path : missing) {
+    warnings.push_back(StrCat("no checked file has the optional column '", path,
+                              "', so it is null; check its name with: mrsubmit describe ",
+                              ShellWord(tables.files.front().path)));
+  }
+  return Json{{"warnings", std::move(warnings)}, {"parquet_bytes", parquet_bytes}};
+}
+
+Result<Json> DescribeTableFiles(const TableFiles& tables, std::string_view name) {
+  const auto describe = [&](size_t index) -> Result<DescribedTable> {
+    Result<DescribedTable> described = DescribeTableFile(tables, index);
+    const std::string& path = tables.files[index].path;
+    const bool is_other = !described && described.error().code == ErrorCode::kInvalidArgument &&
+                          !path.ends_with(".parquet") && wire::CsvSuffixOf(path).empty();
+    return is_other && tables.files.size() > 1 ? DescribedTable() : std::move(described);
+  };
+  MR_ASSIGN_OR_RETURN(std::vector<DescribedTable> files,
+                      InspectEach<DescribedTable>(tables.files.size(), describe));
+  std::vector<DescribedTable> groups;
+  for (DescribedTable& file : files) {
+    if (!file.format) continue;
+    const auto group = std::ranges::find_if(
+        groups, [&](const DescribedTable& other) { return IsSameTable(other, file); });
+    if (group == groups.end())
+      groups.push_back(std::move(file));
+    else
+      AddToTable(file, *group);
+  }
+  Json list = Json::array();
+  for (DescribedTable& group : groups) list.push_back(DescribedTableJson(group, name));
+  return Json{{"tables", std::move(list)}};
+}
+
+}  // namespace mr::worker

@@ -1,0 +1,37 @@
+// Finds the columns of tables from their footers and first rows, for `mrtask table`.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/io/env.h"
+#include "common/json/json.h"
+#include "common/wire/job.h"
+#include "worker/input/table_reader.h"
+
+namespace mr::worker {
+
+struct TableFiles {
+  // Opens a file for the rows that begin in its first `bytes`. Looks up its size if that is 0.
+  Result<std::unique_ptr<TableReader>> Open(size_t index, uint64_t bytes = UINT64_MAX) const;
+
+  Env& env;
+  wire::JobConfig config;
+  std::vector<wire::InputFile> files;
+};
+
+// Compares the files with config.column, or else with `declared`: "input_columns" of
+// DescribeJson(). Returns {"warnings": [...], "parquet_bytes"}. Errors: kInvalidArgument for the
+// first file that does not fit; those of TableReader.
+Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared);
+
+// Returns {"tables": [...]}, with an object for the files of each format and set of columns:
+//   {"path" (of the first one), "format": "parquet" | "jsonl" | "csv", "files", "size_bytes",
+//    "rows", "row_groups", "created_by" (null if unknown), "columns", "struct"}
+// Among several files, leaves out those that are not tables. `name`: of the struct.
+Result<Json> DescribeTableFiles(const TableFiles& tables, std::string_view name);
+
+}  // namespace mr::worker
