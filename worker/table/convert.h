@@ -29,7 +29,7 @@ class BatchConverter {
   virtual ~BatchConverter() = default;
 
   // Returns all rows of `batch` in the declared types, valid until the next call and as long as
-  // `batch`. Sets `bad` to the rows that nobody may look at, in ascending order.
+  // `batch`. Sets `bad` to the rows whose values have no meaning, in ascending order.
   virtual const ArrowArray& Convert(const ArrowArray& batch, std::vector<BadRow>& bad) = 0;
 };
 

@@ -56,6 +56,8 @@ constexpr PlainFormat kPlainFormats[] = {
     {"+L", Kind::kOther, 0, "large_list"},
     // Not Arrow's, where such a column has the format of its indices and looks like integers.
     {"dictionary", Kind::kOther, 0, "dictionary"},
+    // Not Arrow's either: InferColumns() has found values of several types.
+    {"mixed", Kind::kOther, 0, "mixed"},
 };
 
 const PlainFormat* FindPlainFormat(std::string_view format) {

@@ -10,7 +10,7 @@ namespace mr::table {
 
 // Structs with MR_COLUMNS that compile after #include <mr/mr.hpp>: the nested ones, then the row.
 // The row's name is made from `name`, which may be any text: "web_visits" gives WebVisits. A column
-// that a struct cannot declare becomes a comment. The text ends with a line end.
+// that a struct cannot declare becomes a comment, as do those after its 128th member.
 std::string StructText(const Column& table, std::string_view name);
 
 // The type of a member for `column`, without its own std::optional: "mr::Decimal<15, 2>". For
