@@ -1,10 +1,12 @@
-// cat: prints a job's output, given its id or its directory, in partition order.
+// cat: prints a job's output, given its id or its directory, in partition order. Parquet is printed
+// as JSON lines.
 #include <algorithm>
 
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/output/names.h"
 #include "submit/commands/commands.h"
+#include "submit/request/inputs/input_files.h"
 #include "submit/verify/output_check.h"
 #include "submit/views/output_reader.h"
 
@@ -14,55 +16,67 @@ namespace {
 constexpr uint64_t kSortedBytesMax = 1ull << 30;
 constexpr size_t kBatchBytes = 1u << 16;
 
-// Prints lines until `left` of them are complete.
-bool PrintLines(Console& console, std::string_view bytes, uint64_t& left) {
-  size_t end = 0;
-  while (left > 0) {
-    const size_t newline = bytes.find('\n', end);
-    if (newline == std::string_view::npos) return console.OutBytes(bytes);
-    end = newline + 1;
-    --left;
+// The names of --columns, without spaces around them.
+Result<std::string> ColumnsToPrint(const Settings& settings) {
+  if (!settings.Has("columns")) return "";
+  const std::string text = settings.Get("columns");
+  std::vector<std::string> names;
+  for (const std::string_view piece : Split(text, ',')) {
+    const std::string name(Trim(piece));
+    if (name.empty()) return Fail(kUsage, "--columns takes names with commas between them: a,b");
+    if (std::ranges::count(names, name) > 0)
+      return Fail(kUsage, StrCat("--columns names '", Printable(name), "' twice"));
+    names.push_back(name);
   }
-  console.OutBytes(bytes.substr(0, end));
-  return false;
+  return Join(names, ",");
+}
+
+// Other programs name their files differently, and may put them into subdirectories.
+std::vector<std::string> ParquetFilesBelow(Env& env, const std::string& directory) {
+  std::vector<std::string> paths;
+  if (!NamedOutputs(env, directory).empty()) return paths;
+  for (const wire::InputFile& file :
+       ExpandInputs(env, {{directory, ""}}).value_or(std::vector<wire::InputFile>())) {
+    if (file.path.ends_with(".parquet")) paths.push_back(file.path);
+  }
+  return paths;
 }
 
 // All lines of the parts, sorted by bytes. Errors: kNoSpace above kSortedBytesMax.
-Result<std::vector<std::string>> SortedLines(Env& env, const std::vector<std::string>& parts) {
+Result<std::vector<std::string>> SortedLines(Env& env, const std::vector<std::string>& parts,
+                                             OutputReading reading) {
+  reading.lines_max.reset();
+  reading.ends_lines = true;
   std::vector<std::string> lines;
   std::string open;  // the current, unfinished line
   uint64_t bytes = 0;
-  for (const std::string& path : parts) {
-    MR_RETURN_IF_ERROR(ReadOutputFile(env, path, [&](std::string_view piece) {
-      bytes += piece.size();
-      for (size_t end; (end = piece.find('\n')) != std::string_view::npos;
-           piece.remove_prefix(end + 1)) {
-        open += piece.substr(0, end);
-        lines.push_back(std::move(open));
-        open.clear();
-        bytes += sizeof(std::string);  // short lines take more memory than their text
-      }
-      open += piece;
-      return bytes <= kSortedBytesMax;
-    }));
-    if (bytes > kSortedBytesMax) {
-      return Fail(ErrorCode::kNoSpace,
-                  StrCat("the output is larger than ", FormatSize(kSortedBytesMax),
-                         ", the limit for --sorted; use: mrsubmit cat … | LC_ALL=C sort"));
+  MR_RETURN_IF_ERROR(ReadOutput(env, parts, reading, [&](std::string_view piece) {
+    bytes += piece.size();
+    for (size_t end; (end = piece.find('\n')) != std::string_view::npos;
+         piece.remove_prefix(end + 1)) {
+      open += piece.substr(0, end);
+      lines.push_back(std::move(open));
+      open.clear();
+      bytes += sizeof(std::string);  // short lines take more memory than their text
     }
-    if (!open.empty()) lines.push_back(std::move(open));
-    open.clear();
+    open += piece;
+    return bytes <= kSortedBytesMax;
+  }));
+  if (bytes > kSortedBytesMax) {
+    return Fail(ErrorCode::kNoSpace,
+                StrCat("the output is larger than ", FormatSize(kSortedBytesMax),
+                       ", the limit for --sorted; use: mrsubmit cat … | LC_ALL=C sort"));
   }
   std::sort(lines.begin(), lines.end());
   return lines;
 }
 
 int PrintSorted(Invocation& invocation, const std::vector<std::string>& parts,
-                std::optional<uint64_t> head) {
-  const Result<std::vector<std::string>> lines = SortedLines(invocation.env, parts);
+                const OutputReading& reading) {
+  const Result<std::vector<std::string>> lines = SortedLines(invocation.env, parts, reading);
   if (!lines) return StopWith(invocation, lines.error());
-  const size_t count =
-      static_cast<size_t>(std::min<uint64_t>(lines->size(), head.value_or(UINT64_MAX)));
+  const size_t count = static_cast<size_t>(
+      std::min<uint64_t>(lines->size(), reading.lines_max.value_or(UINT64_MAX)));
   std::string batch;
   for (size_t i = 0; i < count; ++i) {
     batch.append((*lines)[i]).push_back('\n');
@@ -75,20 +89,11 @@ int PrintSorted(Invocation& invocation, const std::vector<std::string>& parts,
 }
 
 int PrintParts(Invocation& invocation, const std::vector<std::string>& parts,
-               std::optional<uint64_t> head) {
-  uint64_t left = head.value_or(0);
-  bool more = true;
-  for (const std::string& path : parts) {
-    if (head && left == 0) break;
-    const Status read = ReadOutputFile(invocation.env, path, [&](std::string_view bytes) {
-      more =
-          head ? PrintLines(invocation.console, bytes, left) : invocation.console.OutBytes(bytes);
-      return more;
-    });
-    if (!read) return StopWith(invocation, read.error());
-    if (!more) break;
-  }
-  return kExitDone;
+               const OutputReading& reading) {
+  const Status read = ReadOutput(invocation.env, parts, reading, [&](std::string_view bytes) {
+    return invocation.console.OutBytes(bytes);
+  });
+  return read ? kExitDone : StopWith(invocation, read.error());
 }
 
 // Warns if a part is missing, was added, or has another size than its job wrote. Unlike `verify`,
@@ -132,16 +137,26 @@ int CatCommand(Invocation& invocation) {
   if (!part) return UsageStop(invocation, part.error().text);
   const Result<uint64_t> lines = settings.Number("head", 0, 0, UINT64_MAX);
   if (!lines) return UsageStop(invocation, lines.error().text);
-  const std::optional<uint64_t> head = settings.Has("head") ? std::optional(*lines) : std::nullopt;
+  const Result<std::string> columns = ColumnsToPrint(settings);
+  if (!columns) return StopWith(invocation, columns.error());
+  const Result<wire::JobConfig> config = TableSettings(settings);
+  if (!config) return StopWith(invocation, config.error());
+  OutputReading reading{.columns = *columns, .config = *config};
+  if (settings.Has("head")) reading.lines_max = *lines;
   Result<FoundOutput> output = FindOutput(invocation, JobArgument(invocation, 0));
   if (!output) return StopWith(invocation, output.error());
   if (settings.Has("part")) output->part = *part;
   const std::string name = settings.Get("named", kMainOutput);
-  const Result<std::vector<std::string>> parts =
+  Result<std::vector<std::string>> parts =
       OutputParts(invocation.env, output->directory, output->part, name);
+  const bool has_none = parts ? parts->empty() : parts.error().code == ErrorCode::kNotFound;
+  if (has_none && !output->part && !settings.Has("named")) {
+    std::vector<std::string> files = ParquetFilesBelow(invocation.env, output->directory);
+    if (!files.empty()) parts = std::move(files);
+  }
   if (!parts) return StopWith(invocation, parts.error());
-  const int code = settings.Flag("sorted") ? PrintSorted(invocation, *parts, head)
-                                           : PrintParts(invocation, *parts, head);
+  const int code = settings.Flag("sorted") ? PrintSorted(invocation, *parts, reading)
+                                           : PrintParts(invocation, *parts, reading);
   if (code != kExitDone) return code;
   if (!settings.Has("named")) MentionNamedOutputs(invocation, output->directory);
   return CheckSizes(invocation, *output, name, *parts);

@@ -15,6 +15,10 @@ namespace {
 using enum OptionKind;
 constexpr size_t kAnyNumber = std::numeric_limits<size_t>::max();
 
+constexpr Option kTablesAreCsv{
+    "input-format", 0, kValue, "FORMAT", "csv: read tables as CSV, whatever their names", "",
+    "csv"};
+
 std::vector<Option> OptionsOfRun() {
   std::vector<Option> options;
   for (const JobOption& row : JobOptions()) options.push_back(row.option);
@@ -282,12 +286,17 @@ std::vector<CommandSpec> JobCommands() {
        CountersCommand},
       {"cat",
        {},
-       "print a job's output",
-       "ID|DIR",
-       {"mrsubmit cat out | sort -k2nr | head", "mrsubmit cat j42 --part 3 --head 10"},
+       "print a job's output; Parquet as JSON lines",
+       "ID|DIR|FILE",
+       {"mrsubmit cat out | sort -k2nr | head", "mrsubmit cat j42 --part 3 --limit 10",
+        "mrsubmit cat sales.parquet --columns city,amount --limit 5"},
        {{"part", 0, kValue, "N", "print only this partition"},
         {"named", 0, kValue, "NAME", "print this named output instead of the main one"},
-        {"head", 0, kValue, "N", "print only the first N lines"},
+        {"head", 0, kValue, "N", "print only the first N lines or rows", "", "", {}, "limit"},
+        {"columns", 0, kValue, "A,B,…",
+         "print only these columns of Parquet, JSON lines or CSV, as JSON lines"},
+        kTablesAreCsv,
+        JobOptionNamed("csv-separator").option,
         {"sorted", 0, kFlag, "", "sort the lines of all parts by their bytes (up to 1 GiB)"}},
        0,
        1,
@@ -321,6 +330,8 @@ std::vector<CommandSpec> JobCommands() {
        {JobOptionNamed("input").option,
         JobOptionNamed("param").option,
         JobOptionNamed("file").option,
+        JobOptionNamed("columns").option,
+        kTablesAreCsv,
         JobOptionNamed("skip-header").option,
         JobOptionNamed("csv-separator").option,
         {"rounds", 0, kValue, "N", "how many random ways of dividing the work to try", "20", "",
@@ -340,12 +351,15 @@ std::vector<CommandSpec> JobCommands() {
        TestCommand},
       {"describe",
        {},
-       "show a plugin's jobs, or a job's options",
-       "PLUGIN[:JOB]|ID",
+       "show a plugin's jobs, a job's options, or a table's columns",
+       "PLUGIN[:JOB]|ID|TABLE",
        {"mrsubmit describe wordcount", "mrsubmit describe j42",
-        "mrsubmit describe j42 --spec >job.toml   for run --spec"},
+        "mrsubmit describe j42 --spec >job.toml   for run --spec",
+        "mrsubmit describe sales.parquet          its columns, and a struct that reads them"},
        {{"params", 0, kFlag, "", "print only the parameters, as a file for run --param-file"},
-        {"spec", 0, kFlag, "", "print all options of a job, as a file for run --spec"}},
+        {"spec", 0, kFlag, "", "print all options of a job, as a file for run --spec"},
+        kTablesAreCsv,
+        JobOptionNamed("csv-separator").option},
        1,
        1,
        DescribeCommand},
@@ -405,7 +419,7 @@ std::vector<CommandSpec> OtherCommands() {
        {"mrsubmit new wordcount", "mrsubmit new spending --template join",
         "mrsubmit new --list            all templates"},
        {{"template", 0, kValue, "NAME", "the template to create the project from", "wordcount",
-         "wordcount|join|sort|csv|chain|empty"},
+         "wordcount|join|sort|csv|chain|empty|table"},
         {"dir", 0, kValue, "DIR", "create the project in this directory (default: NAME)"},
         {"list", 0, kFlag, "", "list the templates"}},
        0,

@@ -1,18 +1,41 @@
-// describe: shows the jobs of a plugin, or the options that a job was submitted with.
+// describe: shows the jobs of a plugin, the options that a job was submitted with, or the columns of
+// a table.
+#include "common/base/content.h"
+#include "common/base/location.h"
 #include "common/base/strings.h"
+#include "common/wire/tables.h"
 #include "submit/commands/commands.h"
+#include "submit/request/inputs/input_files.h"
 #include "submit/request/plugin/param_text.h"
 #include "submit/request/plugin/plugin_info.h"
+#include "submit/request/table_tool.h"
 #include "submit/views/job_toml.h"
 #include "submit/views/json_views.h"
+#include "submit/views/table.h"
 
 namespace mr::submit {
 namespace {
 
+// "rows: host text, user text (optional)". `columns`: as PluginJob has them.
+std::string FormatWithColumns(const std::string& format, const std::string& columns) {
+  const Json list = ParseJson(columns);
+  if (!list.is_array()) return format;
+  std::vector<std::string> parts;
+  for (const Json& column : list) {
+    parts.push_back(StrCat(Printable(column.value("name", "")), " ", column.value("type", ""),
+                           column.value("nullable", false) ? " (optional)" : ""));
+  }
+  return StrCat(format, ": ", Join(parts, ", "));
+}
+
 std::string JobText(const PluginJob& job) {
   std::string text = StrCat(job.name, job.help.empty() ? "" : StrCat(": ", job.help), "\n");
   text += StrCat("  keys      ", job.key_type, "\n  values    ", job.value_type, "\n");
-  text += StrCat("  input     ", job.input_format, "\n  output    ", job.output_format, "\n");
+  text += StrCat("  input     ", FormatWithColumns(job.input_format, job.input_columns),
+                 "\n  output    ",
+                 job.keeps_rows ? "rows of the input, with all their columns"
+                                : FormatWithColumns(job.output_format, job.output_columns),
+                 "\n");
   text += StrCat("  phases    map", job.has_combine ? ", combine" : "",
                  job.map_only || !job.has_reduce ? "" : ", reduce",
                  job.range_partition ? "; total order" : "", "\n");
@@ -78,6 +101,93 @@ int DescribeJob(Invocation& invocation, const std::string& text) {
   return kExitDone;
 }
 
+// ---- tables
+
+// Whatever is not recognised counts as a plugin, whose errors explain more.
+bool NamesTables(const Invocation& invocation, const std::string& text) {
+  if (invocation.settings.Has("input-format") || PlaceOf(text) != Scheme::kFile) return true;
+  Env& env = invocation.env;
+  const Result<FileStat> stat = env.Stat(text);
+  // A project's directory may have the name of an installed plugin.
+  if (stat && stat->is_directory) return !FindPlugin(env, text, ProgramDirectory().value_or("."));
+  if (text.ends_with(".so")) return false;
+  if (text.ends_with(".jsonl") || text.ends_with(".ndjson") || text.ends_with(".json") ||
+      !wire::CsvSuffixOf(text).empty() || ExpectedContent(text).kind != ContentKind::kPlain ||
+      IsParquetFile(env, text))
+    return true;
+  const auto file = env.OpenForRead(text);
+  if (!file) return false;
+  std::string head(kContentHeadBytes, '\0');
+  head.resize((*file)->ReadAt(0, head).value_or(0));
+  const ContentKind kind = JudgeContent(head).kind;
+  if (head.starts_with(kUtf8Mark)) head.erase(0, kUtf8Mark.size());
+  return Trim(head).starts_with('{') ||
+         (kind != ContentKind::kPlain && kind != ContentKind::kOther);
+}
+
+// `described`: an element of DescribeTables().
+std::string DescribedTableText(const Json& described) {
+  const std::string format = described.value("format", "");
+  const auto files = described.value("files", uint64_t{1});
+  std::string text =
+      StrCat(Printable(described.value("path", ""), 4096),
+             files > 1 ? StrCat(" and ", FormatCounted(files - 1, "more file")) : "", ": ",
+             format == "parquet" ? "Parquet"
+             : format == "csv"   ? "CSV"
+                                 : "JSON lines");
+  if (const Json& rows = described["rows"]; rows.is_number())
+    text += StrCat(", ", FormatCounted(rows.get<uint64_t>(), "row"));
+  if (const Json& groups = described["row_groups"]; groups.is_number())
+    text += StrCat(" in ", FormatCounted(groups.get<uint64_t>(), "row group"));
+  text += StrCat(", ", FormatSize(described.value("size_bytes", uint64_t{0})), "\n");
+  if (const Json& writer = described["created_by"]; writer.is_string())
+    text += StrCat("written by ", Printable(writer.get<std::string>()), "\n");
+  if (described["columns"].empty()) return text + "it has no columns\n";
+  if (format != "parquet") text += "the types are inferred from the first rows\n";
+  Table columns({{"COLUMN"}, {"NULLS"}, {"TYPE"}});
+  for (const Json& column : described["columns"]) {
+    columns.Add({column.value("name", ""), column.value("nullable", false) ? "allowed" : "no",
+                 column.value("type", "")});
+  }
+  return StrCat(text, "\n", columns.Render(), "\n", described.value("struct", ""));
+}
+
+// Errors: kInvalidArgument if there is none.
+Result<Json> FindTables(const Invocation& invocation, const std::string& text) {
+  wire::JobSpec spec;
+  MR_ASSIGN_OR_RETURN(spec.config, TableSettings(invocation.settings));
+  MR_ASSIGN_OR_RETURN(spec.inputs, ExpandInputs(invocation.env, {{text, ""}}));
+  std::string path = text;
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  spec.config.name = BaseName(path).substr(0, BaseName(path).find('.'));
+  MR_ASSIGN_OR_RETURN(Json tables, DescribeTables(spec));
+  if (!tables.empty()) return tables;
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat(text,
+                     " has no files of Parquet, JSON lines or CSV. For CSV files whose names "
+                     "do not end with .csv or .tsv, add --input-format csv"));
+}
+
+int DescribeTableInputs(Invocation& invocation, const std::string& text) {
+  constexpr size_t kShownMax = 10;
+  const Result<Json> tables = FindTables(invocation, text);
+  if (!tables) return StopWith(invocation, tables.error());
+  const Console& console = invocation.console;
+  size_t shown = 0;
+  for (const Json& described : *tables) {
+    if (console.json()) {
+      Json line = JsonLine("table");
+      line.update(described);
+      console.Out(DumpJson(line) + "\n");
+    } else if (shown++ < kShownMax) {
+      console.Out(StrCat(shown > 1 ? "\n" : "", DescribedTableText(described)));
+    }
+  }
+  if (shown > kShownMax)
+    console.Note(StrCat("… and ", Counted(shown - kShownMax, "more table"), "; --json shows all"));
+  return kExitDone;
+}
+
 }  // namespace
 
 int DescribeCommand(Invocation& invocation) {
@@ -89,6 +199,8 @@ int DescribeCommand(Invocation& invocation) {
   if (is_id && !invocation.env.Exists(text)) return DescribeJob(invocation, text);
   if (settings.Flag("spec"))
     return UsageStop(invocation, "--spec shows the options of a job; name a job, for instance j42");
+  if (!settings.Flag("params") && NamesTables(invocation, text))
+    return DescribeTableInputs(invocation, text);
   const PluginReference reference =
       invocation.env.Exists(text) ? PluginReference{text, ""} : ParsePluginReference(text);
   const Result<std::string> programs = ProgramDirectory();

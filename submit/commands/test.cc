@@ -7,10 +7,12 @@
 #include "common/io/given_file.h"
 #include "common/io/paths.h"
 #include "common/wire/codec.h"
+#include "common/wire/tables.h"
 #include "submit/commands/run_job.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
 #include "submit/request/failing_input.h"
+#include "submit/request/table_tool.h"
 #include "submit/views/law_report.h"
 #include "submit/views/line_diff.h"
 
@@ -85,6 +87,17 @@ Result<wire::JobSpec> MakeSpec(Env& env, const RunOptions& options, const Checke
   MR_RETURN_IF_ERROR(JudgeInputs(env, options.input_compression, spec));
   spec.config.plugin_build = BuildOf(plugin.info, plugin.job);
   return spec;
+}
+
+// Refuses what `run` would refuse.
+Status CheckTestedTables(const Invocation& in, const wire::JobSpec& spec, const PluginJob& job) {
+  if (!wire::ReadsTables(spec.config)) {
+    if (!in.settings.Has("input-format")) return {};
+    return in.settings.Wrong("input-format", "is only for jobs that read tables");
+  }
+  MR_ASSIGN_OR_RETURN(const TableCheck check, CheckTables(spec, job.input_columns));
+  for (const std::string& warning : check.warnings) in.console.Warn(warning);
+  return {};
 }
 
 // --update must not replace a file that the job reads.
@@ -177,15 +190,18 @@ Result<std::vector<InputPattern>> KeepFailingInputs(Env& env, const wire::LawOrd
 }
 
 // The command that shows the finding in one round. `needs_expect`: only if it runs all of the
-// input. `has_headers`: `inputs` have the rows that --skip-header leaves out.
+// input. `has_headers`: `inputs` have the rows that --skip-header leaves out. `is_csv`: they need
+// --input-format csv.
 std::string CommandAgain(const Invocation& in, const std::vector<InputPattern>& inputs,
-                         uint64_t seed, bool needs_expect, bool has_headers) {
+                         uint64_t seed, bool needs_expect, bool has_headers, bool is_csv) {
   std::vector<std::string> words = {"mrsubmit", "test", ShellWord(in.arguments.front())};
   for (const InputPattern& input : inputs) {
     if (!input.tag.empty()) words.emplace_back("-I");
     words.push_back(ShellWord(input.tag.empty() ? input.text : StrCat(input.tag, "=", input.text)));
   }
-  std::vector<std::string_view> options = {"param", "file", "csv-separator", "sample", "timeout"};
+  std::vector<std::string_view> options = {"param",         "file",   "columns",
+                                           "csv-separator", "sample", "timeout"};
+  if (is_csv) words.emplace_back("--input-format csv");
   if (has_headers) options.push_back("skip-header");
   if (needs_expect) options.push_back("expect");
   for (const std::string_view option : options) {
@@ -258,6 +274,8 @@ Step<PreparedTest> PrepareTest(const RunSite& site) {
   if (!directory) return StopBefore(in, directory.error());
   Result<wire::JobSpec> spec = MakeSpec(in.env, *options, *plugin, *directory);
   if (!spec) return StopBefore(in, spec.error());
+  const Status tables = CheckTestedTables(in, *spec, plugin->job);
+  if (!tables) return StopBefore(in, tables.error());
   const Status expected = CheckExpected(in, *spec, plugin->copy.source());
   if (!expected) return StopBefore(in, expected.error());
   Result<wire::LawOrder> order = MakeOrder(in, std::move(*spec), *directory);
@@ -280,10 +298,18 @@ Status Complete(const Invocation& in, const std::vector<InputPattern>& given, La
     }
     for (const InputPattern& input : *inputs) result.failing_inputs.push_back(input.text);
     const bool needs_expect = in.settings.Has("expect") && report.failing_inputs.empty();
-    const bool has_headers = result.order.config.input_format == wire::InputFormat::kCsv ||
-                             report.failing_inputs.empty() ||
-                             report.failing_records == report.records;
-    result.again = CommandAgain(in, *inputs, report.finding->seed, needs_expect, has_headers);
+    const wire::JobConfig& config = result.order.config;
+    const bool are_own = report.failing_inputs.empty() || report.failing_records == report.records;
+    // Rows of any other mixture of formats are written as JSON lines.
+    const bool is_csv_table =
+        config.column.empty() &&
+        std::ranges::all_of(result.order.inputs, [&](const wire::InputFile& file) {
+          return wire::IsCsvTable(config, file.path);
+        });
+    const bool has_headers =
+        config.input_format == wire::InputFormat::kCsv || is_csv_table || are_own;
+    result.again = CommandAgain(in, *inputs, report.finding->seed, needs_expect, has_headers,
+                                are_own ? config.all_csv : is_csv_table);
   } else if (!result.order.output_path.empty()) {
     MR_ASSIGN_OR_RETURN(result.difference, CompareExpected(in, result.order.output_path));
   }

@@ -8,6 +8,10 @@ namespace mr::submit {
 namespace {
 
 Result<TeraOrder> ReadOrder(Env& env, const std::string& path) {
+  if (path.ends_with(".parquet")) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat(path, " is Parquet, but --sorted checks only the records of terasort"));
+  }
   TeraOrderCheck check;
   MR_RETURN_IF_ERROR(ReadOutputFile(env, path, [&](std::string_view bytes) {
     check.Take(bytes);

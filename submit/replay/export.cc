@@ -13,7 +13,9 @@
 #include "common/options/input_format.h"
 #include "common/options/version.h"
 #include "common/wire/codec.h"
+#include "common/wire/tables.h"
 #include "submit/local/new_directory.h"
+#include "submit/request/table_tool.h"
 
 namespace mr::submit {
 namespace {
@@ -66,11 +68,15 @@ std::optional<uint64_t> EndOfLastRecord(const wire::CapsuleOrder& order, const w
 Result<InputRange> NeededBytes(Env& env, const wire::CapsuleOrder& order,
                                const wire::Split& split) {
   const wire::JobConfig& config = order.assignment.config;
-  if (!IsCut(split, config)) return InputRange{0, split.file.size_bytes};
+  // Parquet needs its footer, which refers to all of the file.
+  if (!IsCut(split, config) || (wire::ReadsTables(config) && IsParquetFile(env, split.file.path)))
+    return InputRange{0, split.file.size_bytes};
   // CSV needs the layout from the beginning of the file, and a row may end in any later line.
-  const bool is_csv = config.input_format == wire::InputFormat::kCsv;
-  const uint64_t end =
-      EndOfLastRecord(order, split).value_or(is_csv ? split.file.size_bytes : split.end);
+  const bool is_csv =
+      config.input_format == wire::InputFormat::kCsv || wire::IsCsvTable(config, split.file.path);
+  uint64_t end = is_csv ? split.file.size_bytes : split.end;
+  // The size of a column's value says nothing about the end of its row.
+  if (config.column.empty()) end = EndOfLastRecord(order, split).value_or(end);
   if (!IsText(config.input_format)) return InputRange{split.begin, end};
   // Whether a line begins at the split's first byte depends on the byte before it.
   InputRange range{is_csv ? 0 : split.begin - std::min<uint64_t>(split.begin, 1), end};

@@ -156,15 +156,4 @@ Status GatherMaps(const RerunSite& site, const wire::GetTaskResponse& task, bool
   return {};
 }
 
-Result<wire::AttemptOutcome> RunTaskAgain(const RerunSite& site,
-                                          const wire::GetTaskResponse& task) {
-  MR_ASSIGN_OR_RETURN(Capsule capsule, MakeWholeCapsule(site, task));
-  MR_RETURN_IF_ERROR(GatherMaps(site, task, /*rebuild=*/true, capsule));
-  MR_ASSIGN_OR_RETURN(wire::CapsuleOutcome end,
-                      RunCapsule(site.env, capsule, "replay", TaskOutput::kDropped));
-  // The caller may run thousands of tasks, one after the other.
-  MR_RETURN_IF_ERROR(site.env.RemoveTree(capsule.directory));
-  return std::move(end.outcome);
-}
-
 }  // namespace mr::submit

@@ -29,14 +29,8 @@ struct RerunSite {
   std::function<void(std::string_view)> tell;  // gets sentences about progress and changed inputs
 };
 
-// Runs the whole attempt from its beginning to its end. What its code prints is discarded. For a
-// reduce, first runs the maps whose outputs no longer exist. The outcome may be a failure of user
-// code. Errors: kNotFound if an input is gone, kNoSpace; those of connecting to the cluster.
-Result<wire::AttemptOutcome> RunTaskAgain(const RerunSite& site, const wire::GetTaskResponse& task);
-
-// ---- the steps, for `mrsubmit replay`
-
-// A capsule for all of the attempt, without map outputs. Errors: as above.
+// A capsule for all of the attempt, without map outputs. Errors: kNotFound if an input is gone;
+// those of connecting to the cluster.
 Result<Capsule> MakeWholeCapsule(const RerunSite& site, const wire::GetTaskResponse& task);
 
 // Fetches the map outputs that the reduce of `capsule` reads. If some no longer exist, runs their

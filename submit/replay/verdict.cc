@@ -102,6 +102,9 @@ std::string RangeText(const wire::CapsuleOrder& order) {
   }
   if (!order.end) return whole.empty() ? "no input" : StrCat("all of ", whole);
   const std::string& path = order.end->input_path;
+  const std::optional<wire::Failure>& failure = order.failure;
+  if (map != nullptr && failure && failure->row > 0 && failure->record_no == order.end->number)
+    return StrCat("row ", FormatCount(failure->row), " of ", path);
   return StrCat(map == nullptr ? "group " : "record ", FormatCount(order.end->number + 1), " of ",
                 path.empty() ? whole : path);
 }

@@ -7,6 +7,7 @@
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/wire/codec.h"
+#include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/local/child_process.h"
@@ -16,6 +17,8 @@ namespace {
 
 constexpr size_t kSampleSplits = 64;
 constexpr uint64_t kSampleBytes = 64u << 10;
+// In Parquet, the splits only say how many rows each file gives, and a small file may have many.
+constexpr uint64_t kParquetSampleBytes = 64;
 constexpr size_t kCompressedFilesMax = 4;
 constexpr std::chrono::seconds kSampleTimeout{120};
 
@@ -81,7 +84,7 @@ std::vector<wire::Split> SampleSplits(const wire::JobSpec& spec, size_t count,
   for (const wire::InputFile& file : spec.inputs) {
     if (IsCompressed(file)) continue;
     // No task would confirm a guess of where a CSV row begins.
-    const bool uncut = !CanBeCut(spec.config, file) ||
+    const bool uncut = !CanBeCut(spec.config, file) || wire::IsCsvTable(spec.config, file.path) ||
                        FormatRow(spec.config.input_format).cuts == InputFormatRow::Cuts::kGuessed;
     if (uncut && next < base + file.size_bytes) {
       splits.push_back({file, 0, file.size_bytes});
@@ -128,7 +131,12 @@ Result<std::string> SetRangeBounds(Env& env, const std::string& plugin_path,
   run.assignment.attempt = AttemptId{TaskId{JobId{1}, Phase::kMap, 0}, 0, 1};
   run.assignment.map_count = 1;
   run.assignment.config = spec.config;
-  run.assignment.work = wire::MapWork{SampleSplits(spec, kSampleSplits, kSampleBytes)};
+  const bool is_parquet = wire::ReadsTables(spec.config) &&
+                          std::ranges::all_of(spec.inputs, [](const wire::InputFile& file) {
+                            return file.path.ends_with(".parquet");
+                          });
+  run.assignment.work = wire::MapWork{
+      SampleSplits(spec, kSampleSplits, is_parquet ? kParquetSampleBytes : kSampleBytes)};
   const std::string path = JoinPath(temporary_directory, "sample.spec");
   MR_RETURN_IF_ERROR(WriteFileAtomically(env, path, wire::Encode(wire::ToTaskMessage{run})));
   constexpr size_t kMaxHexBytes = 2 * kMaxSampledKeyBytes + kMaxSampledKeys;  // one line per key

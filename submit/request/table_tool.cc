@@ -4,7 +4,10 @@
 
 #include "common/base/content.h"
 #include "common/base/strings.h"
+#include "common/options/input_format.h"
 #include "common/wire/codec.h"
+#include "submit/config/store_settings.h"
+#include "submit/errors/exit_codes.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
 
@@ -62,6 +65,19 @@ bool IsParquetFile(Env& env, const std::string& path) {
   if (!stat || stat->size_bytes < tail.size()) return false;
   tail.resize((*file)->ReadAt(stat->size_bytes - tail.size(), tail).value_or(0));
   return JudgeContent(head, tail).name == "Parquet";
+}
+
+Result<wire::JobConfig> TableSettings(const Settings& settings) {
+  wire::JobConfig config;
+  MR_ASSIGN_OR_RETURN(config.stores, StoresOf(settings));
+  MR_RETURN_IF_ERROR(settings.Choice("input-format", {"csv"}, 0));
+  config.all_csv = settings.Has("input-format");
+  config.csv_separator = settings.Get("csv-separator");
+  if (const Result<char> valid = CsvSeparatorOf(config); !valid)
+    return Fail(kUsage, valid.error().text);
+  // Only a limit: these commands have no option with which a user could allow a larger page.
+  config.task_memory_bytes = uint64_t{8} << 30;
+  return config;
 }
 
 Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json) {

@@ -12,11 +12,16 @@
 #include "common/io/env.h"
 #include "common/json/json.h"
 #include "common/wire/job.h"
+#include "submit/config/settings.h"
 
 namespace mr::submit {
 
 // Whether the file is Parquet by its content, or should be by its name. False if it is unreadable.
 bool IsParquetFile(Env& env, const std::string& path);
+
+// For commands that read tables without a job: the stores, --input-format and --csv-separator.
+// Errors: kUsage.
+Result<wire::JobConfig> TableSettings(const Settings& settings);
 
 // All of the following read spec.inputs, with the stores and the options for text of spec.config.
 // Their errors are those of reading the files.
@@ -30,7 +35,8 @@ struct TableCheck {
 // `mrtask describe`; ignored if config.column is set. Errors: kInvalidArgument if they do not fit.
 Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json);
 
-// An array with an object for each group of files that have the same format and columns.
+// An array with an object for each group of files that have the same format and columns
+// (worker/task/tools/table_inspect.h). config.name names the struct.
 Result<Json> DescribeTables(const wire::JobSpec& spec);
 
 // Passes the rows to `sink` as JSON lines, piece by piece, until it returns false. `columns`: names

@@ -7,7 +7,9 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/output/checksum.h"
 #include "common/wire/map_difference.h"
+#include "submit/views/output_reader.h"
 #include "submit/views/report.h"
 
 namespace mr::submit {
@@ -33,6 +35,46 @@ std::string DifferentFile(const Files& before, const Files& now) {
     sums.erase(same);
   }
   return sums.empty() ? "" : sums.begin()->first;
+}
+
+// Parquet files with the same rows can differ in their row groups, or in the version of Arrow. So
+// this compares the rows of those whose checksums differ, if the job's file is still there.
+RerunTask CompareWithRows(Env& env, const Capsule& capsule, const wire::AttemptResult& before,
+                          wire::AttemptOutcome now) {
+  constexpr size_t kShownRowBytes = 400;
+  const TaskId& task = capsule.order.assignment.attempt.task;
+  const wire::JobConfig& config = capsule.order.assignment.config;
+  Files* files = nullptr;
+  if (auto* map = now.result ? std::get_if<wire::MapResult>(&*now.result) : nullptr)
+    files = &map->files;
+  if (auto* reduce = now.result ? std::get_if<wire::ReduceResult>(&*now.result) : nullptr)
+    files = &reduce->files;
+  if (files == nullptr) return CompareResults(task, before, now);
+  std::string detail;
+  for (wire::OutputFile& file : *files) {
+    const auto old = std::ranges::find(FilesOf(before), file.name, &wire::OutputFile::name);
+    if (old != FilesOf(before).end() && old->checksum == file.checksum) continue;
+    if (old == FilesOf(before).end() || !file.name.ends_with(".parquet")) break;
+    const std::string published = JoinPath(config.output_dir, file.name);
+    const auto sum = SumOf(env, published, [](uint64_t) {});
+    if (!sum || sum->checksum != old->checksum) break;
+    const auto compared = CompareParquet(
+        config, published,
+        JoinPath(JoinPath(capsule.directory, wire::kCapsuleOutDirectory), file.name));
+    if (!compared) break;
+    if (const std::optional<RowDifference>& row = *compared) {
+      const auto shown = [](const std::string& json) {
+        return json.empty() ? std::string("missing") : Printable(json, kShownRowBytes);
+      };
+      detail = StrCat("; row ", FormatCount(row->row), " was ", shown(row->first), " and is now ",
+                      shown(row->second));
+      break;
+    }
+    file.checksum = old->checksum;
+  }
+  RerunTask result = CompareResults(task, before, now);
+  result.problem += detail;
+  return result;
 }
 
 // The attempt that has written the recorded output, not one that failed.
@@ -112,8 +154,14 @@ Result<RerunTask> CheckTask(const RerunSite& site, const TaskId& task) {
   MR_ASSIGN_OR_RETURN(const wire::GetTaskResponse before, FetchWinner(site.cluster, task));
   const std::string why_not = WhyNotCompared(site.env, before);
   if (!why_not.empty()) return RerunTask{task, {}, "", why_not};
-  MR_ASSIGN_OR_RETURN(const wire::AttemptOutcome now, RunTaskAgain(site, before));
-  return CompareResults(task, *before.result, now);
+  MR_ASSIGN_OR_RETURN(Capsule capsule, MakeWholeCapsule(site, before));
+  MR_RETURN_IF_ERROR(GatherMaps(site, before, /*rebuild=*/true, capsule));
+  MR_ASSIGN_OR_RETURN(const wire::CapsuleOutcome end,
+                      RunCapsule(site.env, capsule, "replay", TaskOutput::kDropped));
+  RerunTask result = CompareWithRows(site.env, capsule, *before.result, end.outcome);
+  // The caller may run thousands of tasks, one after the other.
+  MR_RETURN_IF_ERROR(site.env.RemoveTree(capsule.directory));
+  return result;
 }
 
 std::string WhyNotCompared(Env& env, const wire::GetTaskResponse& task) {
@@ -132,7 +180,7 @@ void AddSecondRun(const wire::CapsuleOutcome& second, RerunTask& task) {
 
 Result<RerunTask> CheckReplay(const RerunSite& site, const Capsule& capsule,
                               const wire::AttemptResult& before, const wire::AttemptOutcome& now) {
-  RerunTask task = CompareResults(capsule.order.assignment.attempt.task, before, now);
+  RerunTask task = CompareWithRows(site.env, capsule, before, now);
   if (task.partitions.empty()) return task;
   site.tell("its output differs from that in the job; running it again to compare two runs here");
   Env& env = site.env;

@@ -12,6 +12,7 @@ namespace mr::submit {
 namespace {
 
 constexpr size_t kLineColumns = 60;  // of a line of output
+constexpr size_t kRowBytesMax = 2000;
 
 std::string Labelled(std::string_view label, std::string_view text) {
   constexpr size_t kLabelColumns = 12;
@@ -21,7 +22,9 @@ std::string Labelled(std::string_view label, std::string_view text) {
 }
 
 // A line of the job's output. Its TABs become spaces, because it is part of a table here.
+// Rows are not cut, because they may differ only in their last column.
 std::string OutputLine(const std::string& line) {
+  if (line.starts_with("{\"")) return Printable(line, kRowBytesMax);
   std::string text;
   for (const std::string_view field : Split(line, '\t'))
     text += StrCat(text.empty() ? "" : "   ", Printable(field));
