@@ -119,7 +119,6 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
   const wire::Compression codec = config.output_compression;
   if (options.compression_given) config.page_compression = codec == kBgzf ? kGzip : codec;
   if (job.keeps_rows) {
-    config.output_format = wire::OutputFormat::kPlugins;
     if (codec == kSnappy) config.output_compression = kNone;  // only pages can have it
     return {};
   }
