@@ -104,7 +104,7 @@ constexpr const char* kFormatsText =
     "writes its own format. _SUCCESS, a JSON manifest, is written last. --compress-output "
     "gzip|bgzf|zstd\n"
     "adds .gz or .zst; with bgzf, the next job can split the files.\n"
-    "`mrsubmit cat OUTPUT` prints all parts in order, decompressed.\n";
+    "`mrsubmit cat OUTPUT` prints all parts in order, decompressed, and Parquet as JSON lines.\n";
 
 constexpr const char* kTablesText =
     R"(tables: Parquet, JSON lines and CSV
