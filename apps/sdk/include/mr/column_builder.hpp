@@ -29,8 +29,9 @@ class ColumnBuffer {
   char* Extend(std::size_t bytes) {
     if (static_cast<std::size_t>(end_ - next_) < bytes) [[unlikely]]
       Grow(bytes);
-    next_ += bytes;
-    return next_ - bytes;
+    char* const added = next_;
+    next_ = added + bytes;
+    return added;
   }
   template <class T>
   std::size_t Add(const T& value) {
@@ -38,7 +39,7 @@ class ColumnBuffer {
     return sizeof value;
   }
   // Afterwards, data() is not null.
-  [[gnu::noinline]] void Grow(std::size_t bytes) {
+  [[gnu::noinline, gnu::cold]] void Grow(std::size_t bytes) {
     const std::size_t used = size(), capacity = used + std::max(used, bytes) + 64;
     void* const grown = std::realloc(begin_, capacity);
     if (grown == nullptr) throw std::bad_alloc();
@@ -92,16 +93,16 @@ class ColumnBuilder {
 
   // T is the declared type.
   template <class T>
-  [[gnu::always_inline]] std::size_t Add(const T& v) {
+  std::size_t Add(const T& v) {
     if constexpr (Optional<T>) {
       return valid_.Add(v.has_value()) + (v ? Add(*v) : AddBlank());
     } else if constexpr (Columns<T>) {
-      return AddParts(FieldsOf(v), std::make_index_sequence<std::tuple_size_v<Parts<T>>>());
+      return AddMembers(v.mr_columns());
     } else if constexpr (List<T>) {
       std::size_t bytes = AddOffset(v.size());
       for (const typename T::value_type& element : v) {
         if constexpr (kIsMap<T>) {
-          bytes += child(0).AddParts(element, std::index_sequence<0, 1>());
+          bytes += child(0).AddMembers(MembersOf(element.first, element.second));
         } else {
           bytes += child(0).Add(element);
         }
@@ -163,9 +164,7 @@ class ColumnBuilder {
     } else {
       kind_ = KindOf<T>();
       if constexpr (Columns<T>) {
-        constexpr std::size_t kCount = std::tuple_size_v<Parts<T>>;
-        Describe(name, path, "+s", 0, kCount);
-        DeclareMembers<T>(std::make_index_sequence<kCount>());
+        DeclareMembers<T>(name, path, static_cast<const MembersType<T>*>(nullptr));
       } else if constexpr (kIsMap<T>) {
         Describe(name, path, "+m", 0, 1);
         child(0).kind_ = Kind::kStruct;
@@ -189,20 +188,20 @@ class ColumnBuilder {
       }
     }
   }
-  template <class T, std::size_t... I>
-  void DeclareMembers(std::index_sequence<I...>) {
-    View list = T::mr_column_names();
-    View names[sizeof...(I)];
-    for (View& name : names) {
+  template <class Row, std::size_t... I, class... T>
+  void DeclareMembers(View name, const std::string& path,
+                      const Members<std::index_sequence<I...>, T...>*) {
+    Describe(name, path, "+s", 0, sizeof...(T));
+    using Declarer = void (ColumnBuilder::*)(View, const std::string&);
+    constexpr Declarer kDeclarers[] = {&ColumnBuilder::Declare<T>...};
+    View list = Row::mr_column_names();
+    for (std::size_t i = 0; i < child_count_; ++i) {
       const std::size_t size = std::min(list.find(','), list.size());
-      name = Trimmed(list.substr(0, size));
+      View member = Trimmed(list.substr(0, size));
       list.remove_prefix(std::min(size + 1, list.size()));
+      if constexpr (requires { Row::kColumnNames; }) member = Row::kColumnNames[i];
+      (child(i).*kDeclarers[i])(member, (path.empty() ? "" : path + ".").append(member));
     }
-    if constexpr (requires { T::kColumnNames; }) ((names[I] = T::kColumnNames[I]), ...);
-    const std::string prefix = path_.empty() ? "" : path_ + ".";
-    (child(I).template Declare<std::tuple_element_t<I, Parts<T>>>(names[I],
-                                                                  prefix + std::string(names[I])),
-     ...);
   }
   std::string FormatOfNumber(std::size_t width) const {
     if (kind_ == Kind::kBool) return "b";
@@ -261,7 +260,7 @@ class ColumnBuilder {
   std::size_t AddOffset(std::size_t size) {
     end_offset_ += size;
     if (end_offset_ > INT32_MAX) [[unlikely]]
-      Refuse("a value of more than 2 GiB");
+      RefuseSize();
     return offsets_.Add(static_cast<std::uint32_t>(end_offset_));
   }
   std::size_t AddBytes(View bytes) {
@@ -269,10 +268,11 @@ class ColumnBuilder {
     Copy(values_.Extend(bytes.size()), bytes.data(), bytes.size());
     return size;
   }
-  template <class P, std::size_t... I>
-  [[gnu::always_inline]] std::size_t AddParts(const P& parts, std::index_sequence<I...>) {
-    ColumnBuilder* const members = children_;
-    return (std::size_t{0} + ... + members[I].Add(std::get<I>(parts)));
+  template <std::size_t... I, class... T>
+  std::size_t AddMembers(const Members<std::index_sequence<I...>, T...>& members) {
+    ColumnBuilder* const columns = children_;
+    return (std::size_t{0} + ... +
+            columns[I].Add(static_cast<const MemberAt<I, T&>&>(members).member));
   }
   // Fills the place of a null.
   std::size_t AddBlank() {
@@ -315,11 +315,15 @@ class ColumnBuilder {
       Refuse(DecimalText(number, 0) + " does not fit " + (is_signed_ ? "int" : "uint") +
              std::to_string(8 * width_));
     }
-    Copy(values_.Extend(width_), reinterpret_cast<const char*>(&number), width_);
+    values_.Add(static_cast<std::uint64_t>(number));
+    values_.Truncate(values_.size() - 8 + width_);  // keeps the low bytes
     return width_;
   }
   [[noreturn, gnu::cold]] void Refuse(const std::string& why) const {
     throw BadRecord("column " + path_ + ": " + why);
+  }
+  [[noreturn, gnu::cold, gnu::noinline]] void RefuseSize() const {
+    Refuse("a value of more than 2 GiB");
   }
   // Makes a bit of each byte. Returns the number of zeros.
   static std::int64_t Pack(const ColumnBuffer& bytes, ColumnBuffer& bits) {
@@ -329,7 +333,11 @@ class ColumnBuilder {
     std::uint64_t ones = 0;
     for (std::size_t at = 0; at < count; at += 8) {
       std::uint64_t eight = 0;
-      Copy(reinterpret_cast<char*>(&eight), bytes.data() + at, count - at < 8 ? count - at : 8);
+      if (count - at >= 8) {
+        std::memcpy(&eight, bytes.data() + at, 8);
+      } else {
+        std::memcpy(&eight, bytes.data() + at, (count - at) % 8);
+      }
       // Each product gathers all bytes in its highest one: as bits, and as their sum.
       to[at / 8] = static_cast<char>(eight * 0x0102040810204080 >> 56);
       ones += eight * 0x0101010101010101 >> 56;

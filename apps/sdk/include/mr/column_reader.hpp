@@ -150,27 +150,26 @@ class ColumnReader<std::map<K, V>> {
   ColumnReader<V> values_;
 };
 
-template <class P, class = std::make_index_sequence<std::tuple_size_v<P>>>
+template <class M>
 class MemberReaders;
-template <class... T, std::size_t... I>
-class MemberReaders<std::tuple<T...>, std::index_sequence<I...>> {
+template <std::size_t... I, class... T>
+class MemberReaders<Members<std::index_sequence<I...>, T...>> : MemberAt<I, ColumnReader<T>>... {
  public:
   MemberReaders(const ArrowArray& array, std::int64_t skipped)
-      : members_(ColumnReader<T>(*array.children[I], array.offset + skipped)...) {}
+      : MemberAt<I, ColumnReader<T>>{{*array.children[I], array.offset + skipped}}... {}
   template <class Row>
   [[gnu::always_inline]] void Get(std::int64_t i, Row& to) const {
-    const auto members = FieldsOf(to);
-    (std::get<I>(members_).Get(i, std::get<I>(members)), ...);
+    const auto members = to.mr_columns();
+    (MemberAt<I, ColumnReader<T>>::member.Get(i,
+                                              static_cast<const MemberAt<I, T&>&>(members).member),
+     ...);
   }
-
- private:
-  std::tuple<ColumnReader<T>...> members_;
 };
 
 template <Columns T>
-class ColumnReader<T> : public MemberReaders<Parts<T>> {
+class ColumnReader<T> : public MemberReaders<MembersType<T>> {
  public:
-  using MemberReaders<Parts<T>>::MemberReaders;
+  using MemberReaders<MembersType<T>>::MemberReaders;
 };
 
 }  // namespace mr::detail

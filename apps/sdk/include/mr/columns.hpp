@@ -17,11 +17,30 @@
 // Inside a struct: makes it a row with these members as its columns, and also a key or value.
 // Columns have the names of their members, unless the struct lists a name for each of them:
 //   static constexpr const char* kColumnNames[] = {"user-id", "class"};
-#define MR_COLUMNS(...)      \
-  MR_KEY_FIELDS(__VA_ARGS__) \
+#define MR_COLUMNS(...)                                                    \
+  MR_KEY_FIELDS(__VA_ARGS__)                                               \
+  auto mr_columns() { return ::mr::detail::MembersOf(__VA_ARGS__); }       \
+  auto mr_columns() const { return ::mr::detail::MembersOf(__VA_ARGS__); } \
   static constexpr const char* mr_column_names() { return #__VA_ARGS__; }
 
 namespace mr::detail {
+
+// References to the members of a row. A table may have hundreds of columns, and the time to compile
+// std::get on a std::tuple grows much faster than their number.
+template <std::size_t I, class T>
+struct MemberAt {
+  T member;
+};
+template <class Indexes, class... T>
+struct Members;
+template <std::size_t... I, class... T>
+struct Members<std::index_sequence<I...>, T...> : MemberAt<I, T&>... {};
+template <class... T>
+[[gnu::always_inline]] inline Members<std::index_sequence_for<T...>, T...> MembersOf(T&... all) {
+  return {{all}...};
+}
+template <class Row>
+using MembersType = decltype(std::declval<Row&>().mr_columns());
 
 template <class T>
 concept Columns = requires { T::mr_column_names(); };
@@ -37,19 +56,17 @@ inline constexpr bool kIsMap<std::map<K, V>> = true;
 
 template <class T>
 consteval bool IsColumnType();
-template <class... T>
-consteval bool AreColumnTypes(const std::tuple<T...>*) {
-  return sizeof...(T) > 0 && (IsColumnType<T>() && ...);
+template <class Indexes, class... T>
+consteval std::size_t CountColumns(const Members<Indexes, T...>*) {
+  return (IsColumnType<T>() && ...) ? sizeof...(T) : 0;
 }
 // Whether a member of a row may have this type.
 template <class T>
 consteval bool IsColumnType() {
   if constexpr (Columns<T>) {
-    using P = Parts<T>;
-    if constexpr (requires { T::kColumnNames; }) {
-      if (std::size(T::kColumnNames) != std::tuple_size_v<P>) return false;
-    }
-    return AreColumnTypes(static_cast<const P*>(nullptr));
+    constexpr std::size_t kCount = CountColumns(static_cast<const MembersType<T>*>(nullptr));
+    if constexpr (requires { T::kColumnNames; }) return std::size(T::kColumnNames) == kCount;
+    return kCount > 0;
   } else if constexpr (kIsMap<T>) {
     using K = typename T::key_type;
     return !Optional<K> && IsColumnType<K>() && IsColumnType<typename T::mapped_type>();
