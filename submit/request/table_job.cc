@@ -47,7 +47,8 @@ std::string WhyChildrenDiffer(const Json& written, const Json& declared, bool by
   for (size_t i = 0; i < declared.size(); ++i) {
     const Json& wanted = declared[i];
     const std::string name = path + wanted.value("name", "");
-    const size_t at = by_name ? std::ranges::find(names, name) - names.begin() : i;
+    const auto named = static_cast<size_t>(std::ranges::find(names, name) - names.begin());
+    const size_t at = by_name ? named : i;
     if (at >= names.size() && wanted.value("nullable", false)) continue;
     if (at >= names.size()) return StrCat("has no column '", name, "'; it has ", Join(names, ", "));
     const Json& found = written[at];
@@ -180,11 +181,12 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
                               error.code == ErrorCode::kDataLoss ||
                               error.code == ErrorCode::kUnsupported;
   if (!is_about_table) return check;
-  const bool names_several = config.column.find(',') != std::string::npos;
-  return Refuse(kCodeTable, error.code,
-                StrCat(error.text, names_several ? ". --columns takes one name; to read several "
-                                                   "columns, declare them with mr::Rows"
-                                                 : ""));
+  std::string text = error.text;
+  if (config.column.find(',') != std::string::npos)
+    text += ". --columns takes one name; to read several columns, declare them with mr::Rows";
+  else if (!config.column.empty() && text.find("; declare it as ") != std::string::npos)
+    text += " in a job with mr::Rows, because --columns takes only text";
+  return Refuse(kCodeTable, error.code, std::move(text));
 }
 
 Error WithTextColumns(const wire::JobSpec& spec, Error refusal) {

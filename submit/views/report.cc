@@ -211,15 +211,10 @@ std::string Label(std::string_view label) {
 
 // "path line 1,402,117, byte 201,337,012   (record 88,214 of its split)"
 // "path, block at byte 1,048,613, its byte 1,234   (record 88,214 of its split)"
-// "a.parquet row 1,402,117, column bytes: null"
+// "a.parquet row 1,402,117"
 std::string RecordPlace(const wire::Failure& failure) {
   std::string place = failure.input_path;
-  if (failure.row > 0) {
-    place += StrCat(" row ", FormatCount(failure.row));
-    const bool names_column =
-        failure.cause == wire::FailureCause::kBadRecord && failure.message.starts_with("column ");
-    return names_column ? StrCat(place, ", ", Printable(failure.message)) : place;
-  }
+  if (failure.row > 0) return StrCat(place, " row ", FormatCount(failure.row));
   if (failure.line_no > 0) place += StrCat(" line ", FormatCount(failure.line_no), ",");
   const wire::RecordPlace at = wire::RecordPlaceOf(failure.record_offset);
   if (at.block > 0) place += StrCat(", block at byte ", FormatCount(at.block), ", its");
