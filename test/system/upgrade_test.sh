@@ -77,6 +77,11 @@ case_new_option_needs_new_programs() {
   export MR_COORDINATOR=file:$work/cluster.json
   ! mr run wordcount in.txt -o out --task-per-split --connect-timeout 1s 2>err.txt || fail 'the job ran'
   says 'splitting inputs needs protocol 1\.1, but the cluster runs with 1\.0'
+  echo '{"text":"a b"}' >in.jsonl
+  ! mr run wordcount in.jsonl -o out --columns text --connect-timeout 1s 2>err.txt || fail 'the job ran'
+  says 'reading tables needs protocol 1\.1'
+  ! mr run wordcount in.txt -o out -r 0 --per-file --connect-timeout 1s 2>err.txt || fail 'the job ran'
+  says '--per-file needs protocol 1\.1'
   stop_cluster
   start_coordinator
   local tasks=$bin/mrtask

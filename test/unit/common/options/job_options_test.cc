@@ -49,7 +49,8 @@ class TheTable : public testing::Test {
         {"output", "/out"},        {"param", "n=7"},
         {"file", "f=" + file_},    {"name", "mine"},
         {"labels", "team=red"},    {"env", "A=blue"},
-        {"job-dir", tree_.root()}, {"input-format", "fixed:12"}};
+        {"job-dir", tree_.root()}, {"input-format", "fixed:12"},
+        {"columns", "text"}};
     if (const auto text = texts.find(row.option.name); text != texts.end()) return text->second;
     if (!NumberOf(row, {})) return "";
     if (row.option.kind == OptionKind::kFlag) return "true";
@@ -64,13 +65,21 @@ class TheTable : public testing::Test {
     return "";
   }
 
-  // Parses a command line with this option and value.
+  // The specification that differs from that of Typed() only by the option.
+  wire::JobSpec SpecWithout(const Option& option) const {
+    Settings settings;
+    if (option.name == "per-file") settings.AddWeaker("reducers", Setting{{"0"}, ""});
+    return SpecOf(settings);
+  }
+
+  // Parses a command line with this option and value, and with what the option requires.
   static Settings Typed(const Option& option, const std::string& value) {
     std::vector<std::string> words = {"run", StrCat("--", option.name)};
     if (option.kind == OptionKind::kOptionalValue)
       words.back() += "=" + value;
     else if (option.kind != OptionKind::kFlag)
       words.push_back(value);
+    if (option.name == "per-file") words.emplace_back("--reducers=0");
     const auto parsed = ParseCommandLine(Commands(), words);
     EXPECT_TRUE(parsed.has_value()) << parsed.error().text;
     return parsed ? parsed->settings : Settings();
@@ -119,9 +128,9 @@ TEST_F(TheTable, EveryOption_IsInHelpCompletionAndFiles) {
 }
 
 TEST_F(TheTable, EveryOptionOfTheJob_IsShownAndTakenOver) {
-  const wire::JobSpec plain = SpecOf({});
-  const json plain_json = json::parse(SpecJson(plain));
   for (const JobOption& row : JobOptions()) {
+    const wire::JobSpec plain = SpecWithout(row.option);
+    const json plain_json = json::parse(SpecJson(plain));
     const std::string name(row.option.name), value = OtherValue(row);
     if (value.empty()) continue;
     SCOPED_TRACE(StrCat("--", name, " ", value));
@@ -229,8 +238,8 @@ TEST_F(TheTable, FirstStageOnly_DecidesWhatLaterStagesInherit) {
 }
 
 TEST_F(TheTable, OnlyWhatMapsSee_DecidesWhatResumeReuses) {
-  const wire::JobConfig plain = SpecOf({}).config;
   for (const JobOption& row : JobOptions()) {
+    const wire::JobConfig plain = SpecWithout(row.option).config;
     const std::string value = OtherValue(row);
     if (value.empty()) continue;
     const wire::JobConfig other = SpecOf(Typed(row.option, value)).config;

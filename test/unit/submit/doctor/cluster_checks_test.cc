@@ -47,6 +47,14 @@ std::string Problem(const ClusterState& state) {
 
 TEST(JudgeCluster, HealthyCluster_HasNoProblems) { EXPECT_EQ(Problem(Healthy()), ""); }
 
+TEST(JudgeCluster, WorkerWithoutRows_IsNoProblem) {
+  ClusterState state = Healthy();
+  state.cluster.workers[1].abi_minor = 1;
+  EXPECT_EQ(Problem(state), "");
+  state.cluster.workers[1].abi_minor = 0;
+  EXPECT_EQ(Problem(state), "worker: w2 runs plugins of ABI 1.0, but here they are built for 1.1");
+}
+
 TEST(JudgeCluster, FindsWhatDiffers) {
   ClusterState state = Healthy();
   state.cluster.workers[1].version = "1.2.2";

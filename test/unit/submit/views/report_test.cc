@@ -258,6 +258,22 @@ TEST(SuccessReport, SkippedRecords_AreCountedAndFound) {
   EXPECT_THAT(SuccessReport(job, context), HasSubstr("  skipped   1,234 bad records\n"));
 }
 
+TEST(SuccessReport, NullValues_AreMentioned) {
+  wire::JobView job = Totals();
+  EXPECT_THAT(SuccessReport(job, OnCluster()), Not(HasSubstr("null")));
+  job.counters["mr.null_values"] = 1234;
+  EXPECT_THAT(SuccessReport(job, OnCluster()),
+              HasSubstr("  nulls     1,234 null values left out (mr.null_values)\n"));
+}
+
+TEST(FailureBody, InParquet_NamesTheRow) {
+  wire::Failure failure;
+  failure.input_path = "a.parquet";
+  failure.row = 1'402'117;
+  failure.message = "thrown by the job";
+  EXPECT_THAT(FailureBody({}, failure, {}), HasSubstr(" a.parquet row 1,402,117\n"));
+}
+
 TEST(SuccessReport, Findings_TheFirstThreeWithTheirRemedy) {
   wire::JobView job = Totals();
   job.state = wire::JobState::kSucceeded;
