@@ -30,7 +30,7 @@ class TextColumns {
   virtual ~TextColumns() = default;
 
   // `lines` are records of a RecordReader, without a CSV file's head. Returns a row for each, valid
-  // until the next call. Sets `bad` to the rows that nobody may look at, in ascending order.
+  // until the next call. Sets `bad` to the rows whose values have no meaning, in ascending order.
   virtual const ArrowArray& Parse(std::span<const mr_bytes> lines, std::vector<BadRow>& bad) = 0;
 };
 
