@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/base/terminal_text.h"
 
 namespace mr::table {
 namespace {
@@ -46,18 +47,47 @@ bool IsAsciiAlphanumeric(char c) {
   return (c & 0x80) == 0 && std::isalnum(static_cast<unsigned char>(c)) != 0;
 }
 
-// Why a member cannot have this name; empty if it can.
-std::string_view MemberNameFault(std::string_view name) {
+bool CanNameMember(std::string_view name) {
   if (name.empty() || (name[0] >= '0' && name[0] <= '9') ||
       !std::ranges::all_of(name, [](char c) { return c == '_' || IsAsciiAlphanumeric(c); }))
-    return "its name is not a C++ identifier";
-  if (HasWord(kCppKeywords, name)) return "its name is a C++ keyword";
+    return false;
   const bool is_compilers =
       name.size() > 1 && name[0] == '_' && (name[1] == '_' || (name[1] >= 'A' && name[1] <= 'Z'));
-  if (is_compilers || HasWord(kCppTakenNames, name) || name.starts_with("mr_") ||
-      name.starts_with("MR_"))
-    return "its name is reserved";
-  return {};
+  return !is_compilers && !HasWord(kCppKeywords, name) && !HasWord(kCppTakenNames, name) &&
+         !name.starts_with("mr_") && !name.starts_with("MR_");
+}
+
+// "Unit Price" gives "unit_price", "class" gives "class_", and "2026" gives "column_2026".
+std::string MemberNameLike(std::string_view name) {
+  std::string member;
+  for (const char c : Lowercase(name.substr(0, 60))) {
+    if (IsAsciiAlphanumeric(c))
+      member += c;
+    else if (!member.empty() && member.back() != '_')
+      member += '_';
+  }
+  if (member.ends_with('_')) member.pop_back();
+  if (CanNameMember(member)) return member;
+  return !member.empty() && CanNameMember(member + "_") ? member + "_" : "column_" + member;
+}
+
+// `text` is UTF-8. The literal has nothing that could act on a terminal.
+std::string CppStringLiteral(std::string_view text) {
+  std::string literal = "\"";
+  while (!text.empty()) {
+    const Utf8Character character = FirstCharacter(text);
+    for (const char c : text.substr(0, character.bytes)) {
+      const auto byte = static_cast<unsigned char>(c);
+      if (IsUnsafe(character.code)) {
+        literal += StrCat("\\", byte >> 6, byte >> 3 & 7, byte & 7);
+        continue;
+      }
+      if (c == '"' || c == '\\') literal += '\\';
+      literal += c;
+    }
+    text.remove_prefix(character.bytes);
+  }
+  return literal + "\"";
 }
 
 // "web_visits", "WEB VISITS" and "webVisits" give "WebVisits".
@@ -134,11 +164,18 @@ class StructPrinter {
     std::map<std::string_view, int> counts;
     for (const Column& child : column.children) ++counts[child.name];
     std::string body;
-    std::vector<std::string_view> members;
+    std::vector<std::string> members, literals;
     bool needs_names = false, is_full = false;
     for (const Column& child : column.children) {
-      std::string_view fault = MemberNameFault(child.name);
-      needs_names |= !fault.empty();
+      std::string_view fault;
+      if (!IsValidUtf8(child.name) || child.name.find('\0') != std::string::npos)
+        fault = "its name is not text";
+      std::string member = child.name;
+      if (!CanNameMember(member)) {
+        const std::string like = member = MemberNameLike(child.name);
+        for (int i = 2; counts.contains(member) || std::ranges::count(members, member) > 0; ++i)
+          member = StrCat(like, i);
+      }
       if (counts[child.name] > 1) fault = "another column has the same name";
       const std::string type =
           fault.empty() ? NullableType(child, name + PascalCaseOf(child.name)) : "";
@@ -149,19 +186,21 @@ class StructPrinter {
       } else if (members.size() == kPrintedMembersMax) {
         if (!std::exchange(is_full, true))
           body += "  // Wide structs compile slowly. Keep only the columns that the job needs.\n";
-        body += StrCat("  // ", type, " ", child.name, ";\n");
+        body += StrCat("  // ", type, " ", member, ";\n");
       } else {
-        body += StrCat("  ", type, " ", child.name, ";\n");
-        members.push_back(child.name);
+        body += StrCat("  ", type, " ", member, ";\n");
+        needs_names |= member != child.name;
+        members.push_back(std::move(member));
+        literals.push_back(CppStringLiteral(child.name));
       }
     }
     if (members.empty() && !is_row) return "";
+    if (!members.empty()) body += ListLines("  MR_COLUMNS(", members, ")");
     if (needs_names) {
-      body +=
-          "  // To read a column under another name, list the columns of all members, in order:\n"
-          "  // static constexpr const char* kColumnNames[] = {\"user-id\", \"class\"};\n";
+      body += "  static constexpr const char* kColumnNames[] = {\n";
+      body += ListLines("      ", literals, "};");
     }
-    text_ += StrCat("struct ", name, " {\n", body, MacroLines(members), "};\n");
+    text_ += StrCat("struct ", name, " {\n", body, "};\n");
     return name;
   }
 
@@ -172,18 +211,18 @@ class StructPrinter {
     return is_optional ? StrCat("std::optional<", type, ">") : type;
   }
 
-  static std::string MacroLines(const std::vector<std::string_view>& members) {
-    constexpr std::string_view kStart = "  MR_COLUMNS(";
-    if (members.empty()) return "";
-    std::string lines, line = StrCat(kStart, members[0]);
-    for (size_t i = 1; i < members.size(); ++i) {
-      if (line.size() + members[i].size() + 3 <= 100)
+  // `items` is not empty.
+  static std::string ListLines(std::string_view start, const std::vector<std::string>& items,
+                               std::string_view end) {
+    std::string lines, line = StrCat(start, items[0]);
+    for (size_t i = 1; i < items.size(); ++i) {
+      if (line.size() + items[i].size() + 2 + end.size() <= 100)
         line += ", ";
       else
-        lines += std::exchange(line, std::string(kStart.size(), ' ')) + ",\n";
-      line += members[i];
+        lines += std::exchange(line, std::string(start.size(), ' ')) + ",\n";
+      line += items[i];
     }
-    return StrCat(lines, line, ")\n");
+    return StrCat(lines, line, end, "\n");
   }
 
   // A struct may not have the name of a member.

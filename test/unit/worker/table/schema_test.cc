@@ -83,22 +83,38 @@ struct PushEvents {
 )");
 }
 
+TEST(StructText, NamesThatAreNoIdentifiersAreListed) {
+  const Column table = Table({Required("class", "l"), Required("a\n#error\r\\", "l"),
+                              Required("Unit \"€\"", "l"), Required("unit", "l"), Required("", "l"),
+                              Required("1", "b"), Required("mr_x", "b"), Required("unix", "b")});
+  EXPECT_EQ(StructText(table, "t"), R"(struct T {
+  int64_t class_;
+  int64_t a_error;
+  int64_t unit2;
+  int64_t unit;
+  int64_t column_;
+  bool column_1;
+  bool column_mr_x;
+  bool unix_;
+  MR_COLUMNS(class_, a_error, unit2, unit, column_, column_1, column_mr_x, unix_)
+  static constexpr const char* kColumnNames[] = {
+      "class", "a\012#error\015\\", "Unit \"€\"", "unit", "", "1", "mr_x", "unix"};
+};
+)");
+}
+
 TEST(StructText, WhatCannotBeDeclaredBecomesAHarmlessComment) {
   const Column table =
-      Table({Required("class", "l"), Required("a\n#error\r\\", "l"), Required("unix", "l"),
-             Required("twice", "l"), Required("twice", "u"), Required("t", "ttu"),
-             Required("s", "+s", {Required("1", "b")}), Required("InputRow", "b")});
+      Table({Required("\xff\n#error\r\\", "l"), Required("twice", "l"), Required("twice", "u"),
+             Required("t", "ttu"), Required("s", "+s", {Required("t", "ttu")}),
+             Required("InputRow", "b")});
   EXPECT_EQ(StructText(table, "input"), R"(struct InputRow2 {
-  // 'class' (int64): its name is a C++ keyword
-  // 'a␊#error\x0d\' (int64): its name is not a C++ identifier
-  // 'unix' (int64): its name is reserved
+  // '\xff␊#error\x0d\' (int64): its name is not text
   // 'twice' (int64): another column has the same name
   // 'twice' (text): another column has the same name
   // 't' (time): its type cannot be declared
-  // 's' (struct<1: bool>): its type cannot be declared
+  // 's' (struct<t: time>): its type cannot be declared
   bool InputRow;
-  // To read a column under another name, list the columns of all members, in order:
-  // static constexpr const char* kColumnNames[] = {"user-id", "class"};
   MR_COLUMNS(InputRow)
 };
 )");
