@@ -300,7 +300,7 @@ Status Complete(const Invocation& in, const std::vector<InputPattern>& given, La
     const bool needs_expect = in.settings.Has("expect") && report.failing_inputs.empty();
     const wire::JobConfig& config = result.order.config;
     const bool are_own = report.failing_inputs.empty() || report.failing_records == report.records;
-    // Rows of any other mixture of formats are written as JSON lines.
+    // Otherwise the smallest input of a table is JSON lines.
     const bool is_csv_table =
         config.column.empty() &&
         std::ranges::all_of(result.order.inputs, [&](const wire::InputFile& file) {

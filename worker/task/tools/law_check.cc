@@ -133,6 +133,12 @@ class LawCheck {
 
   // ---- the smallest input
 
+  // No file can hold rows of both CSV and JSON lines.
+  bool CanJoinRecords(const std::vector<test::Input>& inputs) const {
+    const auto csv = static_cast<size_t>(std::ranges::count(inputs, true, &test::Input::is_csv));
+    return HasRecords(order_.config.input_format) && (csv == 0 || csv == inputs.size());
+  }
+
   // One input for each tag, named like the file that the caller will write.
   std::vector<test::Input> OneForEachTag(const std::vector<test::Input>& inputs,
                                          std::vector<test::Piece> pieces) const {
@@ -190,7 +196,7 @@ class LawCheck {
   // Whether the record at which user code failed shows the mistake alone.
   bool KeepCulprit(const std::vector<test::Input>& inputs, const std::string& symptom,
                    wire::LawReport& report) {
-    if (!HasRecords(order_.config.input_format)) return false;
+    if (!CanJoinRecords(inputs)) return false;
     std::vector<test::Piece> culprit =
         Culprit(inputs, test::Pieces(job_.def, inputs), report.finding->failure);
     if (culprit.empty() || !StillFails(OneForEachTag(inputs, culprit), symptom, *report.finding))
@@ -213,7 +219,7 @@ class LawCheck {
       return files_fail(OneForEachTag(inputs, pieces));
     };
     std::vector<test::Piece> records = test::Pieces(job_.def, inputs);
-    if (HasRecords(order_.config.input_format) && records_fail(records))
+    if (CanJoinRecords(inputs) && records_fail(records))
       return Keep(inputs, test::Smallest(std::move(records), records_fail), report);
     const std::vector<test::Input> files = test::Smallest(inputs, files_fail);
     for (const test::Input& input : files) report.failing_files.push_back(input.name);

@@ -151,9 +151,6 @@ Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
   MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config));
   const uint64_t share = limits.total_bytes / std::max<uint64_t>(files.size(), 1);
   const uint64_t bytes_max = std::min(limits.file_bytes, share);
-  // The smallest failing input is one file, with rows from any of these.
-  const bool are_all_csv = std::ranges::all_of(
-      files, [&](const wire::InputFile& file) { return wire::IsCsvTable(config, file.path); });
   for (const wire::InputFile& file : files) {
     if (sample.bytes >= limits.total_bytes) break;
     std::unique_ptr<TableReader> reader;
@@ -161,16 +158,15 @@ Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
       MR_ASSIGN_OR_RETURN(reader, TableReader::Open(env, {file, 0, file.size_bytes}, config));
     }
     mr::test::Input input{file.path, "", file.tag, separator};
-    if (reader && (!config.column.empty() ||
-                   (!are_all_csv && reader->format() != table::FileFormat::kJsonLines))) {
+    if (reader && (!config.column.empty() || reader->parquet() != nullptr)) {
       std::vector<RowPlace>& places = sample.converted[file.path];
       places.clear();
       MR_ASSIGN_OR_RETURN(input.text,
                           ConvertBeginning(env, *reader, config, job, file, bytes_max, places));
     } else {
       MR_ASSIGN_OR_RETURN(input.text, ReadBeginning(env, config, file, bytes_max));
-      input.is_csv = are_all_csv;
-      if (are_all_csv || config.input_format == wire::InputFormat::kCsv)
+      input.is_csv = wire::IsCsvTable(config, file.path);
+      if (input.is_csv || config.input_format == wire::InputFormat::kCsv)
         input.skip_header = config.skip_header;
     }
     sample.bytes += input.text.size();

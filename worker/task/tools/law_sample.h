@@ -44,9 +44,9 @@ struct InputSampleLimits {
 // each file. Each text is the decompressed beginning of its file, so offsets are the same in both.
 // Only the last line may have another end: always "\n".
 //
-// The test host knows only text, so some tables are converted: to the values of JobConfig::column,
-// or else Parquet to JSON lines, and CSV as well unless all inputs are CSV. Errors: those of
-// RecordReader and TableReader.
+// The test host knows only text. So a table is converted to the values of JobConfig::column, if
+// that is set, and otherwise Parquet to JSON lines with the columns that `job` needs. Errors: those
+// of RecordReader and TableReader.
 Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
                                  const std::vector<wire::InputFile>& files,
                                  const InputSampleLimits& limits, const mr_job_def* job = nullptr);

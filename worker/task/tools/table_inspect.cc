@@ -284,7 +284,12 @@ Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared
     columns = Column::Of("", "+s", false, ColumnsOfJson(list));
   }
   const auto check = [&](size_t index) {
-    return CheckTableFile(tables, index, columns ? &*columns : nullptr);
+    Result<CheckedTable> checked = CheckTableFile(tables, index, columns ? &*columns : nullptr);
+    if (checked || tables.config.column.empty()) return checked;
+    std::string& text = checked.error().text;
+    if (const size_t remedy = text.rfind("; declare it as"); remedy != std::string::npos)
+      text.replace(remedy, std::string::npos, "; --columns needs a column of text");
+    return checked;
   };
   MR_ASSIGN_OR_RETURN(const std::vector<CheckedTable> all,
                       InspectEach<CheckedTable>(tables.files.size(), check));

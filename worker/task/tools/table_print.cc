@@ -128,7 +128,14 @@ class TextRowCursor {
                      std::vector<std::string_view>& values) const {
     const mr_bytes& line = (*batch_.records)[row_];
     const Status found = table::FindJsonMembers({line.data, line.size}, names, values);
-    return found ? found : Refuse(found.error().text);
+    if (found) return {};
+    // The usual remedy for other text is an option of jobs.
+    const std::string& why = found.error().text;
+    const size_t remedy = why.rfind("; --skip-header");
+    if (remedy == std::string::npos) return Refuse(why);
+    return Refuse(why.substr(0, remedy) +
+                  "; --columns needs Parquet, JSON lines, or CSV with a header row "
+                  "(--input-format csv)");
   }
   void AppendRow(std::string& text) const {
     const auto row = static_cast<int64_t>(row_);
