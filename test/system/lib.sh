@@ -326,7 +326,7 @@ block() {
 # clean_output DIR: an output directory must have no temporary files, only parts and _SUCCESS.
 clean_output() {
   local rest
-  rest=$(find "$1" -mindepth 1 -printf '%P\n' | grep -vE '^(part-[mr]-[0-9]{5}(\.gz|\.zst)?|_SUCCESS)$' || true)
+  rest=$(find "$1" -mindepth 1 -printf '%P\n' | grep -vE '^(part-[mr]-[0-9]{5}(\.gz|\.zst|\.parquet)?|_SUCCESS)$' || true)
   [[ -z $rest ]] || { fail "temporary files remain in $1: $rest"; return 1; }
   [[ -s $1/_SUCCESS ]] || fail "$1/_SUCCESS is missing"
 }

@@ -59,6 +59,14 @@ case_empty() {
   try_template empty
   same <(sorted_parts out | cut -f 1) <(sort -u sample/*)
 }
+case_table() {
+  [[ -e $build_dir/lib/millrace/parquet/parquet.so ]] || skip 'this build has no Parquet module'
+  quickly
+  try_template table
+  same <(mrsubmit cat out | sort) <(mrsubmit run --local build/x_table.so sample -o - | sort)
+  expect 0 mrsubmit describe out
+  says 'MR_COLUMNS\(host, bytes\)' "$work/out.txt"
+}
 
 case_without_cmake() {
   install_build

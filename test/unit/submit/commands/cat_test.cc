@@ -74,5 +74,25 @@ TEST_F(CatCommandTest, UnfinishedJob_HasNoOutputYet) {
   EXPECT_EQ(Run({"cat", "j7"}), Stopped(kExitNotFound, "j7 has no output: it did not succeed"));
 }
 
+TEST_F(CatCommandTest, Limit_IsAnotherNameOfHead) {
+  EXPECT_EQ(RunAlone({"cat", out_, "--limit", "3"}), Printed("c\na\nd\n"));
+  EXPECT_EQ(RunAlone({"cat", out_, "--sorted", "--limit", "1"}), Printed("a\n"));
+}
+
+TEST_F(CatCommandTest, Columns_MustBeDifferentNames) {
+  EXPECT_EQ(RunAlone({"cat", out_, "--columns", "a,,b"}),
+            BadUsage("cat", "--columns takes names with commas between them: a,b"));
+  EXPECT_EQ(RunAlone({"cat", out_, "--columns", "a, a"}),
+            BadUsage("cat", "--columns names 'a' twice"));
+}
+
+TEST_F(CatCommandTest, TextThatLooksLikeParquet_IsPrintedAsItIs) {
+  EXPECT_EQ(RunAlone({"cat", tree_.Write("words", "PAR1\t3\nPARENT\t1\n")}),
+            Printed("PAR1\t3\nPARENT\t1\n"));
+  // A job may write any bytes, so the name of a part decides.
+  tree_.Write("raw/part-m-00000", "PAR1\x15 and more");
+  EXPECT_EQ(RunAlone({"cat", tree_.Path("raw")}), Printed("PAR1\x15 and more"));
+}
+
 }  // namespace
 }  // namespace mr::submit

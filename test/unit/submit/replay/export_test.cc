@@ -149,5 +149,23 @@ TEST_F(ExportCapsuleTest, FilesOutside_AreRefused) {
   EXPECT_THAT(refusal(order), HasSubstr("its task has no user code"));
 }
 
+// Parquet needs its footer, and CSV its header row.
+TEST_F(ExportCapsuleTest, Tables_AreCutOnlyIfTheyAreJsonLines) {
+  const std::string text = "aaa\nbbb\nccc\nddd\neee\n";
+  wire::CapsuleOrder order = MapOrder();
+  order.assignment.config.input_format = wire::InputFormat::kRows;
+  wire::MapWork work;
+  for (const char* name : {"in/a.parquet", "in/a.csv", "in/a.jsonl"})
+    work.splits.push_back({{tree_.Write(name, text), "", 20, 1}, 6, 13});
+  order.assignment.work = work;
+  const Capsule opened = Moved(MakeCapsule(PosixEnv(), order, "plugin").value());
+  const auto& splits = std::get<wire::MapWork>(opened.order.assignment.work).splits;
+  EXPECT_EQ(Read(splits.at(0).file.path), text);
+  EXPECT_EQ(splits.at(0).begin, 6u);
+  EXPECT_EQ(splits.at(0).end, 13u);
+  EXPECT_EQ(Read(splits.at(1).file.path), text);
+  EXPECT_EQ(Read(splits.at(2).file.path), "bb\nccc\nddd\n");
+}
+
 }  // namespace
 }  // namespace mr::submit

@@ -114,5 +114,16 @@ TEST(ReplayJson, HasVerdictAndFailure) {
   EXPECT_FALSE(passed.contains("failure"));
 }
 
+TEST(RangeText, OfParquet_NamesTheRowOfTheFile) {
+  wire::CapsuleOrder order = MapOrder();
+  wire::Failure failure = ThrownAtRecord();
+  failure.row = 1'402'117;
+  order.failure = failure;
+  order.end = wire::RecordPosition{"/in/a.parquet", failure.record_no};
+  EXPECT_EQ(RangeText(order), "row 1,402,117 of /in/a.parquet");
+  order.end = wire::RecordPosition{"/in/a.parquet", 0};
+  EXPECT_EQ(RangeText(order), "record 1 of /in/a.parquet");
+}
+
 }  // namespace
 }  // namespace mr::submit

@@ -83,5 +83,15 @@ TEST_F(LawReportTest, OtherThanExpected_ShowsTheDifference) {
   EXPECT_EQ(LawJson(result)["law"], "expect");
 }
 
+TEST_F(LawReportTest, Rows_AreShownUpToTheirLastColumn) {
+  const std::string begin = R"({"host":")" + std::string(100, 'x') + R"(","mean":)";
+  wire::LawFinding& finding = Find("combiner", "the output depends on how often combine() runs");
+  finding.expected = {begin + "2.5}"};
+  finding.got = {begin + "2.25}"};
+  const std::string text = LawText(Finished(), {});
+  EXPECT_NE(text.find(finding.expected[0]), std::string::npos) << text;
+  EXPECT_NE(text.find(finding.got[0]), std::string::npos) << text;
+}
+
 }  // namespace
 }  // namespace mr::submit

@@ -58,5 +58,33 @@ TEST_F(SampleInputsTest, Blocks_AreReadAsLines) {
   EXPECT_EQ(Sample({Add("/a", "one\ntwo\nthree\n")}, 9)[0].text, "one\ntwo\n");
 }
 
+TEST_F(SampleInputsTest, Column_GivesItsValuesWithoutNulls) {
+  config_.column = "text";
+  const wire::InputFile file = Add("/a", R"({"text":"one\ntwo"})"
+                                         "\n{}\n"
+                                         R"({"text":""})"
+                                         "\n");
+  const auto sample = SampleInputs(env_, config_, {file}, {kAll, kAll});
+  ASSERT_TRUE(sample) << sample.error().text;
+  EXPECT_EQ(sample->inputs[0].text, "one\ntwo\xff\xff\xff\xff");
+  const std::vector<RowPlace>& places = sample->converted.at("/a");
+  ASSERT_EQ(places.size(), 2u);
+  EXPECT_EQ(places[1].text_offset, 9u);
+  EXPECT_EQ(places[1].file_offset, 23u);
+  config_.input_format = wire::InputFormat::kBlocks;
+  EXPECT_EQ(Sample({file}, kAll)[0].text, "one\ntwo\n\n");
+}
+
+TEST_F(SampleInputsTest, TextTables_StayAsTheyAre) {
+  config_.input_format = wire::InputFormat::kRows;
+  const auto inputs =
+      Sample({Add("/a.csv", "host,n\n\"a\nb\",1\nc,2\n"), Add("/b", "{\"host\": \"c\"}\n")}, 15);
+  ASSERT_EQ(inputs.size(), 2u);
+  EXPECT_EQ(inputs[0].text, "host,n\n\"a\nb\",1\n");
+  EXPECT_TRUE(inputs[0].is_csv);
+  EXPECT_EQ(inputs[1].text, "{\"host\": \"c\"}\n");
+  EXPECT_FALSE(inputs[1].is_csv);
+}
+
 }  // namespace
 }  // namespace mr::worker
