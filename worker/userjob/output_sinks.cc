@@ -23,6 +23,12 @@ bool WritesRows(const mr_job_def& job) {
   return job.output_format != nullptr && std::strcmp(job.output_format, "rows") == 0;
 }
 
+bool CountsLines(const mr_job_def& job) {
+  if (job.name != nullptr && wire::IsStreamingJob(job.name)) return true;  // commands write lines
+  return job.output_format == nullptr || std::strcmp(job.output_format, "tsv") == 0 ||
+         WritesRows(job);
+}
+
 tl::unexpected<wire::Failure> SinkFailure(wire::FailureCause cause, std::string message) {
   wire::Failure failure;
   failure.cause = cause;
@@ -34,7 +40,7 @@ std::string DescribeOutput(const std::string& name) {
   return name.empty() ? "the main output" : StrCat("output '", name, "'");
 }
 
-// For the error of a writer of rows. Errors of its file have already made the sink fail, and the
+// For the error of a writer of rows. Errors of its file have already made a sink fail, and the
 // first failure counts. So kNoSpace is about memory here, and another attempt would have no more.
 tl::unexpected<wire::Failure> RowWriterFailure(const std::string& output, const Error& error) {
   using enum wire::FailureCause;
@@ -197,10 +203,11 @@ RowTarget OutputSinks::TargetOf(Output& output) {
           [this, &output](std::string_view bytes) { return Append(output, bytes); }};
 }
 
-// An error makes the sink fail.
+// One writer of Parquet may flush another to get memory, so an error can surface in any output. It
+// is recorded for the main sink, which Check() looks at first.
 Status OutputSinks::Append(Output& output, std::string_view bytes) {
   Status written = output.file->Append(bytes);
-  if (!written) output.sink->Fail(FailureOf(written.error()));
+  if (!written) main_.sink->Fail(FailureOf(written.error()));
   bytes_ += bytes.size();
   context_.black_box.Beat();
   return written;
@@ -291,12 +298,6 @@ Attempted<void> OutputSinks::Finish(uint64_t raw_records) {
   context_.counters["mr.output_records"] += static_cast<int64_t>(records_);
   context_.counters["mr.output_bytes"] += static_cast<int64_t>(bytes_);
   return {};
-}
-
-bool CountsLines(const mr_job_def& job) {
-  if (job.name != nullptr && wire::IsStreamingJob(job.name)) return true;  // commands write lines
-  return job.output_format == nullptr || std::strcmp(job.output_format, "tsv") == 0 ||
-         WritesRows(job);
 }
 
 }  // namespace mr::worker

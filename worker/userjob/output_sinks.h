@@ -24,12 +24,6 @@ class OutputSinks {
   // `writer` and `context` must outlive the sinks. If the job cannot write its output, Check()
   // says so.
   OutputSinks(OutputWriter& writer, AttemptContext& context, const mr_job_def& job);
-  OutputSinks(OutputWriter& writer, AttemptContext& context, bool count_lines)
-      : OutputSinks(writer, context, [&] {
-          mr_job_def job{};
-          job.output_format = count_lines ? "tsv" : "raw";
-          return job;
-        }()) {}
 
   mr_sink& main() { return main_.sink->abi(); }
   // For MR_JOB_KEEPS_ROWS; other jobs ignore both. Call EnterFile() once for the task's input file,
@@ -86,8 +80,5 @@ class OutputSinks {
   Output main_;
   std::map<std::string, Output, std::less<>> named_;
 };
-
-// False for output_format "raw".
-bool CountsLines(const mr_job_def& job);
 
 }  // namespace mr::worker

@@ -39,13 +39,18 @@ class FakeWriter final : public OutputWriter {
 class OutputSinksTest : public ::testing::Test {
  protected:
   OutputSinksTest() : fixture_(scratch_.path()) {}
+  static mr_job_def JobWriting(const char* format) {
+    mr_job_def job{};
+    job.output_format = format;
+    return job;
+  }
   ScratchDirectory scratch_;
   AttemptFixture fixture_;
   FakeWriter writer_;
 };
 
 TEST_F(OutputSinksTest, Finish_CountsLinesOfAllFiles) {
-  OutputSinks sinks(writer_, fixture_.context, true);
+  OutputSinks sinks(writer_, fixture_.context, JobWriting("tsv"));
   mr_sink& main = sinks.main();
   Write(&main, "a\t1\nb\t2\n");
   mr_sink* errors = main.named(&main, {"errors", 6});
@@ -64,7 +69,7 @@ TEST_F(OutputSinksTest, Finish_CountsLinesOfAllFiles) {
 }
 
 TEST_F(OutputSinksTest, Finish_RawFilesCountWhatTheCallerSays) {
-  OutputSinks sinks(writer_, fixture_.context, false);
+  OutputSinks sinks(writer_, fixture_.context, JobWriting("raw"));
   Write(&sinks.main(), "\n\n\n");
   ASSERT_TRUE(sinks.Finish(7).has_value());
   EXPECT_EQ(writer_.files[""].records, 7u);
@@ -72,7 +77,7 @@ TEST_F(OutputSinksTest, Finish_RawFilesCountWhatTheCallerSays) {
 }
 
 TEST_F(OutputSinksTest, Named_ABadNameIsTheUsersFault) {
-  OutputSinks sinks(writer_, fixture_.context, true);
+  OutputSinks sinks(writer_, fixture_.context, JobWriting("tsv"));
   EXPECT_EQ(sinks.main().named(&sinks.main(), {"bad/name", 8}), nullptr);
   auto sound = sinks.Check();
   ASSERT_FALSE(sound.has_value());
@@ -80,7 +85,7 @@ TEST_F(OutputSinksTest, Named_ABadNameIsTheUsersFault) {
 }
 
 TEST_F(OutputSinksTest, Check_TellsAFullDisk) {
-  OutputSinks sinks(writer_, fixture_.context, true);
+  OutputSinks sinks(writer_, fixture_.context, JobWriting("tsv"));
   writer_.files[""].fails = Fail(ErrorCode::kNoSpace, "no space left");
   Write(&sinks.main(), "x\n");
   EXPECT_EQ(Write(&sinks.main(), std::string(300'000, 'x')), MR_STOP);  // more than a window
