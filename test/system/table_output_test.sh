@@ -57,10 +57,10 @@ PYTHON
 case_codecs_and_row_groups() {
   needs_pyarrow
   seq -f 'line %020g' 30000 >lines.txt
-  expect 0 job Lines lines.txt -o default
+  expect 0 job Lines lines.txt --per-file -o default
   local codec
   for codec in snappy gzip none; do
-    expect 0 job Lines lines.txt -o "$codec" --compress-output "$codec" --row-group-size 200Ki
+    expect 0 job Lines lines.txt --per-file -o "$codec" --compress-output "$codec" --row-group-size 200Ki
   done
   py <<'PYTHON'
 import pyarrow.parquet as pq
@@ -77,7 +77,7 @@ PYTHON
 case_named_outputs_take_rows_or_text() {
   needs_pyarrow
   printf '!one\n?two\nbad \xff\n' >lines.txt
-  expect 0 job Lines lines.txt -o out
+  expect 0 job Lines lines.txt --per-file -o out
   has_names out _SUCCESS lengths-m-00000.parquet notes-m-00000 part-m-00000.parquet
   same out/notes-m-00000 <(echo '?two')
   py <<'PYTHON'
@@ -139,7 +139,7 @@ PYTHON
 case_csv_is_split_beside_other_formats() {
   write_visits
   # The quoted lines look like rows, so tasks that begin there guess wrongly.
-  { echo host,bytes,note; for _ in 1 2 3; do echo 'c,1,"'; yes d,1,x | head -20; echo '"'; done; } >visits.csv
+  { echo host,bytes,note; for _ in 1 2 3; do echo 'c,1,"'; seq -f d,%g,x 20; echo '"'; done; } >visits.csv
   expect 0 job Traffic visits.jsonl visits.csv visits.jsonl --split-size 60 -r 1 --output-format jsonl -o out
   same out/part-r-00000 <(printf '{"host":"%s","bytes":%d}\n' a 800 b 4 c 3)
   py <<<'assert receipt("out")["map_tasks"] >= 9'
@@ -150,7 +150,7 @@ case_per_file_gives_each_input_its_part() {
   : >empty.txt
   echo a >a.txt
   echo b | gzip >b.txt.gz
-  expect 0 mr stream --local=2 z.txt empty.txt a.txt b.txt.gz --map cat -r 0 --per-file --split-size 100 -o out
+  expect 0 mr stream --local=2 z.txt empty.txt a.txt b.txt.gz --map cat -r 0 --per-file -o out
   has_names out _SUCCESS part-m-0000{0,1,2,3}
   py <<'PYTHON'
 files = receipt("out")["files"]
@@ -158,9 +158,9 @@ assert [f["input"] for f in files] == [os.path.abspath(n) for n in ("z.txt", "em
 assert [f["records"] for f in files] == [1000, 0, 1, 1], files
 PYTHON
   expect 0 mr verify out
-  expect 2 mr stream --local=1 z.txt a.txt --map cat -r 0 --per-file --max-splits 1 -o other
-  says 'a map task for each of the 2 input files, but --max-splits is 1'
-  expect 2 mr run --local=1 wordcount z.txt --per-file -o other
+  expect 6 mr stream --local=1 z.txt a.txt --map cat -r 0 --per-file --max-splits 1 -o other
+  says 'there are 2 files, and --max-splits is 1'
+  expect 6 mr run --local=1 wordcount z.txt --per-file -o other
   says '--per-file'
 }
 
