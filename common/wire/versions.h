@@ -15,6 +15,7 @@ inline constexpr Addition kAdditions[] = {
     {1, "RegisterRequest", "minor"},    {1, "S3Settings", "anonymous"},
     {1, "MapResult", "rows"},           {1, "MapWork", "defers_output"},
     {1, "Split", "first_row"},          {1, "BadRecord", "row"},
+    {1, "AutopsyRequest", "row"},
 };
 
 }  // namespace mr::wire
