@@ -36,6 +36,24 @@ stand_in sudo 'exec "$@"'
 stand_in npm 'exit 0'
 stand_in cargo 'exit 0'
 stand_in go 'echo go version go1.23.0'
+stand_in pkg-config 'exit 1'
+
+# Without Apache Arrow, one line says so, and the setup succeeds.
+has 'none'
+stand_in python3 'echo no network >&2; exit 1'
+run
+[[ $status == 0 && $(grep -c 'could not get Apache Arrow' "$fake/output") == 1 ]] || fail "no Arrow: $(cat "$fake/output")"
+[[ $(ls "$fake/tree/build/tools") == arrow.log ]] || fail "a failed download left files"
+
+# Of the wheel, only the headers, two libraries and the licences stay. It is fetched once.
+stand_in python3 '[[ $2 != zipfile ]] || { mkdir -p "$5"/{pyarrow/include,pyarrow.dist-info/licenses} &&
+  touch "$5"/pyarrow/lib{arrow,parquet,arrow_flight}.so.1; }'
+run
+grep -q '^python3 -m pip download .* --require-hashes ' "$fake/calls" || fail "the wheel is not pinned"
+[[ $(cd "$fake/tree/build/tools" && echo * arrow/*) == 'arrow arrow/include arrow/libarrow.so.1 arrow/libparquet.so.1 arrow/licenses arrow/version' ]] ||
+  fail "Arrow: $(find "$fake/tree/build/tools")"
+run
+! grep -q '^python3' "$fake/calls" || fail "Arrow was fetched again"
 
 # Everything is installed: neither apt nor sudo is called.
 has 'none'
@@ -82,7 +100,7 @@ run
 run --tests
 [[ -x $fake/tree/build/tools/minio ]] || fail "no S3 server: $(cat "$fake/output")"
 [[ -x $fake/tree/build/tools/kustomize ]] || fail "no kustomize: $(cat "$fake/output")"
-[[ -d $fake/tree/build/tools/python/pyarrow ]] || fail "no Apache Arrow: $(cat "$fake/output")"
+[[ -d $fake/tree/build/tools/python/pyarrow ]] || fail "no pyarrow: $(cat "$fake/output")"
 [[ $status == 0 && -x $fake/tree/build/tools/promtool ]] || fail "for tests: exit $status, $(cat "$fake/output")"
 grep -q '^apt-get install .* chromium ' "$fake/calls" || fail "no browser"
 [[ $(grep -c '^apt-get install' "$fake/calls") == 1 ]] || fail "the optional packages took more than one call"
