@@ -3,14 +3,15 @@
 # file. Each engine is installed on request, into the cache. What cannot be installed or does not
 # run is left out, with the reason. The programs are in test/bench/peers/engines.
 
-engine_names=(chdb polars duckdb datafusion spark hadoop dask ray)  # the fastest first
+engine_names=(chdb polars duckdb datafusion spark hadoop dask ray pyarrow)  # the fastest first
 declare -A engine_versions=(
   [chdb]=4.5.1 [polars]=2.2.0 [duckdb]=2.0.1 [datafusion]=55.0.0 [spark]=4.3.0 [hadoop]=3.4.2 [dask]=2026.11.0 [ray]=2.61.0
+  [pyarrow]=27.0.0
   [tpchgen-cli]=4.0.0  # generates the tables of TPC-H, and is installed like an engine
 )
 declare -A engine_titles=(
   [chdb]='ClickHouse (chDB)' [polars]=Polars [duckdb]=DuckDB [datafusion]=DataFusion [spark]=Spark [hadoop]=Hadoop
-  [dask]=Dask [ray]=Ray
+  [dask]=Dask [ray]=Ray [pyarrow]=pyarrow
 )
 engine_sources=$root/test/bench/peers/engines
 engine_measures=(wall processor memory)
@@ -22,7 +23,7 @@ left_out=()
 # target for the ratios to the best engine, the engines that have a program, and a title.
 engine_rows() {
   cat <<'TEXT'
-word_count    basic     count    -     all                 word count
+word_count    basic     count    -     chdb,polars,duckdb,datafusion,spark,hadoop,dask,ray  word count
 sort          basic     sort     -     chdb,polars,duckdb,datafusion,spark,hadoop  sort of 100-byte records
 csv_groups    everyday  q1       0.50  chdb,polars,duckdb  TPC-H query 1 on CSV
 csv_join      everyday  q3       0.85  polars,duckdb       TPC-H query 3 on CSV
@@ -35,6 +36,12 @@ quoted_csv    shapes    tickets  -     chdb,polars,duckdb  CSV with long quoted 
 wide_csv      shapes    wide     -     chdb,polars,duckdb  CSV with 200 columns
 escaped_json  shapes    posts    -     chdb,polars,duckdb  JSON lines with long escaped strings
 long_keys     shapes    means    -     chdb,polars,duckdb  means for long keys
+table_groups  tables    q1       1.00  duckdb              TPC-H query 1 on Parquet
+table_words   tables    words    0.20  duckdb              word count of a Parquet column
+read_text     tables    lengths  1.15  pyarrow             reading text from Parquet
+read_numbers  tables    numbers  1.15  pyarrow             reading numbers from Parquet
+write_text    tables    copy     1.20  pyarrow             copying text to Parquet with zstd
+write_numbers tables    copy     1.20  pyarrow             copying numbers to Parquet with zstd
 TEXT
 }
 mapfile -t engine_row_names < <(engine_rows | cut -d' ' -f1)
@@ -142,6 +149,8 @@ parts_of() { if [[ -d $1 ]]; then cat "$1"/part-*; else cat "$1"; fi; }
 same_result() {
   if [[ $query == sort ]]; then
     cmp -s <(parts_of "$work/ours") <(parts_of "$work/theirs-$1")
+  elif [[ $query == copy ]]; then
+    "$(engine_directory "$1")/bin/python" "$root/test/bench/peers/parquet_files.py" compare "$work/ours" "$work/theirs-$1"
   else
     /usr/bin/python3 "$root/test/bench/peers/same_result.py" "$work/ours" "$work/theirs-$1"
   fi
@@ -214,7 +223,7 @@ compare_with_engines() {
   local row=engines_$1 query target able title engine round rivals=() inputs=() our_commands=''
   read -r _ _ query target able title < <(engine_rows | grep "^$1 ")
   for engine in "${engines[@]}"; do
-    if [[ $able == all || ,$able, == *,$engine,* ]] && need_engine "$engine"; then rivals+=("$engine"); fi
+    if [[ ,$able, == *,$engine,* ]] && need_engine "$engine"; then rivals+=("$engine"); fi
   done
   ((${#rivals[@]})) || return 0
   say "$1"

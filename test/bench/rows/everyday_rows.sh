@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154  # used by, and set by, scripts/bench and engine_rows.sh
-# The inputs and jobs of the groups `everyday` and `shapes` of `scripts/bench --peers`; see
-# engine_rows.sh. scripts/bench sources this file.
+# The inputs and jobs of the groups `everyday`, `shapes` and `tables` of `scripts/bench --peers`;
+# see engine_rows.sh. scripts/bench sources this file.
 
 # scaled NUMBER: quick inputs are a twentieth of the full ones.
 scaled() { if [[ $size == quick ]]; then echo $(($1 / 20)); else echo "$1"; fi; }
@@ -11,28 +11,29 @@ add_table() {
   make_once "${inputs[-1]}" "$peers/make_tables" "$1" "$(scaled "$2")" || stop "cannot make ${inputs[-1]}" 1
 }
 
-# add_tpch TABLE…: adds tables of TPC-H to the inputs. Returns 1 if the generator is not available.
+# add_tpch FORMAT TABLE…: adds tables of TPC-H to the inputs. Returns 1 if the generator is not available.
 add_tpch() {
   local table factor=0.5
   [[ $size != quick ]] || factor=0.025
-  for table in "$@"; do
-    inputs+=("$cache/tpch-$table-$factor.csv")
+  for table in "${@:2}"; do
+    inputs+=("$cache/tpch-$table-$factor.$1")
     [[ -e ${inputs[-1]} ]] || need_engine tpchgen-cli || return 1
-    make_once "${inputs[-1]}" "$(engine_directory tpchgen-cli)/bin/tpchgen-cli" csv -q -s "$factor" -T "$table" --stdout ||
+    make_once "${inputs[-1]}" "$(engine_directory tpchgen-cli)/bin/tpchgen-cli" "$1" -q -s "$factor" -T "$table" --stdout ||
       stop "cannot make ${inputs[-1]}" 1
   done
 }
 
-# need_plugin HEADER JOB…: compiles these jobs with the README's options, and sets $plugin. The
-# build does not do this, because it uses other options and would take longer for everyone.
+# need_plugin FILE [JOB…]: compiles the file and these jobs with the README's options, and sets $plugin.
+# The build does not do this, because it uses other options and would take longer for everyone.
 need_plugin() {
-  plugin=$work/$2.so
+  local job
+  plugin=$work/${2:-${1##*/}}.so
   [[ ! -e $plugin ]] || return 0
-  say "compiling ${*:2}"
+  say "compiling ${plugin##*/}"
   install -D -t "$work/include/mr" "$root/common/abi/mr_abi.h"
-  printf 'MR_JOB(%s);\n' "${@:2}" |
+  for job in "${@:2}"; do echo "MR_JOB($job);"; done |
     g++ -std=c++20 -O2 -shared -fPIC -I "$root/apps/sdk/include" -I "$work/include" -include "$root/$1" -x c++ - -o "$plugin" ||
-    stop "cannot compile ${*:2} of $1" 6
+    stop "cannot compile $1" 6
 }
 
 # add_simple_job JOB: a job of jobs.hpp that reads the only input.
@@ -42,12 +43,12 @@ add_simple_job() {
 }
 
 prepare_csv_groups() {
-  add_tpch lineitem || return 0
+  add_tpch csv lineitem || return 0
   add_simple_job Pricing
 }
 
 prepare_csv_join() {
-  add_tpch customer orders lineitem || return 0
+  add_tpch csv customer orders lineitem || return 0
   need_plugin test/bench/peers/jobs.hpp Orders Revenue Largest
   add_job "$plugin:Orders" -I "customer=${inputs[0]}" -I "orders=${inputs[1]}" -o "$work/ours-orders"
   add_job "$plugin:Revenue" -I "orders=$work/ours-orders" -I "lineitem=${inputs[2]}" -o "$work/ours" \
@@ -86,3 +87,36 @@ prepare_quoted_csv() { add_table tickets 400000000 csv && add_simple_job Tickets
 prepare_wide_csv() { add_table wide 400000000 csv && add_simple_job Wide; }
 prepare_escaped_json() { add_table posts 400000000 jsonl && add_simple_job Posts; }
 prepare_long_keys() { add_table timings 10000000 tsv && add_simple_job Means; }
+
+prepare_table_groups() {
+  add_tpch parquet lineitem || return 0
+  need_plugin apps/examples/tpch_q1.cpp
+  add_job "$plugin" "${inputs[0]}" -o "$work/ours"
+}
+
+# add_parquet text|numbers: adds a file that pyarrow has written. Returns 1 if it is not available.
+add_parquet() {
+  local from
+  need_engine pyarrow || return 1
+  from=$(scaled 20000000)
+  if [[ $1 == text ]]; then
+    need_text
+    from=$text
+  fi
+  inputs=("$cache/$1-${from##*/}.parquet")
+  make_once "${inputs[0]}" "$(engine_directory pyarrow)/bin/python" "$root/test/bench/peers/parquet_files.py" "$1" "$from" ||
+    stop "cannot make ${inputs[0]}" 1
+}
+
+# add_table_job text|numbers JOB: a job of table_jobs.hpp.
+add_table_job() {
+  add_parquet "$1" || return 0
+  need_plugin test/bench/peers/table_jobs.hpp "$2"
+  add_job "$plugin" "${inputs[0]}" -o "$work/ours"
+}
+
+prepare_table_words() { ! add_parquet text || add_job wordcount "${inputs[0]}" --columns text -o "$work/ours"; }
+prepare_read_text() { add_table_job text Lengths; }
+prepare_read_numbers() { add_table_job numbers Numbers; }
+prepare_write_text() { add_table_job text CopyText; }
+prepare_write_numbers() { add_table_job numbers CopyNumbers; }

@@ -20,7 +20,9 @@ def tsv(files, options="", **columns):
 # Lines as they are: no separators, no quotes.
 lines = f"""read_csv('{path}', delim='\x01', quote='', escape='', header=false, auto_detect=false,
     columns={{'line': 'VARCHAR'}}, max_line_size=10000000)"""
-if work == "count":
+if work == "words":
+    lines = f"(SELECT text AS line FROM '{path}')"
+if work in ("count", "words"):
     query = f"""SELECT word, count(*) FROM (SELECT unnest(regexp_extract_all(line, '[A-Za-z]+')) AS word
         FROM {lines}) GROUP BY word ORDER BY word"""
 elif work == "sort":
