@@ -29,6 +29,10 @@ mr_script_test(thread_safety check/thread_safety_test.sh check 400)
 
 # A word count that stops at gates, for tests that need to act while a task runs.
 mr_tree_plugin(gated plugins/gated.cc)
+# Jobs that copy and filter tables with any columns.
+add_library(plugin_copy_rows MODULE plugins/copy_rows.c)
+set_target_properties(plugin_copy_rows PROPERTIES PREFIX "" OUTPUT_NAME copy_rows LIBRARY_OUTPUT_DIRECTORY ${MR_PLUGIN_DIR})
+target_link_libraries(plugin_copy_rows PRIVATE mr_flags mr::sdk)
 # A job with a different result each time.
 mr_tree_plugin(chance plugins/chance.cc)
 # A job that writes all kinds of output files.
@@ -186,6 +190,7 @@ mr_system_test(options_test.sh 120)
 if(NOT MR_SANITIZE)  # the programs would refuse a plugin that was built elsewhere
   mr_script_test(parquet_example parquet_test.sh parquet 300)
 endif()
+mr_system_test(table_peers_test.sh 900 parquet)
 mr_system_test(path_option_test.sh 120)
 mr_system_test(paths_test.sh 180)
 mr_system_test(files_test.sh 180)
