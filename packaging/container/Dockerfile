@@ -1,4 +1,4 @@
-# Millrace in a container: mrsubmit, mrcoordinator and mrworker, from the Debian package.
+# Millrace in a container: mrsubmit, mrcoordinator and mrworker, from the Debian packages.
 #
 #   scripts/package
 #   docker build -t millrace -f packaging/container/Dockerfile build/packages
@@ -19,7 +19,7 @@ RUN groupadd --gid 65532 millrace && \
 # source lines of crashes, and the programs that unpack --ship-archive.
 RUN --mount=type=bind,target=/packages \
     apt-get update -q && \
-    apt-get install -y -q --no-install-recommends /packages/millrace_*.deb \
+    apt-get install -y -q --no-install-recommends /packages/millrace_*.deb /packages/millrace-parquet_*.deb \
       libcurl4 ca-certificates binutils bzip2 unzip xz-utils zstd && \
     rm -rf /var/lib/apt/lists/* && \
     install -d -o millrace -g millrace -m 0700 /var/lib/millrace /var/cache/millrace /run/millrace

@@ -38,9 +38,14 @@ file(REMOVE_RECURSE ${CPACK_TEMPORARY_DIRECTORY}/python/usr/share/millrace)
 # CPack can split off debug information itself, but lists it with wrong checksums and with paths of this
 # machine.
 set(FOLDER ${CPACK_TEMPORARY_DIRECTORY}/runtime/usr)
-file(GLOB FILES ${FOLDER}/bin/* ${FOLDER}/lib/millrace/plugins/*.so)
+set(PARQUET ${CPACK_TEMPORARY_DIRECTORY}/parquet/usr/lib/millrace/parquet)
+file(GLOB FILES ${FOLDER}/bin/* ${FOLDER}/lib/millrace/plugins/*.so ${PARQUET}/parquet.so)
 foreach(FILE IN LISTS FILES)
   mr_strip(${FILE})
+endforeach()
+file(GLOB FILES ${PARQUET}/lib*)  # Arrow's, which have no debug information
+foreach(FILE IN LISTS FILES)
+  mr_run(strip --strip-unneeded --remove-section=.comment ${FILE})
 endforeach()
 
 # The date is that of SOURCE_DATE_EPOCH.

@@ -16,6 +16,9 @@ set(CPACK_PRE_BUILD_SCRIPTS ${MR_DEB}/stage.cmake)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_GROUPING IGNORE)
 set(CPACK_COMPONENTS_ALL runtime debug dev python)
+if(TARGET parquet_module)
+  list(APPEND CPACK_COMPONENTS_ALL parquet)
+endif()
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
 set(CPACK_DEBIAN_PACKAGE_SOURCE millrace)
@@ -26,9 +29,9 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_DEPENDS
   "systemd-standalone-sysusers | systemd-sysusers, systemd-standalone-tmpfiles | systemd-tmpfiles")
-# For stacks of crashes, s3:// and hdfs://, --ship-archive, `mrsubmit replay --gdb` and mr-slurm.
+# For stacks of crashes, s3:// and hdfs://, Parquet, --ship-archive, `mrsubmit replay --gdb` and mr-slurm.
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_RECOMMENDS
-  "binutils, bzip2, ca-certificates, gdb, libcurl4, procps, unzip, xz-utils, zstd")
+  "binutils, bzip2, ca-certificates, gdb, libcurl4, millrace-parquet, procps, unzip, xz-utils, zstd")
 # Among them, what MR_SLURM_INTERFACE, mr-cluster, `replay --valgrind` and --open run.
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SUGGESTS
   "bash-completion, iproute2, man-db, millrace-dev, openssh-client, python3-millrace, valgrind, xdg-utils")
@@ -41,6 +44,13 @@ code fails.
 
 This package has all programs and the bundled jobs. Its services are off until
 you enable them.")
+
+set(CPACK_DEBIAN_PARQUET_PACKAGE_NAME millrace-parquet)
+set(CPACK_DEBIAN_PARQUET_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_PARQUET_PACKAGE_SHLIBDEPS ON)
+set(CPACK_COMPONENT_PARQUET_DESCRIPTION "distributed MapReduce engine - support for Parquet
+The module with which jobs read and write Parquet files, and the libraries of
+Apache Arrow that it uses.")
 
 set(CPACK_DEBIAN_DEBUG_PACKAGE_NAME millrace-dbgsym)
 set(CPACK_DEBIAN_DEBUG_PACKAGE_SECTION debug)

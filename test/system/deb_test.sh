@@ -168,13 +168,54 @@ END
   for output in by-pkg-config by-cmake by-python; do
     same <(wordcount_oracle "$system/tmp/bob/text") <(sorted_parts "$system/tmp/bob/$output")
   done
-  expect 0 apt purge millrace millrace-dev python3-millrace
+  expect 0 apt purge millrace millrace-parquet millrace-dev python3-millrace
+}
+
+has_parquet_package() { compgen -G "$packages/millrace-parquet_*.deb" >/dev/null; }
+
+# parquet_job DIRECTORY COMMAND…: COMMAND is mrsubmit. One job writes Parquet, and another reads it.
+parquet_job() {
+  local place=$1
+  shift
+  expect 0 "$@" run --local "$place/copy_rows.so:Copy" "$place/text.jsonl" -o "$place/table"
+  expect 0 "$@" run --local wordcount "$place/table" --columns text -o "$place/words"
+  expect 0 "$@" cat "$place/table/part-m-00000.parquet"
+  expect 0 "$@" cat "$place/words"
+  same <(sort out.txt) <(printf 'be\t2\nto\t1\n')
+}
+add_parquet_inputs() {
+  cp "$plugins/copy_rows.so" "$1"
+  echo '{"text":"be to be"}' >"$1/text.jsonl"
+}
+
+case_parquet() {
+  has_parquet_package || skip 'this build lacks Apache Arrow'
+  needs_system
+  mkdir -m 777 "$system/tmp/eve"
+  cp "$packages"/millrace{,-parquet}_*.deb "$system/tmp/eve/"
+  add_parquet_inputs "$system/tmp/eve"
+  expect 0 as root sh -c 'apt-get install -y -q --no-install-recommends /tmp/eve/*.deb'
+  parquet_job /tmp/eve as 1234:1234 mrsubmit
+  expect 0 apt purge millrace millrace-parquet
 }
 
 case_unpacked() {
   dpkg-deb -x "$packages"/millrace_*.deb root
   expect 0 root/usr/bin/mrsubmit run --local wordcount "$text" -o out
   same <(wordcount_oracle "$text") <(sorted_parts out)
+}
+
+# The module finds Arrow beside itself.
+case_unpacked_parquet() {
+  has_parquet_package || skip 'this build lacks Apache Arrow'
+  dpkg-deb -x "$packages"/millrace_*.deb root
+  add_parquet_inputs "$work"
+  ! root/usr/bin/mrsubmit run --local copy_rows.so:Copy text.jsonl -o table 2>err.txt || fail 'Parquet without its package'
+  says 'Install the package millrace-parquet'
+  dpkg-deb -x "$packages"/millrace-parquet_*.deb root
+  ldd root/usr/lib/millrace/parquet/parquet.so >libraries.txt
+  ! grep -F -e "$source_dir/" -e "$build_dir/" libraries.txt || fail 'the module needs files of the build'
+  parquet_job "$work" root/usr/bin/mrsubmit
 }
 
 case_same_bytes() {

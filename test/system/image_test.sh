@@ -33,7 +33,7 @@ case_recommended_packages() {
   recommended=$(tr -d '\n,' <"$source_dir/scripts/cmake/MillracePackage.cmake" | grep -oP 'RUNTIME_PACKAGE_RECOMMENDS\s+"\K[^"]+')
   grep -v '^ *#' "$container/Dockerfile" >instructions.txt
   for package in $recommended; do
-    [[ $package == @(gdb|procps) ]] || says " $package " instructions.txt
+    [[ $package == @(gdb|procps) ]] || says "[ /]${package}[ _]" instructions.txt
   done
 }
 
@@ -62,6 +62,8 @@ build_image() {
   cp -a "$root/var/cache/millrace" volumes/var/cache/
   cp -a "$root/run/millrace" volumes/run/
   cp -r "$data/kjv" volumes/data/books
+  cp "$plugins/copy_rows.so" volumes/data/
+  echo '{"word":"mill"}' >volumes/data/words.jsonl
 }
 
 # contained USER COMMAND…: replaces this shell by COMMAND, as the first process of a container. Only the
@@ -100,6 +102,10 @@ case_image() {
   # An account that the image does not know.
   expect 0 bash -c 'contained 12345 mrsubmit run --local wordcount /data/books -o /data/words'
   same <(sorted_parts volumes/data/words) <(wordcount_oracle "$data"/kjv/*)
+
+  expect 0 bash -c 'contained 12345 mrsubmit run --local /data/copy_rows.so:Copy /data/words.jsonl -o /data/table'
+  expect 0 bash -c 'contained 12345 mrsubmit cat /data/table/part-m-00000.parquet'
+  says '^\{"word":"mill"\}$' out.txt
 
   # Stores are within reach: the request is sent, although no server listens.
   expect 7 "${within[@]}" bash -c 'contained 12345 AWS_ENDPOINT_URL=http://127.0.0.1:1 AWS_EC2_METADATA_DISABLED=true \
