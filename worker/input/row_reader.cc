@@ -191,6 +191,24 @@ Result<std::unique_ptr<RowReader>> OpenRowReader(Env& env, const wire::Split& sp
   return reader;
 }
 
+Result<std::unique_ptr<RecordReader>> OpenRecordsForJob(Env& env, const wire::Split& split,
+                                                        const wire::JobConfig& config,
+                                                        uint32_t job_flags, mr_records& records) {
+  if ((job_flags & (rows::kRowFlags | MR_JOB_HEAD_ROW)) == 0 ||
+      (config.input_format != wire::InputFormat::kLines &&
+       config.input_format != wire::InputFormat::kCsv)) {
+    return RecordReader::Open(env, split, config);
+  }
+  FileBeginning beginning;
+  MR_ASSIGN_OR_RETURN(auto reader, OpenRowReader(env, split, config, job_flags, beginning));
+  const rows::Layout& found = reader->layout();
+  records.head = {found.head.data(), found.head.size()};
+  records.head_offset = found.head_offset;
+  records.separator = found.separator;
+  records.exact_width = found.exact_width ? 1 : 0;
+  return reader;
+}
+
 Status SelectColumnsOfJob(const mr_job_def& job, TableReader& reader) {
   const bool stores_all = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
   if (job.size < offsetof(mr_job_def, output_schema) || job.input_schema == nullptr)
@@ -206,30 +224,12 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
                                                  const wire::JobConfig& config,
                                                  const mr_job_def& job, mr_records& records,
                                                  std::optional<uint64_t> task_bytes) {
-  if (!wire::ReadsTables(config)) return OpenForJob(env, split, config, job.flags, records);
+  if (!wire::ReadsTables(config)) return OpenRecordsForJob(env, split, config, job.flags, records);
   MR_ASSIGN_OR_RETURN(auto reader, TableReader::Open(env, split, config, task_bytes));
   if (config.input_format != wire::InputFormat::kRows)
     return MakeColumnReader(std::move(reader), config);
   MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, *reader));
   records.schema = &reader->schema();
-  return reader;
-}
-
-Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
-                                                 const wire::JobConfig& config, uint32_t job_flags,
-                                                 mr_records& records) {
-  if ((job_flags & (rows::kRowFlags | MR_JOB_HEAD_ROW)) == 0 ||
-      (config.input_format != wire::InputFormat::kLines &&
-       config.input_format != wire::InputFormat::kCsv)) {
-    return RecordReader::Open(env, split, config);
-  }
-  FileBeginning beginning;
-  MR_ASSIGN_OR_RETURN(auto reader, OpenRowReader(env, split, config, job_flags, beginning));
-  const rows::Layout& found = reader->layout();
-  records.head = {found.head.data(), found.head.size()};
-  records.head_offset = found.head_offset;
-  records.separator = found.separator;
-  records.exact_width = found.exact_width ? 1 : 0;
   return reader;
 }
 

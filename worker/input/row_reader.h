@@ -22,13 +22,6 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
                                                  const mr_job_def& job, mr_records& records,
                                                  std::optional<uint64_t> task_bytes = {});
 
-// RecordReader::Open() for a job with these MR_JOB_* flags. Sets the members of `records` that
-// describe the rows of the file; they are valid as long as the reader. If the file's layout is
-// unclear, the first Next() fails with kInvalidArgument.
-Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
-                                                 const wire::JobConfig& config, uint32_t job_flags,
-                                                 mr_records& records);
-
 // The rows of a table in a text format, as text.
 struct TableLines {
   std::unique_ptr<RecordReader> reader;
