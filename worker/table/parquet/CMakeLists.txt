@@ -15,7 +15,7 @@ if(TARGET mr_arrow)
   add_library(parquet_module MODULE ${PARTS})
   set_target_properties(parquet_module PROPERTIES PREFIX "" OUTPUT_NAME parquet
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/millrace/parquet)
-  target_compile_options(parquet_module PRIVATE "$<$<CONFIG:Release>:-O2;-fvect-cost-model=dynamic>")
+  target_compile_options(parquet_module PRIVATE "$<$<CONFIG:Release>:-O2;-ftree-vectorize>")
   target_link_libraries(parquet_module PRIVATE mr_flags mr_arrow)
   add_dependencies(programs parquet_module)
 endif()

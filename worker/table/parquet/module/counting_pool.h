@@ -4,26 +4,32 @@
 #include <arrow/memory_pool.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <functional>
-#include <limits>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "worker/table/parquet/module/problem.h"
 
 namespace mr::parquet_module {
 
-// Takes memory from malloc, up to a limit. One thread.
+// Takes memory from malloc, up to a limit. Keeps a few freed blocks for the next pages, because
+// malloc would return them to the kernel, and faulting them in again costs as much as decoding
+// them. One thread.
 class CountingPool final : public arrow::MemoryPool {
  public:
   // This many bytes behind each block may be read and written, so that short copies need no loop.
   static constexpr int64_t kPaddingBytes = 32;
 
-  explicit CountingPool(int64_t limit_bytes = std::numeric_limits<int64_t>::max())
-      : limit_(limit_bytes) {}
+  // Freed blocks are kept up to `spare_bytes_max`, and only within the limit.
+  CountingPool(int64_t limit_bytes, int64_t spare_bytes_max)
+      : limit_(limit_bytes), spare_bytes_max_(spare_bytes_max) {}
+  CountingPool(const CountingPool&) = delete;
+  ~CountingPool() override { TrimSpares(0); }
 
   // `reclaim` is called while memory is short. It returns whether it has freed any.
   void set_reclaim(std::function<bool()> reclaim) { reclaim_ = std::move(reclaim); }
@@ -39,6 +45,7 @@ class CountingPool final : public arrow::MemoryPool {
       if (!reclaim_ || !reclaim_()) return false;
     }
     used_ += bytes;
+    TrimSpares(available());
     return true;
   }
 
@@ -51,13 +58,17 @@ class CountingPool final : public arrow::MemoryPool {
   // allocators, realloc grows a large block without a second copy.
   arrow::Status Reallocate(int64_t old_size, int64_t size, int64_t, uint8_t** block) override {
     if (size < 0 || !Charge(size - old_size)) return Refuse(Refusal::kLimit);
+    const int64_t capacity = CapacityFor(size);
+    if (*block != nullptr && capacity == CapacityFor(old_size)) return arrow::Status::OK();
     const uint8_t old_shift = *block != nullptr ? (*block)[-1] : 0;
-    auto* const raw =
-        static_cast<uint8_t*>(std::realloc(*block - old_shift, size + kAlignment + kPaddingBytes));
+    uint8_t* const old_raw = *block - old_shift;
+    auto* const raw = static_cast<uint8_t*>(
+        old_size == 0 ? Obtain(capacity) : std::realloc(old_raw, capacity + kOverheadBytes));
     if (raw == nullptr) {
       used_ -= size - old_size;
       return Refuse(Refusal::kSystem);
     }
+    if (old_size == 0) std::free(old_raw);
     const uint8_t shift = kAlignment - reinterpret_cast<uintptr_t>(raw) % kAlignment;
     if (shift != old_shift) std::memmove(raw + shift, raw + old_shift, std::min(old_size, size));
     raw[shift - 1] = shift;
@@ -66,8 +77,12 @@ class CountingPool final : public arrow::MemoryPool {
   }
 
   void Free(uint8_t* block, int64_t size, int64_t) override {
-    if (block != nullptr) std::free(block - block[-1]);
+    if (block == nullptr) return;
     used_ -= size;
+    if (size < kLargeBytes || size > spare_bytes_max_) return std::free(block - block[-1]);
+    spares_.push_back({block - block[-1], CapacityFor(size)});
+    spare_bytes_ += spares_.back().capacity;
+    TrimSpares(std::min(spare_bytes_max_, available()));
   }
 
   int64_t bytes_allocated() const override { return used_; }
@@ -77,6 +92,38 @@ class CountingPool final : public arrow::MemoryPool {
 
  private:
   static constexpr int64_t kAlignment = 64;  // the most that Arrow asks for
+  static constexpr int64_t kOverheadBytes = kAlignment + kPaddingBytes;
+  static constexpr int64_t kLargeBytes = 32 << 10;
+
+  struct Spare {
+    void* raw;
+    int64_t capacity;
+  };
+
+  // Large blocks come in eight sizes for each power of two, so that they can be used again.
+  static int64_t CapacityFor(int64_t size) {
+    if (size < kLargeBytes) return size;
+    const auto step = static_cast<int64_t>(std::bit_floor(static_cast<uint64_t>(size)) / 8);
+    return (size + step - 1) / step * step;
+  }
+
+  void* Obtain(int64_t capacity) {
+    for (size_t i = capacity >= kLargeBytes ? spares_.size() : 0; i-- > 0;) {
+      if (spares_[i].capacity != capacity) continue;
+      void* const raw = spares_[i].raw;
+      spares_.erase(spares_.begin() + static_cast<std::ptrdiff_t>(i));
+      spare_bytes_ -= capacity;
+      return raw;
+    }
+    return std::malloc(capacity + kOverheadBytes);
+  }
+
+  void TrimSpares(int64_t bytes_max) {
+    for (; spare_bytes_ > bytes_max; spares_.erase(spares_.begin())) {
+      std::free(spares_.front().raw);
+      spare_bytes_ -= spares_.front().capacity;
+    }
+  }
 
   arrow::Status Refuse(Refusal refusal) {
     refusal_ = refusal;
@@ -84,7 +131,10 @@ class CountingPool final : public arrow::MemoryPool {
   }
 
   const int64_t limit_;
+  const int64_t spare_bytes_max_;
   int64_t used_ = 0;
+  std::vector<Spare> spares_;  // the oldest first
+  int64_t spare_bytes_ = 0;
   Refusal refusal_ = Refusal::kNone;
   std::function<bool()> reclaim_;
 };

@@ -48,6 +48,30 @@ auto ReadFunctionOf(parquet::Type::type stored) {
   }
 }
 
+// Like ReadAs() for a page that refers to the dictionary, but passes each value to `use`. That
+// saves a pass over the values if they have to be converted or measured.
+template <class Type, class Use>
+int64_t LookUp(parquet::ColumnReader& reader, int64_t levels_max, int16_t* definitions,
+               int16_t* repetitions, int64_t& value_count, Use use) {
+  int32_t indices[kConvertedValuesMax];
+  const typename Type::c_type* entries = nullptr;
+  int32_t entry_count = 0;
+  const int64_t levels =
+      static_cast<parquet::TypedColumnReader<Type>&>(reader).ReadBatchWithDictionary(
+          std::min(levels_max, kConvertedValuesMax), definitions, repetitions, indices,
+          &value_count, &entries, &entry_count);
+  const auto* const dictionary = entries;  // copies that the compiler can keep in registers
+  const auto size = static_cast<uint32_t>(entry_count);
+  const int64_t count = value_count;
+#pragma GCC unroll 4
+  for (int64_t i = 0; i < count; ++i) {
+    const auto index = static_cast<uint32_t>(indices[i]);
+    if (index >= size) ThrowDamaged("a page refers to an entry that the dictionary does not have");
+    use(i, dictionary[index]);
+  }
+  return levels;
+}
+
 template <class To>
 void NarrowIntegers(const void* stored, int64_t count, uint8_t* to) {
   for (int64_t i = 0; i < count; ++i)
@@ -190,8 +214,8 @@ void LeafReader::ReleaseBuffers() {
 }
 
 int64_t LeafReader::complete_rows() const {
-  const bool last_may_go_on = info_.rep_level > 0 && levels_left_ > 0 && staged_.rows > 0;
-  return staged_.rows - last_may_go_on;
+  const bool last_may_continue = info_.rep_level > 0 && levels_left_ > 0 && staged_.rows > 0;
+  return staged_.rows - last_may_continue;
 }
 
 int64_t LeafReader::Prepare(int64_t rows_max) {
@@ -261,9 +285,6 @@ void LeafReader::DropTaken() {
 void LeafReader::Decode(int64_t levels_max) {
   if (is_text()) CopyText(staged_.values);  // libparquet may now reuse what the views point to
   if (!reader_->HasNext()) ThrowDamaged("the pages have fewer values than the footer says");
-  const bool in_place =
-      is_text() || conversion_.form == Conversion::kNone || conversion_.form == Conversion::kBits;
-  if (!in_place) levels_max = std::min(levels_max, kConvertedValuesMax);
   if (pages_->shares_prefixes()) levels_max = std::min(levels_max, kPrefixedValuesMax);
   levels_max = std::min(levels_max, levels_left_);
 
@@ -276,29 +297,62 @@ void LeafReader::Decode(int64_t levels_max) {
       info_.rep_level > 0 ? room_in(repetitions_, staged_.levels, 1) : nullptr;
   void* const to = is_text() ? static_cast<void*>(room_in(views_, staged_.values, 1))
                              : room_in(values_, staged_.values, conversion_.width);
-  alignas(64) uint8_t stored[kConvertedValuesMax * sizeof(parquet::ByteArray)];
   int64_t values = 0;
-  const int64_t levels = ReadFunctionOf(reader_->type())(
-      *reader_, levels_max, definitions, repetitions, in_place ? to : stored, values);
+  const int64_t levels = DecodeValues(levels_max, definitions, repetitions, to, values);
   if (levels <= 0 || (values != levels &&
                       (definitions == nullptr ||
                        values != std::count(definitions, definitions + levels, info_.def_level))))
     ThrowDamaged("a page has fewer values than its header says");
   if (repetitions != nullptr && staged_.levels == 0 && repetitions[0] != 0)
     ThrowDamaged("it begins in the middle of a list");
-
-  if (is_text()) {
-    int64_t bytes = 0;
-    for (int64_t i = 0; i < values; ++i) bytes += static_cast<parquet::ByteArray*>(to)[i].len;
-    text_bytes_ += bytes;
-  } else if (!in_place) {
-    Convert(stored, values, static_cast<uint8_t*>(to));
-  }
   staged_.rows +=
       repetitions != nullptr ? std::count(repetitions, repetitions + levels, 0) : levels;
   staged_.levels += levels;
   staged_.values += values;
   levels_left_ -= levels;
+}
+
+int64_t LeafReader::DecodeValues(int64_t levels_max, int16_t* definitions, int16_t* repetitions,
+                                 void* to, int64_t& values) {
+  const auto read = [&](int64_t levels, void* stored) {
+    return ReadFunctionOf(reader_->type())(*reader_, levels, definitions, repetitions, stored,
+                                           values);
+  };
+  if (conversion_.form == Conversion::kNone || conversion_.form == Conversion::kBits)
+    return read(levels_max, to);
+
+  if (is_text()) {
+    auto* const views = static_cast<parquet::ByteArray*>(to);
+    int64_t bytes = 0;
+    int64_t levels = 0;
+    if (pages_->refers_to_dictionary()) {
+      const auto note = [&bytes, views](int64_t i, const parquet::ByteArray& value) {
+        bytes += value.len;
+        views[i] = value;
+      };
+      levels = LookUp<parquet::ByteArrayType>(*reader_, levels_max, definitions, repetitions,
+                                              values, note);
+    } else {
+      levels = read(levels_max, views);
+      for (int64_t i = 0; i < values; ++i) bytes += views[i].len;
+    }
+    text_bytes_ += bytes;
+    return levels;
+  }
+
+  if (conversion_.form == Conversion::kWiden && pages_->refers_to_dictionary()) {
+    const auto widen = [to](int64_t i, int64_t value) { static_cast<__int128_t*>(to)[i] = value; };
+    return reader_->type() == parquet::Type::INT32
+               ? LookUp<parquet::Int32Type>(*reader_, levels_max, definitions, repetitions, values,
+                                            widen)
+               : LookUp<parquet::Int64Type>(*reader_, levels_max, definitions, repetitions, values,
+                                            widen);
+  }
+
+  alignas(64) uint8_t stored[kConvertedValuesMax * sizeof(parquet::ByteArray)];
+  const int64_t levels = read(std::min(levels_max, kConvertedValuesMax), stored);
+  Convert(stored, values, static_cast<uint8_t*>(to));
+  return levels;
 }
 
 void LeafReader::Convert(const void* stored, int64_t count, uint8_t* to) const {
@@ -442,7 +496,7 @@ int64_t LeafReader::MemoryFor(const PageSurvey& pages, int64_t row_bytes) const 
 int64_t LeafReader::MeasureLargestRow() {
   int64_t largest = 0;
   for (int64_t row = 0; levels_left_ > 0;) {
-    // One level stays staged, because Decode() would take a list that goes on for damage.
+    // One level stays staged, because Decode() would take a list that continues for damage.
     const int64_t first = std::min<int64_t>(staged_.levels, 1);
     staged_ = {0, first, 0};
     copied_ = text_bytes_ = 0;

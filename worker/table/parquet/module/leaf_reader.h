@@ -89,6 +89,8 @@ class LeafReader {
   int64_t RowsWithinPiece(int64_t rows_max) const;
   void DropTaken();
   void Decode(int64_t levels_max);
+  int64_t DecodeValues(int64_t levels_max, int16_t* definitions, int16_t* repetitions, void* to,
+                       int64_t& values);
   void Convert(const void* stored, int64_t count, uint8_t* to) const;
   void CopyText(int64_t end);
   const void* SpreadOverNulls(int64_t length);

@@ -274,7 +274,7 @@ std::shared_ptr<parquet::Page> PageSource::NextPage() {
       return page;
     }
     const auto& data = static_cast<const parquet::DataPage&>(*page);
-    shares_prefixes_ = data.encoding() == parquet::Encoding::DELTA_BYTE_ARRAY;
+    encoding_ = data.encoding();
     if (data.num_values() > 0) return page;  // Arrow takes an empty page for the end
   }
   return nullptr;

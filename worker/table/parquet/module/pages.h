@@ -81,7 +81,11 @@ class PageSource final : public parquet::PageReader {
   std::shared_ptr<parquet::Page> NextPage() override;
   void set_max_page_header_size(uint32_t) override {}
   // Whether values of the current page share prefixes, so that they grow when they are decoded.
-  bool shares_prefixes() const { return shares_prefixes_; }
+  bool shares_prefixes() const { return encoding_ == parquet::Encoding::DELTA_BYTE_ARRAY; }
+  bool refers_to_dictionary() const {
+    return encoding_ == parquet::Encoding::RLE_DICTIONARY ||
+           encoding_ == parquet::Encoding::PLAIN_DICTIONARY;
+  }
 
  private:
   const Chunk chunk_;
@@ -89,7 +93,7 @@ class PageSource final : public parquet::PageReader {
   const std::shared_ptr<ChunkStream> stream_;
   std::unique_ptr<parquet::PageReader> pages_;
   int64_t levels_left_;
-  bool shares_prefixes_ = false;
+  parquet::Encoding::type encoding_ = parquet::Encoding::PLAIN;
 };
 
 // What the page headers of a chunk say. Sizes are those of the largest page.

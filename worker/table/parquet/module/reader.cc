@@ -29,6 +29,8 @@ using parquet::arrow::SchemaField;
 // The module asks for it while the host's settings for Arrow's allocators are in force.
 [[maybe_unused]] const arrow::MemoryPool* const kDefaultPool = arrow::default_memory_pool();
 
+constexpr int64_t kSpareBytesMax = 12 << 20;
+
 struct OwnedSchema : ArrowSchema {
   OwnedSchema() : ArrowSchema{} {}
   OwnedSchema(const OwnedSchema&) = delete;
@@ -93,7 +95,10 @@ std::shared_ptr<arrow::Field> WithLogicalType(const std::shared_ptr<arrow::Field
 class Reader {
  public:
   explicit Reader(const mr_parquet_source& source)
-      : source_(source), pool_(source.memory_bytes), file_(source, pool_), root_(pool_) {}
+      : source_(source),
+        pool_(source.memory_bytes, kSpareBytesMax),
+        file_(source, pool_),
+        root_(pool_) {}
 
   void Open(mr_parquet_footer& result) {
     ReadFooter();
@@ -274,7 +279,12 @@ class Reader {
       int64_t first_byte = data_end_;
       uint64_t stored_bytes = 0;
       for (int column = 0; column < group->num_columns(); ++column) {
-        const auto chunk = group->ColumnChunk(column);
+        std::unique_ptr<parquet::ColumnChunkMetaData> chunk;
+        try {
+          chunk = group->ColumnChunk(column);
+        } catch (const parquet::ParquetException&) {
+          continue;  // an error only if the column is read
+        }
         if (const int64_t begin = FirstByteOf(*chunk); begin >= 4)
           first_byte = std::min(first_byte, begin);
         stored_bytes += std::clamp<int64_t>(chunk->total_compressed_size(), 0, data_end_);

@@ -180,7 +180,7 @@ class Writer;
 std::mutex writers_mutex;
 std::vector<Writer*> writers;
 
-// The pool of a writer refuses nothing, because Arrow cannot go on after a refusal. Instead, rows
+// The pool of a writer refuses nothing, because Arrow cannot continue after a refusal. Instead, rows
 // are written in slices, and before each one, row groups end until half of the budget is free: a
 // buffer may double during a slice.
 class Writer {
@@ -256,17 +256,18 @@ class Writer {
         parquet::Compression::UNCOMPRESSED, parquet::Compression::SNAPPY,
         parquet::Compression::GZIP, parquet::Compression::ZSTD};
     const int64_t leaf_bytes = budget() / CountLeaves(*table_->type());
+    const int64_t page_bytes = std::clamp<int64_t>(leaf_bytes / 16, 1024, kPageBytesMax);
     parquet::WriterProperties::Builder builder;
     builder.memory_pool(&pool_)
         ->compression(kCodecs[sink_.codec])
         ->data_page_version(parquet::ParquetDataPageVersion::V1)  // the one that all programs read
         ->enable_page_checksum()
-        ->enable_store_decimal_as_integer()
         ->disable_write_page_index()  // it would stay in memory until the end of the file
         ->max_row_group_length(std::numeric_limits<int32_t>::max())
-        ->data_pagesize(std::clamp<int64_t>(leaf_bytes / 16, 1024, kPageBytesMax))
-        // The hash table of a dictionary is several times as large as its page.
-        ->dictionary_pagesize_limit(std::min(leaf_bytes / 16, kPageBytesMax));
+        ->data_pagesize(page_bytes)
+        // The hash table of a dictionary is several times as large as its page. It would grow
+        // fourfold just before the page reaches a power of two.
+        ->dictionary_pagesize_limit(page_bytes / 16 * 15);
     if (leaf_bytes < 4 * kEmptyDictionaryBytes) builder.disable_dictionary();
     if (sink_.codec == MR_PARQUET_GZIP) builder.compression_level(6);  // Arrow's default is 9
     return builder.build();
@@ -361,7 +362,7 @@ class Writer {
   }
 
   const mr_parquet_sink sink_;
-  CountingPool pool_;
+  CountingPool pool_{std::numeric_limits<int64_t>::max(), 0};
   const std::shared_ptr<HostStream> stream_;
   std::shared_ptr<arrow::Schema> schema_;
   std::shared_ptr<arrow::Field> table_;
