@@ -95,6 +95,14 @@ endif()
 mr_tree_plugin(shops plugins/shops.cc)
 # Jobs that show their records in each input format.
 mr_tree_plugin(formats plugins/formats.cc)
+# Jobs that read rows, and fail or wait at one of them.
+mr_tree_plugin(table_input plugins/table_input.cc)
+# Jobs that write rows.
+mr_tree_plugin(table_outputs plugins/table_outputs.cc)
+# Jobs with rows, as stages of chains.
+mr_tree_plugin(table_stages plugins/table_stages.cc)
+# Jobs with rows, for the commands that examine tables.
+mr_tree_plugin(table_tools plugins/table_tools.cc)
 # A job with a total order of long keys.
 mr_tree_plugin(long_keys plugins/long_keys.cc)
 
@@ -190,7 +198,6 @@ mr_system_test(options_test.sh 120)
 if(NOT MR_SANITIZE)  # the programs would refuse a plugin that was built elsewhere
   mr_script_test(parquet_example parquet_test.sh parquet 300)
 endif()
-mr_system_test(table_peers_test.sh 900 parquet)
 mr_system_test(path_option_test.sh 120)
 mr_system_test(paths_test.sh 180)
 mr_system_test(files_test.sh 180)
@@ -221,6 +228,11 @@ if(NOT MR_SANITIZE)  # sanitizers keep freed memory
 endif()
 mr_system_test(ssh_test.sh 120 ssh)
 mr_system_test(stream_test.sh 180)
+mr_system_test(table_input_test.sh 300 parquet)
+mr_system_test(table_output_test.sh 120)
+mr_system_test(table_peers_test.sh 900 parquet)
+mr_system_test(table_submit_test.sh 180)
+mr_system_test(table_tools_test.sh 180)
 mr_system_test(terminal_test.sh 120)
 mr_system_test(test_command_test.sh 120)
 mr_system_test(timeline_test.sh 120)
