@@ -87,7 +87,7 @@ foreign_rooms() {
 ^boost/(beast|asio)                       ^common/web/http/http_message\.cc$                                Boost.Beast
 ^(gelf|libelf)\.h$                        ^worker/plugin/elf_file\.cc$                                      libelf
 ^boost/dll                                ^worker/(plugin/app_library|table/parquet/module_loader)\.cc$      Boost.DLL
-^(arrow|parquet)/                         ^worker/table/parquet/module/                                     Apache Arrow
+^(arrow|parquet)/                         ^(worker/table/parquet/module|apps/examples/parquet_count)/       Apache Arrow
 ^CLI/                                     ^common/options/arguments\.cc$                                    CLI11
 ^toml\+\+                                 ^common/options/toml_reader\.cc$                                  toml++
 ^nlohmann/                                ^common/(json/json|net/private_file)\.h$                          nlohmann-json
@@ -162,6 +162,8 @@ submit/request/leftovers.cc            RemoveTree,RemoveFile,RemoveDirectory  wh
 submit/request/output_hold.cc          RemoveDirectory  made for this run, and empty
 submit/request/plugin/plugin_copy.cc          RemoveTree  the temporary directory of this run
 submit/request/sampling.cc             WriteFileAtomically  in the temporary directory of this run
+submit/request/table_tool.cc           ReplaceFile  in the temporary directory of this run
+submit/verify/rerun_check.cc           RemoveTree  the temporary directory of a capsule that it has made
 submit/views/export_file.cc            RemoveFile,RenameNoReplace  the temporary file that it has created
 worker/agent/main.cc                   RemoveTree,Lock  names of jobs in a marked scratch directory
 worker/agent/shell/output_memory.cc    RemoveFile,Rename,RenameNoReplace  names of map outputs in a marked scratch directory and in the worker's memory

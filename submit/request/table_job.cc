@@ -184,8 +184,6 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
   std::string text = error.text;
   if (config.column.find(',') != std::string::npos)
     text += ". --columns takes one name; to read several columns, declare them with mr::Rows";
-  else if (!config.column.empty() && text.find("; declare it as ") != std::string::npos)
-    text += " in a job with mr::Rows, because --columns takes only text";
   return Refuse(kCodeTable, error.code, std::move(text));
 }
 

@@ -54,6 +54,16 @@ tl::unexpected<Error> MisnamedParquetError(Env& env, const std::string& path) {
                      is_compressed ? ". Decompress it" : ". Write it again, or rename it"));
 }
 
+// A sample of text cannot show that a column never has nulls.
+void AllowNullsBelow(table::Column& parent) {
+  for (table::Column& child : parent.children) {
+    child.nullable = true;
+    AllowNullsBelow(child);
+  }
+  if (parent.kind == table::Kind::kMap)
+    parent.children[0].nullable = parent.children[0].children[0].nullable = false;
+}
+
 }  // namespace
 
 tl::unexpected<Error> CompressedParquetError(const std::string& path) {
@@ -85,6 +95,7 @@ Status TableReader::Select(const Selection& selection) {
   } else {
     MR_ASSIGN_OR_RETURN(const table::Column found, FindColumns());
     MR_ASSIGN_OR_RETURN(columns_, table::DeclarableFor(found, path_));
+    if (format() != table::FileFormat::kParquet) AllowNullsBelow(columns_);
   }
   schema_ = std::make_unique<table::ExportedSchema>(columns_);
   table::Column required = columns_;

@@ -25,7 +25,8 @@ class ArrowEnvironment {
   ArrowEnvironment() : original_(environ) {
     static char jemalloc[] = "JE_ARROW_MALLOC_CONF=background_thread:false,narenas:1";
     static char pool[] = "ARROW_DEFAULT_MEMORY_POOL=system";
-    static auto& entries = *new std::vector<char*>;
+    static auto* const kept = new std::vector<char*>;
+    std::vector<char*>& entries = *kept;
     entries = {jemalloc, pool};
     for (char** entry = original_; entry != nullptr && *entry != nullptr; ++entry)
       entries.push_back(*entry);

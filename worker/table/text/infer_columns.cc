@@ -296,7 +296,7 @@ class SampleMatcher {
       case Kind::kFloat:
         return kSawNumbers | kSawZeroLed | kSawFloatWord;
       case Kind::kDecimal:
-        return kSawNumbers | kSawZeroLed;
+        return is_csv_ ? kSawNumbers | kSawZeroLed : kSawNumbers | kSawText;
       case Kind::kDate:
         return kSawDate;
       case Kind::kTimestamp:

@@ -194,6 +194,10 @@ class JsonColumns final : public TextColumns {
       if (word == "NaN" || word == "Infinity" || word == "-Infinity")
         return target.append(*target.column, word, *target.out);
     }
+    if (target.column->kind == Kind::kDecimal && raw[0] == '"') {  // as Polars writes it
+      return target.append(*target.column, document_.Text(entry), *target.out) ||
+             ReadRefusedValue(target, entry);
+    }
     static constexpr std::string_view kNames[] = {"null",     "true or false", "a number",
                                                   "a string", "an array",      "an object"};
     const JsonForm form = FormOfJson(raw[0]);

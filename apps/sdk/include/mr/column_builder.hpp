@@ -227,7 +227,7 @@ class ColumnBuilder {
     schema_.n_children = array_.n_children = static_cast<std::int64_t>(child_count);
     schema_.children = reinterpret_cast<ArrowSchema**>(child_schemas_.Extend(0)) - child_count;
     array_.children = reinterpret_cast<ArrowArray**>(child_arrays_.Extend(0)) - child_count;
-    // Nobody calls these, but a struct without one counts as released.
+    // These are never called, but a struct without one counts as released.
     schema_.release = [](ArrowSchema*) {};
     array_.release = [](ArrowArray*) {};
     array_.buffers = buffers_;

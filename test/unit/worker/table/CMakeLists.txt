@@ -1,4 +1,29 @@
-include(${CMAKE_CURRENT_SOURCE_DIR}/columns.cmake OPTIONAL)
-include(${CMAKE_CURRENT_SOURCE_DIR}/text.cmake OPTIONAL)
-include(${CMAKE_CURRENT_SOURCE_DIR}/parquet.cmake OPTIONAL)
-include(${CMAKE_CURRENT_SOURCE_DIR}/output.cmake)
+mr_test(unit_worker_table
+  SOURCES batch_check_test.cc column_builder_test.cc convert_test.cc json_rows_test.cc schema_test.cc
+  DEPS mr_worker_table)
+
+mr_test(unit_worker_table_text
+  SOURCES infer_columns_test.cc text_columns_test.cc
+  DEPS mr_worker_table_text)
+
+mr_test(unit_worker_row_sinks SOURCES ../userjob/row_sinks_test.cc
+  DEPS mr_worker_userjob mr_worker_output mr_test_c_jobs mr_test_support)
+if(TARGET parquet_module)
+  add_dependencies(unit_worker_row_sinks parquet_module)
+endif()
+
+mr_test(unit_worker_parquet SOURCES parquet_file_test.cc DEPS mr_worker_parquet)
+
+add_executable(parquet_copy parquet_copy.cc)
+set_target_properties(parquet_copy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+target_link_libraries(parquet_copy PRIVATE mr_flags mr_worker_parquet)
+if(TARGET parquet_module)
+  add_dependencies(unit_worker_parquet parquet_module)
+  add_dependencies(parquet_copy parquet_module)
+endif()
+
+if(NOT MR_SANITIZE)
+  add_test(NAME parquet_peers COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/parquet_peers_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(parquet_peers PROPERTIES LABELS unit TIMEOUT 180 SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONPATH=${CMAKE_SOURCE_DIR}/build/tools/python)
+endif()

@@ -259,6 +259,8 @@ TEST(TextColumns, Decimals_AreExact) {
             "1.005 does not fit decimal(4,2): it has more than 2 digits after the point");
   EXPECT_THAT(CsvValue("d:4,2", "1,5"), HasSubstr("the decimal mark must be a point"));
   EXPECT_EQ(CsvValue("d:4,2", "NaN"), "'NaN' is not a decimal number");
+  EXPECT_EQ(JsonValue("d:4,2", R"("12.50")"), "12.50");  // as Polars writes it
+  EXPECT_EQ(JsonValue("d:4,2", R"("tea")"), "'tea' is not a decimal number");
   const std::string nines(38, '9');
   EXPECT_EQ(JsonValue("d:38,0", "-" + nines), "-" + nines);
   EXPECT_EQ(JsonValue("d:38,38", "0." + nines), "0." + nines);

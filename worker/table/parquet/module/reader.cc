@@ -1,4 +1,4 @@
-// Reads a file's footer, chooses its leaves, and assembles their pieces into batches.
+// Chooses the leaves of a file, and assembles their pieces into batches.
 #include <arrow/c/bridge.h>
 #include <arrow/type.h>
 #include <arrow/util/key_value_metadata.h>
@@ -6,7 +6,6 @@
 #include <parquet/metadata.h>
 
 #include <algorithm>
-#include <cstring>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -16,6 +15,7 @@
 #include <vector>
 
 #include "worker/table/parquet/module/counting_pool.h"
+#include "worker/table/parquet/module/footer.h"
 #include "worker/table/parquet/module/leaf_reader.h"
 #include "worker/table/parquet/module/pages.h"
 #include "worker/table/parquet/module/problem.h"
@@ -101,10 +101,10 @@ class Reader {
         root_(pool_) {}
 
   void Open(mr_parquet_footer& result) {
-    ReadFooter();
+    footer_ = Footer::Read(file_, static_cast<int64_t>(source_.size_bytes), pool_);
     ListRowGroups();
     ListFields();
-    result = {&columns_, row_groups_.data(), row_groups_.size(), footer_->created_by().c_str()};
+    result = {&columns_, row_groups_.data(), row_groups_.size(), footer_.metadata->created_by().c_str()};
   }
 
   const ArrowSchema* Select(const ArrowSchema* wanted) {
@@ -122,9 +122,9 @@ class Reader {
     std::partition(order_.begin(), order_.end(),
                    [](const Leaf* leaf) { return !leaf->reader.has_fixed_size(); });
     // The metadata, with any stored Arrow schema, describes the whole table.
-    const bool whole = static_cast<int>(leaves_.size()) == footer_->num_columns();
+    const bool whole = static_cast<int>(leaves_.size()) == footer_.metadata->num_columns();
     Check(arrow::ExportSchema(
-        arrow::Schema(std::move(fields), whole ? footer_->key_value_metadata() : nullptr),
+        arrow::Schema(std::move(fields), whole ? footer_.metadata->key_value_metadata() : nullptr),
         &selected_));
     return &selected_;
   }
@@ -204,79 +204,19 @@ class Reader {
                   column};
   }
 
-  [[noreturn]] static void ThrowEncrypted() {
-    Throw(MR_PARQUET_UNSUPPORTED,
-          "the file is encrypted, and Parquet encryption is not supported; decrypt it first");
-  }
-
-  // `bytes` is an upper limit for the decoded footer. The rest is for ordinary pages.
-  [[noreturn]] static void ThrowFooterTooLarge(int64_t bytes) {
-    throw Problem{MR_PARQUET_OVER_BUDGET, "the reader cannot hold the footer",
-                  static_cast<uint64_t>(2 * bytes + (32 << 20))};
-  }
-
-  void ReadFooter() {
-    constexpr int64_t kTrailerBytes = 8;  // the footer's length, and the magic number
-    constexpr int64_t kFirstReadBytes = 64 << 10;
-    constexpr int64_t kDecodedChunkBytes = 700;  // Thrift's structs for one chunk
-    constexpr int64_t kStoredChunkBytesMin = 30;
-    const auto size = static_cast<int64_t>(source_.size_bytes);
-    if (size < 4 + kTrailerBytes) ThrowDamaged("it is too short for a Parquet file");
-    std::string tail(std::min(size, kFirstReadBytes), '\0');
-    ReadInto(tail, size - tail.size(), tail.size());
-    if (tail.ends_with("PARE")) ThrowEncrypted();
-    if (!tail.ends_with("PAR1")) ThrowDamaged("it does not end with a Parquet footer");
-    uint32_t stated = 0;
-    std::memcpy(&stated, tail.data() + tail.size() - kTrailerBytes, sizeof stated);
-    const int64_t length = stated;
-    data_end_ = size - kTrailerBytes - length;
-    if (length == 0 || data_end_ < 4) ThrowDamaged("its footer has an impossible length");
-
-    if (2 * length > pool_.available()) {
-      // A footer begins with the Thrift fields of the version and of the schema.
-      ReadInto(tail, data_end_, 3);
-      if (tail[0] != 0x15 || tail[2] != 0x19) ThrowDamaged("its footer has a wrong length");
-      ThrowFooterTooLarge(length + length / kStoredChunkBytesMin * kDecodedChunkBytes);
-    }
-    if (const int64_t missing = length + kTrailerBytes - std::ssize(tail); missing > 0) {
-      tail.insert(0, missing, '\0');
-      ReadInto(tail, data_end_, missing);
-    }
-    parquet::ReaderProperties properties(&pool_);
-    // No text or list can have more elements than the footer has bytes.
-    const auto elements_max = static_cast<int32_t>(std::min<int64_t>(length, 1 << 30));
-    properties.set_thrift_string_size_limit(elements_max);
-    properties.set_thrift_container_size_limit(elements_max / 2);
-    try {
-      footer_ = parquet::FileMetaData::Make(tail.data() + tail.size() - kTrailerBytes - length,
-                                            length, properties);
-    } catch (const parquet::ParquetException& error) {
-      Throw(MR_PARQUET_DAMAGED, std::string("its footer is unreadable: ") + error.what());
-    }
-    if (footer_->is_encryption_algorithm_set()) ThrowEncrypted();
-    const int64_t chunks = std::min(int64_t{footer_->num_columns()} * footer_->num_row_groups(),
-                                    length / kStoredChunkBytesMin);
-    footer_bytes_ = length + chunks * kDecodedChunkBytes;
-    if (!pool_.Charge(footer_bytes_)) ThrowFooterTooLarge(footer_bytes_);
-  }
-
-  void ReadInto(std::string& to, int64_t offset, int64_t size) {
-    file_.Read(offset, size, reinterpret_cast<uint8_t*>(to.data()));
-  }
-
   // The offsets of row groups in the footer are optional, and wrong in the files of several
   // writers. Those of pages have to be right.
   void ListRowGroups() {
     int64_t last_first_byte = 3;
     int64_t all_rows = 0;
-    for (row_group_ = 0; row_group_ < footer_->num_row_groups(); ++row_group_) {
-      const auto group = footer_->RowGroup(row_group_);
+    for (row_group_ = 0; row_group_ < footer_.metadata->num_row_groups(); ++row_group_) {
+      const auto group = footer_.metadata->RowGroup(row_group_);
       const int64_t rows = group->num_rows();
       if (rows < 0 || __builtin_add_overflow(all_rows, rows, &all_rows))
         ThrowDamaged("the footer gives it an impossible number of rows");
-      if (group->num_columns() != footer_->num_columns())
+      if (group->num_columns() != footer_.metadata->num_columns())
         ThrowDamaged("the footer gives it other columns than the file");
-      int64_t first_byte = data_end_;
+      int64_t first_byte = footer_.data_end;
       uint64_t stored_bytes = 0;
       for (int column = 0; column < group->num_columns(); ++column) {
         std::unique_ptr<parquet::ColumnChunkMetaData> chunk;
@@ -287,10 +227,10 @@ class Reader {
         }
         if (const int64_t begin = FirstByteOf(*chunk); begin >= 4)
           first_byte = std::min(first_byte, begin);
-        stored_bytes += std::clamp<int64_t>(chunk->total_compressed_size(), 0, data_end_);
+        stored_bytes += std::clamp<int64_t>(chunk->total_compressed_size(), 0, footer_.data_end);
       }
       // This stays inside the file, because each row group also has bytes in the footer.
-      if (rows == 0 || first_byte == data_end_ || first_byte <= last_first_byte)
+      if (rows == 0 || first_byte == footer_.data_end || first_byte <= last_first_byte)
         first_byte = last_first_byte + 1;
       last_first_byte = first_byte;
       row_groups_.push_back(
@@ -298,13 +238,13 @@ class Reader {
     }
     row_group_ = -1;
     // Some writers leave the total at 0.
-    if (footer_->num_rows() != 0 && footer_->num_rows() != all_rows)
+    if (footer_.metadata->num_rows() != 0 && footer_.metadata->num_rows() != all_rows)
       ThrowDamaged("the rows of its row groups do not add up to the number in its footer");
   }
 
   // Arrow converts each column by itself, so that one without a type leaves the others readable.
   void ListFields() {
-    const parquet::SchemaDescriptor& schema = *footer_->schema();
+    const parquet::SchemaDescriptor& schema = *footer_.metadata->schema();
     parquet::ArrowReaderProperties properties;
     properties.set_coerce_int96_timestamp_unit(arrow::TimeUnit::MICRO);
     arrow::FieldVector fields;
@@ -343,7 +283,7 @@ class Reader {
     const arrow::DataType& type = *from.field->type();
     if (from.is_leaf()) {
       const int index = first_leaf + from.column_index;
-      const parquet::ColumnDescriptor& column = *footer_->schema()->Column(index);
+      const parquet::ColumnDescriptor& column = *footer_.metadata->schema()->Column(index);
       const std::optional<Conversion> conversion =
           Conversion::Between(column.physical_type(), type);
       if (!conversion) ThrowUnsupported(path, column.logical_type()->ToString());
@@ -403,7 +343,7 @@ class Reader {
 
   Chunk ChunkOf(Leaf& leaf, int row_group) {
     leaf_ = &leaf;
-    return Chunk::Of(*footer_, row_group, leaf.index, data_end_);
+    return Chunk::Of(*footer_.metadata, row_group, leaf.index, footer_.data_end);
   }
 
   // Announces the selected chunks of `first`, and of the following row groups while they are small.
@@ -501,7 +441,7 @@ class Reader {
       }
     }
     row_group_ = failed_group;
-    int64_t enough = footer_bytes_ + 4 * static_cast<int64_t>(source_.batch_bytes_max);
+    int64_t enough = footer_.memory_bytes + 4 * static_cast<int64_t>(source_.batch_bytes_max);
     for (const int64_t need : needs) enough += need;
     if (static_cast<uint64_t>(enough) <= source_.memory_bytes) {
       leaf_ = failed_leaf;
@@ -534,9 +474,7 @@ class Reader {
   const mr_parquet_source source_;
   CountingPool pool_;
   FileBytes file_;
-  std::shared_ptr<parquet::FileMetaData> footer_;
-  int64_t data_end_ = 0;
-  int64_t footer_bytes_ = 0;  // in memory
+  Footer footer_;
   std::vector<mr_parquet_row_group> row_groups_;
   std::vector<TopField> fields_;
   OwnedSchema columns_;
@@ -569,7 +507,7 @@ const mr_parquet_problem* WithReader(void* handle, const Work& work) noexcept {
 const mr_parquet_problem* OpenReader(const mr_parquet_source* source, void** handle,
                                      mr_parquet_footer* footer) {
   try {
-    *handle = new Reader(*source);
+    *handle = std::make_unique<Reader>(*source).release();
   } catch (...) {
     return Report(CurrentProblem(MR_PARQUET_NO_MEMORY));
   }
@@ -591,7 +529,7 @@ const mr_parquet_problem* NextBatch(void* handle, const ArrowArray** batch) {
   return WithReader(handle, [&](Reader& reader) { *batch = reader.Next(); });
 }
 
-void DestroyReader(void* handle) { delete static_cast<Reader*>(handle); }
+void DestroyReader(void* handle) { const std::unique_ptr<Reader> owner(static_cast<Reader*>(handle)); }
 
 }  // namespace
 

@@ -16,12 +16,12 @@
 #include <deque>
 #include <limits>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/mutex.h"
 #include "worker/table/parquet/module/counting_pool.h"
 #include "worker/table/parquet/module/problem.h"
 #include "worker/table/parquet/module_api.h"
@@ -177,7 +177,7 @@ int64_t CountLeaves(const arrow::DataType& type) {
 
 class Writer;
 // All writers of the process, which share one budget.
-std::mutex writers_mutex;
+Mutex writers_mutex;
 std::vector<Writer*> writers;
 
 // The pool of a writer refuses nothing, because Arrow cannot continue after a refusal. Instead, rows
@@ -374,7 +374,7 @@ class Writer {
 
 template <class Work>
 const mr_parquet_problem* WithWriter(void** handle, const Work& work) noexcept {
-  const std::lock_guard lock(writers_mutex);
+  const MutexLock lock(writers_mutex);
   try {
     work();
     return nullptr;
@@ -387,7 +387,7 @@ const mr_parquet_problem* WithWriter(void** handle, const Work& work) noexcept {
 const mr_parquet_problem* CreateWriter(const ArrowSchema* schema, const mr_parquet_sink* sink,
                                        void** handle) {
   return WithWriter(handle, [&] {
-    *handle = new Writer(*sink);
+    *handle = std::make_unique<Writer>(*sink).release();
     static_cast<Writer*>(*handle)->Begin(*schema);
   });
 }
@@ -401,8 +401,8 @@ const mr_parquet_problem* FinishWriter(void* handle) {
 }
 
 void DestroyWriter(void* handle) {
-  const std::lock_guard lock(writers_mutex);
-  delete static_cast<Writer*>(handle);
+  const MutexLock lock(writers_mutex);
+  const std::unique_ptr<Writer> owner(static_cast<Writer*>(handle));
 }
 
 }  // namespace
