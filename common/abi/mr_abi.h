@@ -143,8 +143,8 @@ typedef struct mr_sink {
   /*
    * Since 1.2, in sinks for output. Both return 0 on success; on any other value, return MR_STOP.
    * write_batch() writes rows. All batches of a sink have the same schema, and such a sink takes no
-   * bytes. keep() is for MR_JOB_KEEPS_ROWS: it writes rows of the current call of map() as the input
-   * has them. Bit i % 8 of bitmap[i / 8] selects row i.
+   * bytes. keep() is for MR_JOB_KEEPS_ROWS: it writes rows of the current call of map() as the
+   * input has them. Bit i % 8 of bitmap[i / 8] selects row i.
    */
   int (*write_batch)(struct mr_sink*, const struct ArrowSchema*, const struct ArrowArray*);
   int (*keep)(struct mr_sink*, const uint8_t* bitmap);
@@ -219,9 +219,9 @@ typedef struct mr_records {
   int (*leave_out)(void* host, uint32_t index, mr_bytes why);
   /*
    * Since 1.2, for input_format "rows": `count` rows, which the host has converted to
-   * mr_job_def.input_schema. Only columns with ARROW_FLAG_NULLABLE have nulls. records[i] says where
-   * row i is, for mr_where. In a text file, it is the row's text. In a Parquet file, it is one byte
-   * without meaning, and an offset is the number of a row in the file, from 0.
+   * mr_job_def.input_schema. Only columns with ARROW_FLAG_NULLABLE have nulls. records[i] says
+   * where row i is, for mr_where. In a text file, it is the row's text. In a Parquet file, it is
+   * one byte without meaning, and an offset is the number of a row in the file, from 0.
    */
   const struct ArrowSchema* schema;
   const struct ArrowArray* batch;

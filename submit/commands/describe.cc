@@ -1,5 +1,5 @@
-// describe: shows the jobs of a plugin, the options that a job was submitted with, or the columns of
-// a table.
+// describe: shows the jobs of a plugin, the options that a job was submitted with, or the columns
+// of a table.
 #include "common/base/content.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"

@@ -88,7 +88,8 @@ struct ClusterSize {
   bool local = false;
 };
 // Sets the split size and the number of reduce tasks in `spec`; see ChooseSizing. A file whose
-// compression is not known yet is judged by its name. `parquet_bytes`: of the input, if it is known.
+// compression is not known yet is judged by its name. `parquet_bytes`: of the input, if it is
+// known.
 Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize cluster,
                std::optional<OutputFactor> measured, wire::JobSpec& spec,
                uint64_t parquet_bytes = 0);

@@ -33,9 +33,9 @@ std::vector<uint32_t> DrawTasks(uint32_t count, uint32_t total, uint64_t seed);
 RerunTask CompareResults(const TaskId& task, const wire::AttemptResult& before,
                          const wire::AttemptOutcome& now);
 
-// Runs the whole attempt, and discards what its code prints. For a reduce, first runs the maps whose
-// outputs no longer exist. A task with changed or missing inputs is left out. Errors: kNoSpace;
-// those of connecting to the cluster.
+// Runs the whole attempt, and discards what its code prints. For a reduce, first runs the maps
+// whose outputs no longer exist. A task with changed or missing inputs is left out. Errors:
+// kNoSpace; those of connecting to the cluster.
 Result<RerunTask> CheckTask(const RerunSite& site, const TaskId& task);
 
 // Why another run cannot be compared with what the task wrote in its job; empty if it can.

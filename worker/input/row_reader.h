@@ -12,9 +12,11 @@
 
 namespace mr::worker {
 
-// The reader for a job: of rows (table_reader.h), of the values of JobConfig::column, or of records.
+// The reader for a job: of rows (table_reader.h), of the values of JobConfig::column, or of
+// records.
 // Sets the members of `records` that describe the file, such as `schema` and `head`; they are valid
-// as long as the reader. If `schema` is set, point `batch` to Batch::rows before each call of map().
+// as long as the reader. If `schema` is set, point `batch` to Batch::rows before each call of
+// map().
 // If the layout of a file of records is unclear, the first Next() fails with kInvalidArgument.
 // `task_bytes`: see TableReader::Open().
 Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,

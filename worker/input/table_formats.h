@@ -19,8 +19,8 @@ Result<std::unique_ptr<TableReader>> OpenTextRows(Env& env, const wire::Split& s
                                                   const wire::JobConfig& config,
                                                   table::FileFormat format);
 
-// Reads JobConfig::column of `table` in the format kLines or kBlocks (record_reader.h). Errors: those
-// of TableReader::Select().
+// Reads JobConfig::column of `table` in the format kLines or kBlocks (record_reader.h). Errors:
+// those of TableReader::Select().
 Result<std::unique_ptr<RecordReader>> MakeColumnReader(std::unique_ptr<TableReader> table,
                                                        const wire::JobConfig& config);
 

@@ -20,8 +20,8 @@ namespace mr::worker {
 inline table::MemoryShare ParquetReaderShare(uint64_t task_bytes) { return {task_bytes, 2}; }
 
 // Call Select() once, and then Next(). A batch has a record for each row, as mr_abi.h describes
-// them, and at most table::kBatchRowsMax rows or table::kBatchBytesMax bytes. It may be empty. A bad
-// row is a batch of its own (Batch::why_bad). The head of a CSV file is not a row.
+// them, and at most table::kBatchRowsMax rows or table::kBatchBytesMax bytes. It may be empty. A
+// bad row is a batch of its own (Batch::why_bad). The head of a CSV file is not a row.
 //
 // A line belongs to the split that has its first byte, and so does a row group. Further errors of
 // Next(): those of table::ParquetReader.

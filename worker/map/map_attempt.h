@@ -11,7 +11,8 @@ namespace mr::worker {
 // (common/wire/engine_counters.h).
 //
 // Failures: those of user code; kBadInput (an input file is missing, unreadable, damaged or
-// changed); kBadRecord (a row does not have the declared types); kBadParameter (the job and its configuration do not fit together, or a page of Parquet exceeds the memory); kBadOutput;
+// changed); kBadRecord (a row does not have the declared types); kBadParameter (the job and its
+// configuration do not fit together, or a page of Parquet exceeds the memory); kBadOutput;
 // kDiskFull, kIo, kCancelled.
 //
 // Memory: at most context.assignment.config.task_memory_bytes (see MapMemory), except for records

@@ -9,8 +9,8 @@ namespace mr::worker {
 
 struct MapMemory {
   // Both are in bytes. `decoder`: what decompressing the input takes. An attempt needs more than
-  // its budget if that is below about 4 MiB, or mostly taken by the decoder. A reader of Parquet gets
-  // its share instead, if that is more.
+  // its budget if that is below about 4 MiB, or mostly taken by the decoder. A reader of Parquet
+  // gets its share instead, if that is more.
   static MapMemory Of(uint64_t budget, uint64_t decoder = 0, bool reads_parquet = false);
 
   uint64_t collector_bytes = 0;

@@ -20,8 +20,8 @@ struct CsvSelection;
 // The fields of one row of comma-separated values (RFC 4180): "a","b ""c""",d. A quoted field may
 // contain commas, line ends and doubled quotes. In any other field, a quote is just a character.
 //   void map(const mr::CsvRow& row, Emit& emit) { emit(row[0], mr::to<double>(row[2])); }
-// The separator is that of the file (row_layout.hpp). With `using Input = mr::CsvHead`, the first row of
-// each file names the columns (row["price"]) and is not a record.
+// The separator is that of the file (row_layout.hpp). With `using Input = mr::CsvHead`, the first
+// row of each file names the columns (row["price"]) and is not a record.
 class CsvRow {
  public:
   CsvRow() = default;
