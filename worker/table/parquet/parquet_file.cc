@@ -189,13 +189,12 @@ class ModuleWriter final : public ParquetWriter {
   Status state_;  // the first error lasts
 };
 
-Result<mr_parquet_codec> ParquetCodecOf(wire::Compression compression) {
+std::optional<mr_parquet_codec> ParquetCodecOf(wire::Compression compression) {
   if (compression == wire::Compression::kZstd) return MR_PARQUET_ZSTD;
   if (compression == wire::Compression::kSnappy) return MR_PARQUET_SNAPPY;
   if (compression == wire::Compression::kGzip) return MR_PARQUET_GZIP;
   if (compression == wire::Compression::kNone) return MR_PARQUET_NONE;
-  return Fail(ErrorCode::kInvalidArgument,
-              "Parquet is written with --compress-output zstd, snappy, gzip or none");
+  return std::nullopt;
 }
 
 }  // namespace
@@ -212,10 +211,14 @@ Result<std::unique_ptr<ParquetReader>> ParquetReader::Open(const ReadableFile& f
 Result<std::unique_ptr<ParquetWriter>> ParquetWriter::Create(const ArrowSchema& schema,
                                                              const Options& options,
                                                              Append append) {
-  MR_ASSIGN_OR_RETURN(const mr_parquet_codec codec, ParquetCodecOf(options.compression));
+  const std::optional<mr_parquet_codec> codec = ParquetCodecOf(options.compression);
+  if (!codec) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "Parquet is written with --compress-output zstd, snappy, gzip or none");
+  }
   MR_ASSIGN_OR_RETURN(const ParquetModule module, LoadParquetModule());
   auto writer = std::make_unique<ModuleWriter>(*module.writing, options.memory, std::move(append));
-  MR_RETURN_IF_ERROR(writer->Begin(schema, codec, options.row_group_bytes));
+  MR_RETURN_IF_ERROR(writer->Begin(schema, *codec, options.row_group_bytes));
   return writer;
 }
 

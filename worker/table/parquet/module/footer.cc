@@ -58,14 +58,15 @@ Footer Footer::Read(FileBytes& file, int64_t size, CountingPool& pool) {
   properties.set_thrift_string_size_limit(elements_max);
   properties.set_thrift_container_size_limit(elements_max / 2);
   try {
-    footer.metadata = parquet::FileMetaData::Make(tail.data() + tail.size() - kTrailerBytes - length,
-                                          length, properties);
+    footer.metadata = parquet::FileMetaData::Make(
+        tail.data() + tail.size() - kTrailerBytes - length, length, properties);
   } catch (const parquet::ParquetException& error) {
     Throw(MR_PARQUET_DAMAGED, std::string("its footer is unreadable: ") + error.what());
   }
   if (footer.metadata->is_encryption_algorithm_set()) ThrowEncrypted();
-  const int64_t chunks = std::min(int64_t{footer.metadata->num_columns()} * footer.metadata->num_row_groups(),
-                                  length / kStoredChunkBytesMin);
+  const int64_t chunks =
+      std::min(int64_t{footer.metadata->num_columns()} * footer.metadata->num_row_groups(),
+               length / kStoredChunkBytesMin);
   footer.memory_bytes = length + chunks * kDecodedChunkBytes;
   if (!pool.Charge(footer.memory_bytes)) ThrowFooterTooLarge(footer.memory_bytes);
   return footer;

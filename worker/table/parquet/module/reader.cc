@@ -104,7 +104,8 @@ class Reader {
     footer_ = Footer::Read(file_, static_cast<int64_t>(source_.size_bytes), pool_);
     ListRowGroups();
     ListFields();
-    result = {&columns_, row_groups_.data(), row_groups_.size(), footer_.metadata->created_by().c_str()};
+    result = {&columns_, row_groups_.data(), row_groups_.size(),
+              footer_.metadata->created_by().c_str()};
   }
 
   const ArrowSchema* Select(const ArrowSchema* wanted) {
@@ -529,7 +530,9 @@ const mr_parquet_problem* NextBatch(void* handle, const ArrowArray** batch) {
   return WithReader(handle, [&](Reader& reader) { *batch = reader.Next(); });
 }
 
-void DestroyReader(void* handle) { const std::unique_ptr<Reader> owner(static_cast<Reader*>(handle)); }
+void DestroyReader(void* handle) {
+  const std::unique_ptr<Reader> owner(static_cast<Reader*>(handle));
+}
 
 }  // namespace
 

@@ -180,9 +180,9 @@ class Writer;
 Mutex writers_mutex;
 std::vector<Writer*> writers;
 
-// The pool of a writer refuses nothing, because Arrow cannot continue after a refusal. Instead, rows
-// are written in slices, and before each one, row groups end until half of the budget is free: a
-// buffer may double during a slice.
+// The pool of a writer refuses nothing, because Arrow cannot continue after a refusal. Instead,
+// rows are written in slices, and before each one, row groups end until half of the budget is free:
+// a buffer may double during a slice.
 class Writer {
  public:
   explicit Writer(const mr_parquet_sink& sink)
