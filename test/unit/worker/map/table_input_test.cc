@@ -338,6 +338,9 @@ TEST_F(TableInputTest, JobWithoutDeclaration_GetsTheColumnsOfTheFile) {
   EXPECT_EQ(RunInSplits(files[1], 30).records, sample.rows) << "a split may have only nulls";
   EXPECT_THAT(RunInSplits(Input("b.csv", "n,s\n1,2\n3,x\n"), 4).records,
               ElementsAre(R"({"n":1,"s":"2"})", R"({"n":3,"s":"x"})"));
+  const std::string full = StrCat(R"({"n":1,"s":")", std::string(1 << 20, 'x'), "\"}\n");
+  EXPECT_EQ(RunInSplits(Input("late.jsonl", full + full + "{}\n"), 4 << 20).records.back(),
+            R"({"n":null,"s":null})");
 }
 
 TEST_F(TableInputTest, BadRow_FailsWithItsPlace_OrIsLeftOutInPlace) {
