@@ -48,7 +48,7 @@ case_columns_let_any_job_read_a_table() {
   expect 6 run_here wordcount v.parquet --columns host,user -o refused
   says '--columns takes one name'
   expect 6 run_here wordcount v.parquet --columns bytes -o refused
-  says 'of type int64.*--columns takes only text'
+  says 'of type int64.*--columns needs a column of text'
 }
 
 case_bad_tables_are_refused_or_named() {
