@@ -127,6 +127,13 @@ class ParquetPeers(unittest.TestCase):
                 rest = f"from '{self.source}' except all from '{self.target}'"
                 self.assertEqual(duckdb.sql(rest).fetchall(), [])
 
+    def test_without_compression_only_text_has_a_dictionary(self):
+        pq.write_table(pa.table({"number": [7] * 100, "text": ["a"] * 100}), self.source)
+        for codec, expected in (("none", [False, True]), ("zstd", [True, True])):
+            self.copy(codec=codec)
+            group = pq.read_metadata(self.target).row_group(0)
+            self.assertEqual([group.column(i).has_dictionary_page for i in (0, 1)], expected)
+
     def test_a_filter_keeps_the_stored_arrow_schema(self):
         table = pa.table(
             {

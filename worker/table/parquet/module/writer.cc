@@ -169,12 +169,6 @@ class RowGroupTap final : public parquet::ParquetFileWriter::Contents {
   parquet::RowGroupWriter*& open_;
 };
 
-int64_t CountLeaves(const arrow::DataType& type) {
-  int64_t leaves = 0;
-  for (const auto& child : type.fields()) leaves += CountLeaves(StorageOf(*child->type()));
-  return std::max<int64_t>(leaves, 1);
-}
-
 class Writer;
 // All writers of the process, which share one budget.
 Mutex writers_mutex;
@@ -201,10 +195,11 @@ class Writer {
     for (const auto& field : schema_->fields()) CheckWritable(*field);
     table_ = arrow::field("", arrow::struct_(schema_->fields()), /*nullable=*/false);
 
-    const std::shared_ptr<parquet::WriterProperties> properties = Properties();
     const auto& arrow_properties = parquet::default_arrow_writer_properties();
     std::shared_ptr<parquet::SchemaDescriptor> stored;
-    Check(parquet::arrow::ToParquetSchema(schema_.get(), *properties, *arrow_properties, &stored));
+    Check(parquet::arrow::ToParquetSchema(schema_.get(), *parquet::default_writer_properties(),
+                                          *arrow_properties, &stored));
+    const std::shared_ptr<parquet::WriterProperties> properties = Properties(*stored);
     const auto root = std::static_pointer_cast<parquet::schema::GroupNode>(stored->schema_root());
     // The metadata of a file that was read includes its Arrow schema. With that, other programs
     // restore the same dictionaries, time zones and extension types.
@@ -249,13 +244,13 @@ class Writer {
  private:
   int64_t budget() const { return static_cast<int64_t>(sink_.memory_bytes); }
 
-  std::shared_ptr<parquet::WriterProperties> Properties() {
+  std::shared_ptr<parquet::WriterProperties> Properties(const parquet::SchemaDescriptor& stored) {
     constexpr int64_t kPageBytesMax = 1 << 20;
     constexpr int64_t kEmptyDictionaryBytes = 128 << 10;
     constexpr parquet::Compression::type kCodecs[] = {
         parquet::Compression::UNCOMPRESSED, parquet::Compression::SNAPPY,
         parquet::Compression::GZIP, parquet::Compression::ZSTD};
-    const int64_t leaf_bytes = budget() / CountLeaves(*table_->type());
+    const int64_t leaf_bytes = budget() / stored.num_columns();
     const int64_t page_bytes = std::clamp<int64_t>(leaf_bytes / 16, 1024, kPageBytesMax);
     parquet::WriterProperties::Builder builder;
     builder.memory_pool(&pool_)
@@ -269,6 +264,12 @@ class Writer {
         // fourfold just before the page reaches a power of two.
         ->dictionary_pagesize_limit(page_bytes / 16 * 15);
     if (leaf_bytes < 4 * kEmptyDictionaryBytes) builder.disable_dictionary();
+    // Uncompressed files are for speed, and hashing a number takes longer than writing it.
+    for (int i = 0; sink_.codec == MR_PARQUET_NONE && i < stored.num_columns(); ++i) {
+      const parquet::ColumnDescriptor& column = *stored.Column(i);
+      if (column.physical_type() != parquet::Type::BYTE_ARRAY)
+        builder.disable_dictionary(column.path());
+    }
     if (sink_.codec == MR_PARQUET_GZIP) builder.compression_level(6);  // Arrow's default is 9
     return builder.build();
   }
