@@ -35,6 +35,11 @@ mr_test(unit_worker_map_tables SOURCES map/table_input_test.cc DEPS mr_worker_ma
 if(TARGET parquet_module)
   add_dependencies(unit_worker_map_tables parquet_module)
 endif()
+mr_test(unit_worker_row_sinks SOURCES userjob/row_sinks_test.cc
+  DEPS mr_worker_userjob mr_worker_output mr_test_c_jobs mr_test_support)
+if(TARGET parquet_module)
+  add_dependencies(unit_worker_row_sinks parquet_module)
+endif()
 # This is a separate program, because it counts allocations and measures its resident size.
 mr_test(unit_worker_map_memory
   SOURCES map/map_memory_test.cc

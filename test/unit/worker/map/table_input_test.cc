@@ -195,7 +195,8 @@ class TableInputTest : public testing::Test {
   }
   wire::Failure FailureFor(const wire::Split& split) {
     const auto result = Run({split});
-    return result ? wire::Failure{.message = "no failure"} : result.error();
+    EXPECT_FALSE(result.has_value());
+    return result ? wire::Failure() : result.error();
   }
   // Runs an attempt for each split. Like the coordinator, repeats one whose guess was wrong.
   Seen RunInSplits(wire::Split split, uint64_t split_bytes) {

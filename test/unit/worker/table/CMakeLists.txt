@@ -6,12 +6,6 @@ mr_test(unit_worker_table_text
   SOURCES infer_columns_test.cc text_columns_test.cc
   DEPS mr_worker_table_text)
 
-mr_test(unit_worker_row_sinks SOURCES ../userjob/row_sinks_test.cc
-  DEPS mr_worker_userjob mr_worker_output mr_test_c_jobs mr_test_support)
-if(TARGET parquet_module)
-  add_dependencies(unit_worker_row_sinks parquet_module)
-endif()
-
 mr_test(unit_worker_parquet SOURCES parquet_file_test.cc DEPS mr_worker_parquet)
 
 add_executable(parquet_copy parquet_copy.cc)
