@@ -75,7 +75,7 @@ write_csv(table, "c.csv")
 PYTHON
   expect 0 mr run --local=2 --json wordcount a.parquet b.jsonl c.csv --columns text -o words --split-size 2k
   same <(sorted_parts words) <(printf 'a\t300\nb\t600\nc\t600\n')
-  says '"mr.null_values":300\b' out.txt
+  says '"null_values":300\b' out.txt
   expect 0 mr stream --local=1 a.parquet --columns text -o lines -r 0 --split-size 1M --map 'wc -l'
   same <(sorted_parts lines | tr -d '\t') <(echo 400)
   expect 1 mr run --local=1 segv a.parquet --columns text -P needle=c -o crashed --max-attempts 1

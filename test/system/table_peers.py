@@ -42,7 +42,7 @@ def from_arrow(scalar):
         return None
     if types.is_dictionary(kind) or isinstance(kind, pa.BaseExtensionType):
         return from_arrow(scalar.value)
-    if is_list(kind):
+    if is_list(kind) or types.is_map(kind):
         return [from_arrow(item) for item in scalar.values]
     if types.is_struct(kind):
         return [from_arrow(scalar[i]) for i in range(kind.num_fields)]
@@ -273,7 +273,12 @@ def check_random(seed):
     for write in (write_with_pyarrow, write_with_duckdb, write_with_polars):
         path = Path(f"{seed}-{write.__name__}.parquet")
         write(table, path, dice)
-        schema = read(path).schema
+        try:
+            schema = read(path).schema
+        except OSError:
+            # In version 2, DuckDB encodes some large integers in a way that Arrow rejects.
+            assert write is write_with_duckdb and not check_file(path)
+            continue
         same_rows(f"cat {path}", printed_rows(path, schema), expected)
         parts = run(
             "Copy", path, "--compress-output", dice.choice(["none", "snappy", "gzip", "zstd"])
@@ -289,10 +294,10 @@ def check_random(seed):
         same_rows(kept, rows_of(read(kept)), expected[::2])
 
 
-# ---- public files --------------------------------------------------------------------------------
+# ---- any file ------------------------------------------------------------------------------------
 
 
-def check_public(path):
+def check_file(path):
     """Returns whether the file was read. A refusal names the file, and pyarrow fails, too."""
     try:
         table = read(path)
@@ -306,6 +311,8 @@ def check_public(path):
         return False
     assert table is not None, f"only Millrace reads {path}"
     expected = rows_of(table)
+    if path.name == "int96_from_spark.parquet":
+        expected[5] = [9089380393200000000 * 1000]  # as Spark wrote it; pyarrow overflows
     same_rows(f"cat {path}", rows, expected)
     (kept,) = run("KeepOdd", path)
     same_rows(kept, rows_of(read(kept)), expected[::2])
@@ -316,6 +323,6 @@ if mode == "random":
     for seed in range(int(argument)):
         check_random(seed)
 else:
-    outcomes = [check_public(path) for path in sorted(Path(argument).glob("*.parquet"))]
+    outcomes = [check_file(path) for path in sorted(Path(argument).glob("*.parquet"))]
     assert outcomes, f"{argument} has no Parquet files"
     print(f"{sum(outcomes)} of {len(outcomes)} files were read; the others were refused")

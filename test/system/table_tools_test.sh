@@ -267,7 +267,8 @@ PYTHON
   again
   says 'order in which values arrive' out.txt
   expect 1 mr test "$jobs:Traffic" null.parquet
-  says 'null.parquet row 17, column bytes: null' out.txt
+  says 'null.parquet row 17$' out.txt
+  says 'column bytes: null' out.txt
   expect 1 mr test "$jobs:Traffic" throw.parquet
   says 'throw.parquet row 23' out.txt
   expect 1 mr test "$jobs:Traffic" crash.parquet
