@@ -67,6 +67,23 @@ case_clang_tidy() {
   fails 'cannot analyse'
 }
 
+case_clang_tidy_checks_a_unit_at_once() {
+  cpp_project
+  stand_in clang-tidy-16 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-16)' \"\$@\""
+  cat >>tree/CMakeLists.txt <<'TEXT'
+file(WRITE ${CMAKE_BINARY_DIR}/unity/tiny.cc "#include \"common/a.cc\"\n#include \"common/old.cc\"\n#include \"common/b.cc\"\n")
+target_sources(tiny PRIVATE ${CMAKE_BINARY_DIR}/unity/tiny.cc)
+TEXT
+  put common/a.h 'inline int* Header() { return 0; }'
+  put common/a.cc '#include "common/a.h"' 'int* A() { return 0; }'
+  put common/b.cc 'namespace n { int F(); }' 'using n::F;' 'int B() { int zero = 0; return 1 / zero; }'
+  fails 'common/a.cc:2:.*modernize-use-nullptr'
+  says 'common/a.h:1:.*modernize-use-nullptr' out.txt
+  says 'common/b.cc:2:.*misc-unused-using-decls' out.txt
+  says 'common/b.cc:3:.*DivideZero' out.txt
+  [[ $(grep -c -e --quiet calls) == 1 ]] || fail "not exactly one run: $(cat calls)"
+}
+
 case_clang_tidy_repeats_only_after_a_change() {
   cpp_project
   stand_in clang-tidy-16 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-16)' \"\$@\""

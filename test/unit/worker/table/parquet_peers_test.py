@@ -212,7 +212,8 @@ class ParquetPeers(unittest.TestCase):
                 encryption.KmsConnectionConfig(), settings
             )
             pq.write_table(pa.table({"n": [1]}), self.source, encryption_properties=keys)
-            self.assertRegex(self.refusal(), r"(?i)unsupported: .*a\.parquet: the file is encrypted")
+            text = self.refusal()
+            self.assertRegex(text, r"(?i)unsupported: .*a\.parquet: the file is encrypted")
 
     def test_an_unsupported_type_matters_only_if_it_is_read(self):
         pairs = pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int32()))
