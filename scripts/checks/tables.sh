@@ -63,6 +63,7 @@ submit/request        common submit/errors submit/config submit/local submit/req
 submit/request/inputs     common submit/errors submit/request/inputs
 submit/request/plugin     common submit/errors submit/config submit/local submit/request/plugin
 submit/request/streaming  common submit/errors submit/config submit/request/plugin submit/request/streaming
+submit/pipeline       common submit/errors submit/config submit/local submit/request submit/pipeline
 submit/views          common submit/errors submit/config submit/request submit/views
 submit/client         common submit/errors submit/config submit/history submit/request submit/views submit/client
 submit/watch          common submit/errors submit/config submit/history submit/local submit/request submit/views submit/client submit/watch

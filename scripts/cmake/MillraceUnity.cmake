@@ -53,7 +53,7 @@ if(CMAKE_BUILD_TYPE STREQUAL Release)
   mr_unit(common json store daemon mr_common_gzip)
   mr_unit(coordinator core raft server)
   mr_unit(agent shell mr_worker_agent_core)
-  mr_unit(submit request views mr_submit)
+  mr_unit(submit request views mr_submit_pipeline mr_submit)
 endif()
 
 # Keeps SOURCE out of the unit of LIBRARY. PROPERTY VALUE… are further properties of the source.

@@ -253,3 +253,7 @@ mr_script_test(system_deb_build deb_build_test.sh deb 7200)
 # With a kernel of its own, because most machines lack the groups that these cases need.
 mr_script_test(uml_cgroup ../uml/boot.sh uml 600 cgroup_test.sh)
 mr_script_test(uml_systemd ../uml/boot.sh uml 600 systemd_test.sh systemd.sh)
+file(GLOB PARTS CONFIGURE_DEPENDS pipelines/*.cmake)
+foreach(PART IN LISTS PARTS)
+  include(${PART})
+endforeach()

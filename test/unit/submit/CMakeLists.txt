@@ -19,3 +19,10 @@ mr_test(unit_submit_commands
   DEPS mr_submit)
 # A separate program, because it links the SDK.
 mr_test(unit_submit_params SOURCES request/plugin/param_text_test.cc DEPS mr_submit mr::sdk)
+file(GLOB PARTS CONFIGURE_DEPENDS pipeline/*.cmake)
+foreach(PART IN LISTS PARTS)
+  include(${PART})
+endforeach()
+if(PIPELINE_TESTS)  # relative to this directory
+  mr_test(unit_pipeline SOURCES ${PIPELINE_TESTS} DEPS mr_submit_pipeline mr_test_support)
+endif()
