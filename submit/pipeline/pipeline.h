@@ -1,0 +1,82 @@
+// A pipeline as a graph of stages. These are plain values: pipeline_file.h reads them from a file,
+// and `run --then` fills them in itself.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "submit/request/job_request.h"
+
+namespace mr::submit {
+
+// The main output of a stage, or one of its named outputs.
+struct OutputReference {
+  size_t stage = 0;        // index in Pipeline::stages
+  std::string named = {};  // empty: the main output
+  friend bool operator==(const OutputReference&, const OutputReference&) = default;
+};
+
+struct StageInput {
+  InputPattern pattern = {};  // with `output`, only its tag is set
+  std::optional<OutputReference> output = {};
+  std::string origin = {};  // "pagerank.toml:7"
+};
+
+// A side file that a stage writes.
+struct StageSideFile {
+  std::string name = {};
+  OutputReference output = {};
+  bool is_table = false;  // the job reads it as rows, so it may have several parts
+  std::string origin = {};
+};
+
+// A parameter whose value is a counter of a stage.
+struct CounterParam {
+  std::string name = {};
+  size_t stage = 0;
+  std::string counter = {};  // as `mrsubmit counters` names it, with its group
+};
+
+// A job whose references do not have their values yet. OptionsOfStage() fills them in.
+struct StageJob {
+  RunOptions options = {};  // without inputs, without the output, and without the members below
+  std::vector<StageInput> inputs = {};
+  std::vector<StageSideFile> side_files = {};
+  std::vector<CounterParam> counters = {};
+};
+
+struct StageRepeat {
+  std::string replaces = {};    // as in the file: a stage, "input" or "input/TAG"
+  std::string until_zero = {};  // a counter; empty: exactly `at_most` rounds
+  uint32_t at_most = 0;
+  // The job from the second round on. A reference to the stage itself means the previous round.
+  StageJob later = {};
+};
+
+struct Stage {
+  std::string name = {};    // a safe file name
+  std::string origin = {};  // of its header
+  StageJob job = {};        // with `repeat`: the first round
+  // The stages that it refers to, in ascending order. All of them precede it.
+  std::vector<size_t> after = {};
+  std::optional<StageRepeat> repeat = {};
+  bool incremental = false;
+  std::optional<uint64_t> batch_bytes = {};  // none: the default
+  // For messages: where each key is, also as "params.NAME" and "file.NAME".
+  std::map<std::string, std::string> origins = {};
+};
+
+struct Pipeline {
+  std::string name = {};  // --name, or the file's name without .toml
+  // The options of the command line: --local, --dry-run, the output, and so on.
+  RunOptions whole = {};
+  // In the order of the file, except that each stage follows those that it refers to. The last one
+  // writes the output.
+  std::vector<Stage> stages = {};
+};
+
+}  // namespace mr::submit

@@ -1,0 +1,20 @@
+// Compares the stages of a pipeline file with their jobs and with each other. Pure.
+#pragma once
+
+#include <span>
+
+#include "common/base/result.h"
+#include "submit/pipeline/pipeline.h"
+#include "submit/request/plugin/plugin_info.h"
+
+namespace mr::submit {
+
+// `jobs` has the job of each stage. Checks parameters, side files, options and columns, and gives
+// each stage an output format that its readers accept. Call it once, before OptionsOfStage().
+// Errors: kInvalidArgument with the file and the line.
+Status ConnectPipeline(std::span<const PluginJob> jobs, Pipeline& pipeline);
+
+// An error in finding the stage's job, with the line that names its plugin.
+Error AtPluginOf(const Stage& stage, Error error);
+
+}  // namespace mr::submit
