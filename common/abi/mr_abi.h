@@ -47,8 +47,8 @@ typedef struct mr_abi_tag {
   uint32_t magic;
   uint16_t abi_major, abi_minor;
   uint32_t size;         /* sizeof(mr_abi_tag) */
-  uint32_t job_def_size; /* sizeof(mr_job_def) */
-  uint32_t task_size;    /* sizeof(mr_task) */
+  uint32_t job_def_size; /* sizeof(mr_job_def) in that version */
+  uint32_t task_size;    /* sizeof(mr_task) in that version */
   uint32_t flags;        /* MR_FLAG_* */
   char sdk_version[16];  /* "0.1.0" */
   char compiler[64];     /* __VERSION__ */
@@ -219,9 +219,10 @@ typedef struct mr_records {
   int (*leave_out)(void* host, uint32_t index, mr_bytes why);
   /*
    * Since 1.2, for input_format "rows": `count` rows, which the host has converted to
-   * mr_job_def.input_schema. Only columns with ARROW_FLAG_NULLABLE have nulls. records[i] says
-   * where row i is, for mr_where. In a text file, it is the row's text. In a Parquet file, it is
-   * one byte without meaning, and an offset is the number of a row in the file, from 0.
+   * the columns of input_tag in mr_job_def.tagged_schemas, or else to mr_job_def.input_schema. Only
+   * columns with ARROW_FLAG_NULLABLE have nulls. records[i] says where row i is, for mr_where. In a
+   * text file, it is the row's text. In a Parquet file, it is one byte without meaning, and an
+   * offset is the number of a row in the file, from 0.
    */
   const struct ArrowSchema* schema;
   const struct ArrowArray* batch;
@@ -245,6 +246,25 @@ typedef struct mr_group {
 #define MR_LOG_INFO 1
 #define MR_LOG_WARNING 2
 #define MR_LOG_ERROR 3
+
+/* Since 1.2: rows of a side table (mr_task.read_side). Valid until the callback returns. */
+typedef struct mr_side_rows {
+  uint32_t size;
+  uint32_t part;      /* index of their file among those of the side table */
+  mr_bytes file_name; /* path or URL of that file */
+  uint64_t first_no;  /* number of the first row among the rows of that file, from 0 */
+  const struct ArrowSchema* schema; /* as declared in mr_job_def.tagged_schemas */
+  const struct ArrowArray* batch;   /* at least one row */
+} mr_side_rows;
+
+/* Since 1.2: the plugin's argument of mr_task.read_side. */
+typedef struct mr_side_callback {
+  uint32_t size;
+  void* user;
+  /* MR_OK: continue. Any other value ends read_side(), which returns it. */
+  int (*take)(void* user, const mr_side_rows* rows);
+} mr_side_callback;
+#define MR_ALL_PARTS 0xffffffffu
 
 /* How a call failed. The engine's next step depends on it. */
 #define MR_FAIL_EXCEPTION 0  /* counts as a failed attempt */
@@ -278,6 +298,17 @@ typedef struct mr_task {
   void (*status)(void* host, mr_bytes message); /* also counts as progress */
   /* The SDK's catch blocks call this once, before they return MR_FAILED. */
   void (*fail)(void* host, int kind, mr_bytes type, mr_bytes what);
+  /*
+   * Since 1.2: passes the rows of a side table to `callback`, in order. A side table is a side file
+   * with columns in mr_job_def.tagged_schemas. It may be a directory, whose files are its parts.
+   * `part`: MR_ALL_PARTS, or the index of one file. Each batch counts as progress.
+   * Returns MR_OK after the last row. If the table was not given, lacks that part, cannot be read or
+   * has a bad row, the host records the failure as fail() does, and returns MR_FAILED.
+   */
+  int (*read_side)(void* host, mr_bytes name, uint32_t part, const mr_side_callback* callback);
+  /* Since 1.2: bytes that the task's process may use, the engine's buffers included. The machine's
+   * memory if no limit is set. */
+  uint64_t memory_limit;
 } mr_task;
 
 /* ---- what the plugin provides ---------------------------------------------------------------- */
@@ -304,6 +335,23 @@ typedef struct mr_side_file_def {
   uint32_t flags; /* MR_SIDE_FILE_* */
   const char *name, *help;
 } mr_side_file_def;
+
+/*
+ * Since 1.2: the columns of the inputs with one tag (-I NAME=PATH), or of a side file (-f NAME=PATH)
+ * that mr_job_def.side_files lists.
+ *
+ * Tags need the input_format "rows". An input whose tag has no entry is read with
+ * mr_job_def.input_schema; if that is NULL, the host refuses the job. It also refuses a job that
+ * has no input for a tag without MR_TAGGED_OPTIONAL.
+ */
+#define MR_TAGGED_SIDE_FILE 1u /* `name` is that of a side file, not a tag */
+#define MR_TAGGED_OPTIONAL 2u  /* for tags; a side file has MR_SIDE_FILE_OPTIONAL */
+typedef struct mr_tagged_schema {
+  uint32_t size;
+  uint32_t flags; /* MR_TAGGED_* */
+  const char* name;
+  const struct ArrowSchema* schema; /* never NULL */
+} mr_tagged_schema;
 
 /* Folds that the host may compute itself, on fixed-width values in the SDK's order-preserving
  * encoding. */
@@ -394,6 +442,8 @@ typedef struct mr_job_def {
   /* Since 1.2, for the format "rows". NULL: the columns of each input file, or those of the first
    * batch that is written. */
   const struct ArrowSchema *input_schema, *output_schema;
+  const mr_tagged_schema* tagged_schemas; /* tagged_schema_count of them */
+  uint32_t tagged_schema_count;
 } mr_job_def;
 #define MR_VALUE_UNSIGNED 0u /* big endian */
 #define MR_VALUE_SIGNED 1u   /* big endian, sign bit flipped */

@@ -11,9 +11,11 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <set>
 
 #include "common/base/strings.h"
 #include "worker/plugin/plugin_gate.h"
+#include "worker/table/job_schemas.h"
 #include "worker/table/schema.h"
 #include "worker/userjob/stack_record.h"
 
@@ -94,6 +96,16 @@ Status CheckSideFileDefs(const mr_job_def& job) {
 
 bool IsRowFormat(std::string_view format) { return format == "rows"; }
 
+// `which`: "input columns".
+Status CheckUsableColumns(const mr_job_def& job, const std::string& which,
+                          const ArrowSchema& schema) {
+  const auto columns = table::ImportSchema(schema);
+  const Status status = columns ? table::CheckDeclarable(*columns) : Fail(columns.error());
+  if (status) return {};
+  return Broken(
+      StrCat("has a job '", job.name, "' whose ", which, " cannot be used: ", status.error().text));
+}
+
 // `side`: "input" or "output".
 Status CheckDeclaredColumns(const mr_job_def& job, const char* side, const char* format,
                             const ArrowSchema* schema) {
@@ -102,11 +114,39 @@ Status CheckDeclaredColumns(const mr_job_def& job, const char* side, const char*
     return Broken(StrCat("has a job '", job.name, "' with ", side, " columns, but its ", side,
                          " format is '", format, "': set it to 'rows'"));
   }
-  const auto columns = table::ImportSchema(*schema);
-  const Status status = columns ? table::CheckDeclarable(*columns) : Fail(columns.error());
-  if (status) return {};
-  return Broken(StrCat("has a job '", job.name, "' whose ", side,
-                       " columns cannot be used: ", status.error().text));
+  return CheckUsableColumns(job, StrCat(side, " columns"), *schema);
+}
+
+Status CheckTaggedSchemas(const mr_job_def& job) {
+  const auto refuse = [&](const std::string& what) {
+    return Broken(StrCat("has a job '", job.name, "' with ", what));
+  };
+  const auto is_whole = [](const mr_tagged_schema& entry) {
+    return entry.size >= sizeof entry && entry.name != nullptr && *entry.name != '\0' &&
+           entry.schema != nullptr;
+  };
+  if (job.tagged_schema_count > kParamsMax ||
+      (job.tagged_schema_count > 0 && job.tagged_schemas == nullptr) ||
+      !std::ranges::all_of(table::TaggedSchemasOf(job), is_whole))
+    return refuse("a broken table of tagged schemas");
+  std::set<std::string> seen;
+  for (const mr_tagged_schema& entry : table::TaggedSchemasOf(job)) {
+    const bool is_side = (entry.flags & MR_TAGGED_SIDE_FILE) != 0;
+    const std::string which =
+        StrCat("columns for the ", is_side ? "side file '" : "tag '", entry.name, "'");
+    if (!seen.insert(which).second) return refuse(StrCat("two sets of ", which));
+    const auto is_it = [&](const mr_side_file_def& file) {
+      return std::string_view(file.name) == entry.name;
+    };
+    if (is_side && std::none_of(job.side_files, job.side_files + job.side_file_count, is_it))
+      return refuse(StrCat(which, ", which its table of side files lacks"));
+    if (!is_side && !IsRowFormat(job.input_format)) {
+      return refuse(
+          StrCat(which, ", but its input format is '", job.input_format, "': set it to 'rows'"));
+    }
+    MR_RETURN_IF_ERROR(CheckUsableColumns(job, which, *entry.schema));
+  }
+  return {};
 }
 
 Status CheckRowDefs(const mr_job_def& job) {
@@ -118,6 +158,7 @@ Status CheckRowDefs(const mr_job_def& job) {
                          "and output formats are 'rows'"));
   }
   MR_RETURN_IF_ERROR(CheckDeclaredColumns(job, "input", job.input_format, job.input_schema));
+  MR_RETURN_IF_ERROR(CheckTaggedSchemas(job));
   return CheckDeclaredColumns(job, "output", job.output_format, job.output_schema);
 }
 
@@ -236,7 +277,9 @@ Result<std::unique_ptr<AppLibrary>> AppLibrary::Load(Env& env, const std::string
     if (const Status status = CheckJobDef(*plugin->jobs[i]); !status)
       return refuse(status.error().text);
     app->jobs_.push_back(plugin->jobs[i]);
-    if (IsRowFormat(plugin->jobs[i]->input_format) || IsRowFormat(plugin->jobs[i]->output_format))
+    const mr_job_def& job = *plugin->jobs[i];
+    if (IsRowFormat(job.input_format) || IsRowFormat(job.output_format) ||
+        !table::TaggedSchemasOf(job).empty())
       app->abi_minor_ = std::max(app->abi_minor_, kAbiMinorOfRows);
   }
   return app;

@@ -4,6 +4,7 @@
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/wire/contract.h"
+#include "worker/table/job_schemas.h"
 #include "worker/table/schema.h"
 
 namespace mr::worker {
@@ -46,12 +47,6 @@ Json ParamJson(const mr_param_def& param) {
   return out;
 }
 
-Json SideFileJson(const mr_side_file_def& file) {
-  return {{"name", Text(file.name)},
-          {"required", (file.flags & MR_SIDE_FILE_OPTIONAL) == 0},
-          {"help", Text(file.help)}};
-}
-
 // Returns the plugin's name for a rule. If it has none: "custom" for its own code, otherwise the
 // host's name.
 std::string RuleName(const char* name, bool own_code, const char* hosts_name) {
@@ -69,6 +64,24 @@ Json DeclaredColumnsJson(const ArrowSchema* schema) {
   if (schema == nullptr) return nullptr;
   const auto columns = table::ImportSchema(*schema);
   return columns ? ChildColumnsJson(*columns) : Json(nullptr);
+}
+
+Json SideFileJson(const mr_job_def& job, const mr_side_file_def& file) {
+  return {{"name", Text(file.name)},
+          {"required", (file.flags & MR_SIDE_FILE_OPTIONAL) == 0},
+          {"help", Text(file.help)},
+          {"columns", DeclaredColumnsJson(table::SideSchemaOf(job, file.name))}};
+}
+
+Json InputTagsJson(const mr_job_def& job) {
+  Json tags = Json::array();
+  for (const mr_tagged_schema& entry : table::TaggedSchemasOf(job)) {
+    if ((entry.flags & MR_TAGGED_SIDE_FILE) != 0) continue;
+    tags.push_back({{"name", Text(entry.name)},
+                    {"required", (entry.flags & MR_TAGGED_OPTIONAL) == 0},
+                    {"columns", DeclaredColumnsJson(entry.schema)}});
+  }
+  return tags;
 }
 
 // All parts of an output must have the same columns. The term has a checksum instead of their
@@ -117,6 +130,7 @@ Json JobJson(const mr_job_def& job) {
   out["output_format"] = Text(job.output_format);
   out["input_columns"] = DeclaredColumnsJson(job.input_schema);
   out["output_columns"] = DeclaredColumnsJson(job.output_schema);
+  out["input_tags"] = InputTagsJson(job);
   out["keeps_rows"] = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
   out["map_only"] = (job.flags & MR_JOB_MAP_ONLY) != 0;
   out["splits_files"] = (job.flags & MR_JOB_SPLITS_FILES) != 0;
@@ -133,7 +147,7 @@ Json JobJson(const mr_job_def& job) {
   for (uint32_t i = 0; i < job.param_count; ++i) out["params"].push_back(ParamJson(job.params[i]));
   out["side_files"] = Json::array();
   for (uint32_t i = 0; i < job.side_file_count; ++i)
-    out["side_files"].push_back(SideFileJson(job.side_files[i]));
+    out["side_files"].push_back(SideFileJson(job, job.side_files[i]));
   return out;
 }
 

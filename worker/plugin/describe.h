@@ -14,11 +14,12 @@ namespace mr::worker {
 //  "jobs": [{"name", "help", "key_type", "value_type", "input_format", "output_format",
 //            "input_columns", "output_columns": null, or
 //              [{"name", "format", "type", "nullable", "children": [...]}],
+//            "input_tags": [{"name", "required", "columns"}],
 //            "keeps_rows", "map_only", "has_combine", "has_reduce", "fold",
 //            "partition": "hash" | "range" | "custom", "range_partition",
 //            "contract": {TERM: TEXT},
 //            "params": [{"name", "type", "default" (null if required), "required", "help"}],
-//            "side_files": [{"name", "required", "help"}]}]}
+//            "side_files": [{"name", "required", "help", "columns" (null if no table)}]}]}
 // "minor" is AppLibrary::abi_minor(). The terms are listed in common/wire/contract.h; a job that
 // writes rows also has "output columns".
 std::string DescribeJson(const AppLibrary& app, const std::string& path,

@@ -134,6 +134,20 @@ typedef struct mr_group {
 #define MR_LOG_INFO 1
 #define MR_LOG_WARNING 2
 #define MR_LOG_ERROR 3
+typedef struct mr_side_rows {
+  uint32_t size;
+  uint32_t part;
+  mr_bytes file_name;
+  uint64_t first_no;
+  const struct ArrowSchema* schema;
+  const struct ArrowArray* batch;
+} mr_side_rows;
+typedef struct mr_side_callback {
+  uint32_t size;
+  void* user;
+  int (*take)(void* user, const mr_side_rows* rows);
+} mr_side_callback;
+#define MR_ALL_PARTS 0xffffffffu
 #define MR_FAIL_EXCEPTION 0
 #define MR_FAIL_BAD_RECORD 1
 #define MR_FAIL_FATAL 2
@@ -158,6 +172,8 @@ typedef struct mr_task {
   void (*log)(void* host, int level, mr_bytes message);
   void (*status)(void* host, mr_bytes message);
   void (*fail)(void* host, int kind, mr_bytes type, mr_bytes what);
+  int (*read_side)(void* host, mr_bytes name, uint32_t part, const mr_side_callback* callback);
+  uint64_t memory_limit;
 } mr_task;
 #define MR_OK 0
 #define MR_FAILED 1
@@ -174,6 +190,14 @@ typedef struct mr_side_file_def {
   uint32_t flags;
   const char *name, *help;
 } mr_side_file_def;
+#define MR_TAGGED_SIDE_FILE 1u
+#define MR_TAGGED_OPTIONAL 2u
+typedef struct mr_tagged_schema {
+  uint32_t size;
+  uint32_t flags;
+  const char* name;
+  const struct ArrowSchema* schema;
+} mr_tagged_schema;
 #define MR_FOLD_NONE 0u
 #define MR_FOLD_SUM 1u
 #define MR_FOLD_MIN 2u
@@ -221,6 +245,8 @@ typedef struct mr_job_def {
   const mr_side_file_def* side_files;
   uint32_t side_file_count;
   const struct ArrowSchema *input_schema, *output_schema;
+  const mr_tagged_schema* tagged_schemas;
+  uint32_t tagged_schema_count;
 } mr_job_def;
 #define MR_VALUE_UNSIGNED 0u
 #define MR_VALUE_SIGNED 1u

@@ -48,8 +48,12 @@ PluginJob ReadJob(const Json& entry) {
   }
   job.own_combiner = job.has_combine && entry.value("fold", "none") == "none";
   for (const Json& file : entry.value("side_files", Json::array())) {
-    job.side_files.push_back(
-        {file.at("name").get<std::string>(), file.value("required", true), file.value("help", "")});
+    job.side_files.push_back({file.at("name").get<std::string>(), file.value("required", true),
+                              file.value("help", ""), DeclaredColumnsText(file, "columns")});
+  }
+  for (const Json& tag : entry.value("input_tags", Json::array())) {
+    job.input_tags.push_back({tag.at("name").get<std::string>(), tag.value("required", true),
+                              DeclaredColumnsText(tag, "columns")});
   }
   return job;
 }
@@ -73,6 +77,20 @@ tl::unexpected<Error> UnknownParam(const PluginJob& job, const std::string& name
 }
 
 }  // namespace
+
+const std::string& InputColumnsOf(const PluginJob& job, std::string_view tag) {
+  for (const InputTagInfo& known : job.input_tags) {
+    if (known.name == tag) return known.columns;
+  }
+  return job.input_columns;
+}
+
+std::string SideColumnsOf(const PluginJob& job, std::string_view name) {
+  for (const SideFileInfo& file : job.side_files) {
+    if (file.name == name) return file.columns;
+  }
+  return "";
+}
 
 PluginReference ParsePluginReference(std::string_view text) {
   const size_t colon = text.rfind(':');
@@ -278,6 +296,37 @@ Status CheckSideFiles(const PluginJob& job, const wire::JobConfig& config) {
                   StrCat(job.name, " needs the side file ", file.name,
                          file.help.empty() ? "" : StrCat(" (", file.help, ")"),
                          "; give it with -f ", file.name, "=PATH."));
+  }
+  return {};
+}
+
+Status CheckInputTags(const PluginJob& job, const std::set<std::string>& tags) {
+  if (job.input_tags.empty()) return {};
+  std::vector<std::string> names;
+  std::vector<std::string> options;
+  for (const InputTagInfo& tag : job.input_tags) {
+    names.push_back(tag.name);
+    options.push_back(tag.required ? StrCat("-I ", tag.name, "=PATH")
+                                   : StrCat("[-I ", tag.name, "=PATH]"));
+  }
+  const auto refuse = [&](const std::string& problem) {
+    return Refuse(kCodeTable, ErrorCode::kInvalidArgument,
+                  StrCat(problem, " Give its inputs as ", job.input_columns.empty() ? "" : "INPUT ",
+                         Join(options, " "), "."));
+  };
+  // Report the unknown tag first: it may be the missing one, misspelt.
+  for (const std::string& tag : tags) {
+    if (!InputColumnsOf(job, tag).empty()) continue;
+    if (tag.empty())
+      return refuse(StrCat("an input has no tag, but ", job.name, " needs one for each."));
+    const std::string_view near = Nearest(tag, names);
+    return refuse(StrCat("input tag '", tag, "' is not one of ", job.name, "'s (",
+                         Join(names, ", "), ").",
+                         near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+  }
+  for (const InputTagInfo& tag : job.input_tags) {
+    if (tag.required && !tags.contains(tag.name))
+      return refuse(StrCat(job.name, " has no input with the tag ", tag.name, "."));
   }
   return {};
 }

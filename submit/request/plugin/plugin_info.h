@@ -4,7 +4,9 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/io/env.h"
@@ -24,6 +26,15 @@ struct SideFileInfo {
   std::string name;
   bool required = true;
   std::string help;
+  // Of a side table, as PluginJob::input_columns. Empty for a file that the job opens itself.
+  std::string columns = {};
+};
+
+// The inputs that are given with -I NAME=PATH.
+struct InputTagInfo {
+  std::string name;
+  bool required = true;
+  std::string columns;  // as PluginJob::input_columns
 };
 
 struct PluginJob {
@@ -48,7 +59,15 @@ struct PluginJob {
   std::string input_columns;
   std::string output_columns;
   bool keeps_rows = false;  // writes rows of its input as they are (MR_JOB_KEEPS_ROWS)
+  // Tags with columns of their own. Other inputs have input_columns; if these are empty, a job with
+  // such tags takes no other inputs.
+  std::vector<InputTagInfo> input_tags;
 };
+
+// The columns with which the job reads an input that has this tag, or none. Empty if unknown.
+const std::string& InputColumnsOf(const PluginJob& job, std::string_view tag);
+// The columns of a side table. Empty if the job declares no such table.
+std::string SideColumnsOf(const PluginJob& job, std::string_view name);
 
 struct PluginInfo {
   std::vector<PluginJob> jobs;
@@ -101,5 +120,10 @@ Result<std::map<std::string, std::string>> CheckParams(const PluginJob& job,
 // have declared a name that this one does not know. Errors: kInvalidArgument if a file is missing
 // or not declared.
 Status CheckSideFiles(const PluginJob& job, const wire::JobConfig& config);
+
+// Checks the tags of the inputs, with "" for an input without one, against PluginJob::input_tags.
+// Errors: kInvalidArgument with the options to use, if a tag is unknown or has no input, or if an
+// input lacks a tag.
+Status CheckInputTags(const PluginJob& job, const std::set<std::string>& tags);
 
 }  // namespace mr::submit
