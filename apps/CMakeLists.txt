@@ -31,7 +31,7 @@ function(mr_tree_plugin NAME SOURCE)
 endfunction()
 
 # Programs look for plugins in lib/millrace beside their bin, also where other libraries are elsewhere.
-foreach(NAME wordcount indexer grep terasort topk)
+foreach(NAME wordcount indexer grep terasort topk copy)
   mr_tree_plugin(${NAME} ${NAME}.cc)
   add_dependencies(programs plugin_${NAME})
   install(TARGETS plugin_${NAME} LIBRARY DESTINATION lib/millrace/plugins

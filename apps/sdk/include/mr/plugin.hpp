@@ -104,8 +104,8 @@ consteval mr_abi_tag MakeTag() {
   // A constant cannot know whether any job uses rows. PluginTable() then asks for more.
   tag.abi_minor = MR_ABI_MINOR_WITHOUT_ROWS;
   tag.size = sizeof(mr_abi_tag);
-  tag.job_def_size = offsetof(mr_job_def, input_schema);  // its size in that version
-  tag.task_size = sizeof(mr_task);
+  tag.job_def_size = offsetof(mr_job_def, input_schema);  // the sizes in that version
+  tag.task_size = offsetof(mr_task, read_side);
   tag.flags = BuildFlags();
   const auto copy = [](char* to, std::size_t room, View text) {
     for (std::size_t i = 0; i + 1 < room && i < text.size(); ++i) to[i] = text[i];
