@@ -3,11 +3,11 @@
 
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
+#include "common/output/data_manifest.h"
 #include "submit/commands/commands.h"
 #include "submit/gen/data_files.h"
 #include "submit/gen/kinds.h"
 #include "submit/local/new_directory.h"
-#include "submit/request/inputs/data_manifest.h"
 #include "submit/views/byte_progress.h"
 
 namespace mr::submit {

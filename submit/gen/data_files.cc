@@ -6,7 +6,7 @@
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
-#include "submit/request/inputs/data_manifest.h"
+#include "common/output/data_manifest.h"
 
 namespace mr::submit {
 namespace {

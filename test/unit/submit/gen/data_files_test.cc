@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/output/data_manifest.h"
 #include "submit/gen/kinds.h"
-#include "submit/request/inputs/data_manifest.h"
 #include "test/unit/submit/gen/gen_testing.h"
 #include "test/unit/submit/temporary_tree.h"
 
