@@ -1,0 +1,35 @@
+// Whether an output is up to date, and if not, why. The reasons are those of `make --dry-run`.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/result.h"
+#include "submit/pipeline/recipe.h"
+#include "submit/pipeline/stored_output.h"
+
+namespace mr::submit {
+
+struct Freshness {
+  enum class State : uint8_t {
+    kAbsent,
+    kNoRecipe,  // may be replaced only with --overwrite
+    kStale,     // replace it: submit the job with JobConfig::overwrite
+    kCurrent,
+  };
+  State state = State::kAbsent;
+  std::string reason;  // "parameter damping changed"; empty for kCurrent
+};
+
+// Reads no file.
+Freshness JudgeFreshness(const StoredOutput& output, const Recipe& recipe);
+
+// The refusal to replace an output that has no recipe.
+tl::unexpected<Error> RefuseWithoutRecipe(const StoredOutput& output);
+
+// "new: crawl/12-25/a.parquet and 11 more". Paths below the working directory are relative.
+std::string NameFiles(std::string_view what, const std::vector<std::string>& paths);
+
+}  // namespace mr::submit

@@ -1,0 +1,41 @@
+// Removes outputs that a pipeline does not need any more: only files that a receipt with a recipe
+// lists, that receipt, and lists of batches. Parts go first and their receipt last. After a crash in
+// between, the output is broken, so it is never used, and the rest can still be proved to be ours.
+// An output that a job has claimed stays.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/io/env.h"
+#include "submit/pipeline/stored_output.h"
+
+namespace mr::submit {
+
+// The paths of what stays although it is in a place that was to be removed. Tell the user.
+using LeftPaths = std::vector<std::string>;
+
+// Removes one output, such as a round, and its directory if that is empty then. A missing one is no
+// error. Errors here and below: those of Env.
+Result<LeftPaths> RemoveStoredOutput(Env& env, const std::string& directory);
+
+// In `keep`: the output of a stage without rounds or batches, which is in the directory itself.
+inline constexpr char kPlainOutput[] = ".";
+
+// Removes all outputs in the directory of a stage, except those that `keep` names: "round-7",
+// "batch-ID" (with its list), kPlainOutput. Rounds go in ascending order.
+Result<LeftPaths> RemoveStageOutputs(Env& env, const std::string& directory,
+                                     const std::set<std::string>& keep);
+
+// --clean. `stages`: the names of the stages that write to `work`. In a directory called _work, the
+// outputs of former stages are removed too; any other may be shared with other pipelines.
+Result<LeftPaths> RemoveWorkDirectory(Env& env, const std::string& work,
+                                      const std::set<std::string>& stages);
+
+// --overwrite refuses to replace a part that has changed. That protects results, but must not stop a
+// pipeline at a damaged intermediate file. So call this before a job replaces an output in the work
+// directory: if the output is broken, it removes all files that the receipt lists.
+Status RemoveIfBroken(Env& env, const StoredOutput& output);
+
+}  // namespace mr::submit

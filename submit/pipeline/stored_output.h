@@ -1,0 +1,61 @@
+// What a directory holds, as far as recipes are concerned, and how its files count in the recipes of
+// the jobs that read them. Opens no file but the receipt, unless a part is newer than the receipt.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/io/env.h"
+#include "common/output/receipt.h"
+#include "common/wire/job.h"
+
+namespace mr::submit {
+
+// A file that a job reads.
+struct RecipeFile {
+  wire::InputFile file;  // submit exactly this: the job fails if its time or ETag has changed
+  // From a receipt. It counts instead of the time or ETag.
+  std::optional<uint64_t> checksum = {};
+  // A part of another stage. Its directory does not count: a loop may end with any round.
+  bool is_stage_part = false;
+  friend bool operator==(const RecipeFile&, const RecipeFile&) = default;
+};
+
+// The size, and the checksum, ETag or time: "1024 time 1700000000000000000".
+std::string VersionOf(const RecipeFile& file);
+std::vector<wire::InputFile> InputFilesOf(const std::vector<RecipeFile>& files);
+
+struct StoredOutput {
+  enum class State : uint8_t {
+    kAbsent,    // no directory, or only temporary files and _work
+    kNoRecipe,  // files that no job with a recipe wrote
+    kBroken,    // an output with a recipe whose parts are missing or changed, or an unfinished one
+    kWhole,     // has a recipe and all parts that its receipt lists; tasks may have failed
+  };
+  std::string directory;
+  State state = State::kAbsent;
+  std::string flaw = {};  // kNoRecipe, kBroken: "part-r-00003 is missing"
+  Receipt receipt = {};   // empty if there is none
+  // kWhole: the files of the receipt, in its order. All are of the job that wrote the receipt.
+  std::vector<RecipeFile> files = {};
+
+  // The value of a label in the receipt, or "".
+  std::string Label(std::string_view name) const;
+};
+
+// Errors: those of Env, if the directory or its receipt exists but cannot be read.
+Result<StoredOutput> ReadStoredOutput(Env& env, const std::string& directory);
+
+// The parts of a whole output as inputs of another stage, with `tag`, in the order of their tasks.
+// `name`: of a named output; empty for the main one.
+std::vector<RecipeFile> PartsOf(const StoredOutput& output, std::string_view name = {},
+                                const std::string& tag = {});
+
+// For inputs that the user names. A part of a whole output with a recipe counts by its path and
+// checksum, any other file by its path, size, and time or ETag.
+std::vector<RecipeFile> IdentifyFiles(Env& env, std::vector<wire::InputFile> files);
+
+}  // namespace mr::submit
