@@ -55,7 +55,10 @@ Status PartWriter::OpenMain(wire::PartFormat format) {
 
 Result<OutputWriter::File*> PartWriter::Named(std::string_view name, wire::PartFormat format) {
   if (const auto found = named_.find(name); found != named_.end()) return found->second;
-  MR_RETURN_IF_ERROR(CheckNewOutput(name, named_.size()));
+  // The copy of a part has a name that is reserved in other jobs.
+  const bool copies_part = is_copy_ && name.starts_with("./part-");
+  MR_RETURN_IF_ERROR(CheckNewOutput(copies_part ? StrCat("./x", name.substr(2)) : std::string(name),
+                                    named_.size()));
   CHECK(!finished_) << "Named after Finish";
   MR_ASSIGN_OR_RETURN(File* const file, AddFile(name, format, kNamedBufferBytes));
   return named_.emplace(name, file).first->second;

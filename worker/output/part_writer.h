@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/io/env.h"
+#include "common/wire/copy_job.h"
 #include "common/wire/job.h"
 #include "worker/output/output_writer.h"
 #include "worker/output/part_file.h"
@@ -28,7 +29,8 @@ class PartWriter : public OutputWriter {
   PartWriter(const wire::JobConfig& config, const AttemptId& attempt)
       : attempt_(attempt),
         compression_(config.output_compression),
-        main_format_(wire::MainPartFormat(config)) {}
+        is_copy_(wire::IsCopyJob(config)),
+        main_format_(is_copy_ ? std::nullopt : wire::MainPartFormat(config)) {}
 
   Status OpenMainIfKnown() { return main_format_ ? OpenMain(*main_format_) : Status(); }
   // Creates the file that will be published as `name`.
@@ -42,6 +44,7 @@ class PartWriter : public OutputWriter {
   Result<PartFile*> AddFile(std::string_view output, wire::PartFormat format, size_t buffer_bytes);
 
   const wire::Compression compression_;
+  const bool is_copy_;  // has no main output: its only file is a named one
   const std::optional<wire::PartFormat> main_format_;
   PartFile* main_ = nullptr;
   std::map<std::string, File*, std::less<>> named_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/wire/copy_job.h"
 #include "common/wire/key_types.h"
 #include "common/wire/tables.h"
 #include "worker/output/output_layout.h"
@@ -106,8 +107,23 @@ Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
   if (misfit != nullptr)
     return SinkFailure(wire::FailureCause::kBadParameter, StrCat("the job ", misfit));
   if (keeps_rows_) return Succeeded();
+  if (wire::IsCopyJob(config)) return BeginCopy();
   if (writes_rows_ && job.output_schema != nullptr) return BeginBatches(main_, *job.output_schema);
   return Open(main_, batches_are_parquet_ ? wire::PartFormat::kParquet : wire::PartFormat::kText);
+}
+
+Attempted<void> OutputSinks::BeginCopy() {
+  const auto* work = std::get_if<wire::MapWork>(&context_.assignment.work);
+  if (work == nullptr || work->splits.size() != 1)
+    return SinkFailure(wire::FailureCause::kBadParameter, "a task of a copy must read one file");
+  const wire::InputFile& original = work->splits.front().file;
+  const auto file = writer_.Named(StrCat("./", BaseName(original.path)));
+  if (!file && file.error().code == ErrorCode::kInvalidArgument)
+    return SinkFailure(wire::FailureCause::kBadInput, file.error().text);
+  if (!file) return tl::unexpected(FailureOfOutput(file.error()));
+  main_.file = *file;
+  copied_records_ = ParseAs<uint64_t>(original.tag);
+  return Succeeded();
 }
 
 Attempted<void> OutputSinks::EnterFile(const table::SourceFile& file) {
@@ -289,6 +305,7 @@ Attempted<void> OutputSinks::Finish(uint64_t raw_records) {
     broken += output->sink->abi().broken_rows;
   }
   if (!count_lines_) {
+    raw_records = copied_records_.value_or(raw_records);
     main_.file->CountRecords(raw_records);
     records_ += raw_records;
   }

@@ -53,6 +53,7 @@ class OutputSinks {
 
   void MakeSink(Output& output, WindowSink::Namer namer, size_t bytes);
   Attempted<void> BeginMain(const mr_job_def& job);
+  Attempted<void> BeginCopy();
   WindowSink* Named(std::string_view name);
   Attempted<void> Decide(Output& output, Content content);
   Attempted<void> Open(Output& output, wire::PartFormat format);
@@ -72,6 +73,7 @@ class OutputSinks {
   const bool writes_rows_;
   const bool keeps_rows_;
   const bool batches_are_parquet_;
+  std::optional<uint64_t> copied_records_;  // in a copy job: of its input
   uint64_t records_ = 0;
   uint64_t bytes_ = 0;
   std::optional<table::SourceFile> source_;  // its head is source_head_

@@ -3,6 +3,7 @@
 #include <set>
 #include <string_view>
 
+#include "common/wire/copy_job.h"
 #include "common/wire/output_name.h"
 
 namespace mr::coordinator {
@@ -28,6 +29,10 @@ bool PublishedAsItShould(const wire::JobConfig& config, const TaskId& task,
   const bool publishes =
       task.phase == Phase::kReduce || (task.phase == Phase::kMap && config.reducers == 0);
   if (!publishes) return files.empty();
+  if (wire::IsCopyJob(config)) {
+    return files.size() == 1 && !files[0].name.empty() && files[0].name.find_first_of("._-") != 0 &&
+           files[0].name.find('/') == std::string::npos;
+  }
   const auto main_names = MainNamesOf(config, task);
   size_t main_files = 0;
   std::set<std::string_view> names;
