@@ -1,5 +1,8 @@
 #include "common/json/views.h"
 
+#include <cmath>
+
+#include "common/base/counter_values.h"
 #include "common/base/strings.h"
 #include "common/wire/engine_counters.h"
 #include "common/wire/failure_codes.h"
@@ -11,6 +14,13 @@ namespace {
 int64_t SkippedRecords(const wire::Counters& counters) {
   const auto found = counters.find("mr.skipped_records");
   return found == counters.end() ? 0 : found->second;
+}
+
+// JSON has no numbers for infinities and NaN.
+Json CounterJson(const CounterValue& value) {
+  const double* real = std::get_if<double>(&value);
+  if (real == nullptr) return std::get<int64_t>(value);
+  return std::isfinite(*real) ? Json(*real) : Json(CounterText(value));
 }
 
 Json ToJson(const wire::Sandbox& sandbox) {
@@ -25,7 +35,8 @@ Json ToJson(const wire::Sandbox& sandbox) {
 Json ToJson(const wire::Counters& counters) {
   // The names are unique, so they are appended: operator[] would search all earlier ones.
   Json::object_t user, engine;
-  for (const auto& [name, value] : counters) {
+  for (const auto& [name, number] : ValuesOfCounters(counters)) {
+    const Json value = CounterJson(number);
     if (wire::IsEngineCounter(name))
       engine.emplace_back(name.substr(wire::kEngineCounterPrefix.size()), value);
     else

@@ -1,4 +1,5 @@
 // counters: prints a job's counters. Those of the engine have names like mr.NAME.
+#include "common/base/counter_values.h"
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
 #include "submit/views/json_views.h"
@@ -13,14 +14,16 @@ Result<wire::Counters> Choose(const wire::Counters& all, const std::vector<std::
                               const std::string& job) {
   if (wanted.empty()) return all;
   wire::Counters chosen;
+  const CounterValues values = ValuesOfCounters(all);
   for (const std::string& name : wanted) {
-    const auto it = all.find(name);
-    if (it != all.end()) {
-      chosen.insert(*it);
+    if (values.contains(name)) {
+      for (auto it = all.find(name); it != all.end() && it->first.starts_with(name); ++it) {
+        if (it->first == name || IsCounterDigit(it->first, {{name, 0}})) chosen.insert(*it);
+      }
       continue;
     }
     std::vector<std::string> names;
-    for (const auto& [known, value] : all) names.push_back(known);
+    for (const auto& [known, value] : values) names.push_back(known);
     const std::string_view near = Nearest(name, names);
     return Fail(ErrorCode::kNotFound,
                 StrCat(job, " has no counter '", name, "'",
@@ -34,7 +37,7 @@ Result<wire::Counters> Choose(const wire::Counters& all, const std::vector<std::
 struct CounterRow {
   std::string task;  // empty: of the whole job
   std::string name;
-  int64_t value = 0;
+  std::string value;
 };
 
 std::string Render(const std::vector<CounterRow>& rows, bool by_task, bool csv) {
@@ -49,7 +52,7 @@ std::string Render(const std::vector<CounterRow>& rows, bool by_task, bool csv) 
   if (by_task) columns.insert(columns.begin(), Table::Column{"TASK"});
   Table table(std::move(columns));
   for (const CounterRow& row : rows) {
-    std::vector<std::string> cells{row.name, StrCat(row.value)};
+    std::vector<std::string> cells{row.name, row.value};
     if (by_task) cells.insert(cells.begin(), row.task);
     table.Add(std::move(cells));
   }
@@ -65,8 +68,8 @@ Result<std::vector<CounterRow>> RowsByTask(Cluster& cluster, JobId job,
                       ListAllTasks(cluster, std::move(request)));
   std::vector<CounterRow> rows;
   for (const wire::TaskView& task : tasks) {
-    for (const auto& [name, value] : task.counters) {
-      if (wanted.contains(name)) rows.push_back({ToString(task.id), name, value});
+    for (const auto& [name, value] : ValuesOfCounters(task.counters)) {
+      if (wanted.contains(name)) rows.push_back({ToString(task.id), name, CounterText(value)});
     }
   }
   return rows;
@@ -121,7 +124,8 @@ int CountersCommand(Invocation& invocation) {
     rows = RowsByTask(**cluster, named->job, *wanted);
     if (!rows) return StopWith(invocation, rows.error());
   } else {
-    for (const auto& [name, value] : *wanted) rows->push_back({"", name, value});
+    for (const auto& [name, value] : ValuesOfCounters(*wanted))
+      rows->push_back({"", name, CounterText(value)});
   }
   invocation.console.Out(Render(*rows, by_task, settings.Flag("csv")));
   return kExitDone;

@@ -4,6 +4,7 @@
 #include <bit>
 #include <limits>
 
+#include "common/base/counter_values.h"
 #include "common/base/logging.h"
 #include "common/wire/engine_counters.h"
 #include "coordinator/core/state/job_memory.h"
@@ -80,9 +81,11 @@ void JobRun::Warn(std::string text) {
 std::optional<std::string> JobRun::FindCounterAboveLimit(const wire::Counters& more) const {
   if (counters.size() + more.size() <= kMaxCountersPerJob) return std::nullopt;
   size_t count = 0;
-  for (const auto& [name, value] : counters) count += wire::IsEngineCounter(name) ? 0 : 1;
+  for (const auto& [name, value] : counters)
+    count += wire::IsEngineCounter(name) || IsCounterDigit(name, counters) ? 0 : 1;
   for (const auto& [name, value] : more) {
-    if (wire::IsEngineCounter(name) || counters.contains(name)) continue;
+    if (wire::IsEngineCounter(name) || counters.contains(name) || IsCounterDigit(name, more))
+      continue;
     if (++count > kMaxCountersPerJob) return name;
   }
   return std::nullopt;

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <optional>
 
+#include "common/base/counter_values.h"
 #include "common/base/hash.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
@@ -175,6 +176,9 @@ std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
                   {"records", records},
                   {"files", PublishedFilesJson(job, files)},
                   {"counters", ToJson(counters)}});
+  // With these, the counters of several jobs can be added up without rounding.
+  for (const auto& [name, text] : ExactCounterTexts(counters))
+    receipt["exact_counters"][name] = text;
   // Without values that may be secret, such as those of --env.
   receipt["config"] = Select(
       config, {"input_format", "reducers", "combine", "split_bytes", "output_compression",

@@ -70,6 +70,12 @@ class RealSum {
     }
     AddDigits(v);
   }
+  // Adds count * 2^(32 * index - 1074), for an index below 70 and a count within 2^62.
+  void add_digit(std::size_t index, std::int64_t count) {
+    if (!rounds_) MoveToDigits();
+    digits_[2 + index] += count;
+    Carry(digits_);
+  }
   // Infinity if the sum exceeds the largest number.
   T value() {
     if (special_ != 0) return static_cast<T>(special_);  // includes NaN
