@@ -20,4 +20,11 @@ Status CheckLabels(std::string_view what, const std::map<std::string, std::strin
   return {};
 }
 
+bool IsReservedLabel(std::string_view name) {
+  for (const std::string_view family : {"mr.recipe", "mr.pipeline", "mr.loop", "mr.batch"}) {
+    if (name.starts_with(family)) return true;
+  }
+  return name == "mr.stage" || name == "mr.after" || name == "mr.round";
+}
+
 }  // namespace mr

@@ -18,4 +18,8 @@ Status CheckShownName(std::string_view what, std::string_view name);
 // The same for each name and value.
 Status CheckLabels(std::string_view what, const std::map<std::string, std::string>& labels);
 
+// Whether only Millrace may give a job this label. They are those of common/output/labels.h: a
+// false one would make a stale output look up to date.
+bool IsReservedLabel(std::string_view name);
+
 }  // namespace mr

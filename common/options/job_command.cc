@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/shown_name.h"
 #include "common/base/strings.h"
 #include "common/options/job_options.h"
 
@@ -33,6 +34,11 @@ std::vector<std::string> ValuesToGive(const JobOption& row, const wire::JobConfi
     return names;
   }
   std::vector<std::string> values = TextsOf(row, config);
+  if (name == "labels") {
+    std::erase_if(values, [](const std::string& label) {
+      return IsReservedLabel(label.substr(0, label.find('=')));
+    });
+  }
   if (name == "compress-output" && !HasDefaultCompression(config)) return values;
   if (name == "compress-output") return {};  // its default depends on the format
   // Left out, these two do not mean the default of the configuration.

@@ -1,5 +1,7 @@
 #include "common/output/claim.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
@@ -9,6 +11,8 @@
 #include "common/base/location.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
+#include "common/io/own_file.h"
 #include "common/json/json.h"
 #include "common/output/names.h"
 #include "common/output/store_output.h"
@@ -39,15 +43,16 @@ std::string LockPath(const std::string& directory, uint64_t nonce) {
 }
 
 std::string Format(const Claimant& claimant) {
-  return DumpJson({{"v", kClaimVersion},
-                   {"job", claimant.job},
-                   {"user", claimant.user},
-                   {"host", claimant.host},
-                   {"since_unix_ms", claimant.since_unix_ms},
-                   {"local", claimant.local},
-                   {"boot_id", claimant.boot_id},
-                   {"serial", claimant.serial}}) +
-         "\n";
+  Json json{{"v", kClaimVersion},
+            {"job", claimant.job},
+            {"user", claimant.user},
+            {"host", claimant.host},
+            {"since_unix_ms", claimant.since_unix_ms},
+            {"local", claimant.local},
+            {"boot_id", claimant.boot_id},
+            {"serial", claimant.serial}};
+  if (!claimant.process.empty()) json["process"] = claimant.process;
+  return DumpJson(json) + "\n";
 }
 
 // If a power loss has truncated the text, only the nonce is known, because it is in the name.
@@ -71,6 +76,7 @@ Result<std::optional<Claimant>> Parse(const std::string& out, uint64_t nonce,
     claimant.local = json.value("local", false);
     claimant.boot_id = json.value("boot_id", "");
     claimant.serial = json.value("serial", uint64_t{0});
+    claimant.process = json.value("process", "");
   } catch (const Json::exception&) {  // a field has another type: not written by this version
     return Claimant{nonce, "", "", "", 0, false, "", 0};
   }
@@ -195,6 +201,18 @@ bool HasEnded(Env& env, const std::string& out, const Claimant& holder,
   return env.Lock(LockPath(ClaimPath(out), holder.nonce)).has_value();
 }
 
+bool HasLostProcess(const Claimant& holder) {
+  const std::string own = CurrentProcess();
+  const std::vector<std::string_view> words = Split(holder.process, ' ');
+  // /proc may hide the processes of other users.
+  const bool can_see = words.size() == 3 && own.starts_with(StrCat(words[0], " ")) &&
+                       !holder.boot_id.empty() && holder.boot_id == CurrentBootId() &&
+                       holder.user == UserName();
+  uint64_t pid = 0, start_ticks = 0;
+  return can_see && ParseWhole(words[1], pid) && ParseWhole(words[2], start_ticks) &&
+         StartTicks(PosixEnv(), pid) != start_ticks;
+}
+
 Status ReleaseOutput(Env& env, const std::string& out, uint64_t nonce) {
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(out));
   if (store != nullptr) {
@@ -233,6 +251,14 @@ std::string Describe(const Claimant& claimant) {
   if (claimant.since_unix_ms > 0)
     text += StrCat(" (since ", FormatUtc(claimant.since_unix_ms), ")");
   return text;
+}
+
+std::string CurrentProcess() {
+  const auto pid = static_cast<uint64_t>(::getpid());
+  const auto pid_namespace = PosixEnv().Stat(StrCat("/proc/", pid, "/ns/pid"));
+  const std::optional<uint64_t> start_ticks = StartTicks(PosixEnv(), pid);
+  if (!pid_namespace || !start_ticks) return "";
+  return StrCat(pid_namespace->inode, " ", pid, " ", *start_ticks);
 }
 
 std::string CurrentBootId() {

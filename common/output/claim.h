@@ -33,6 +33,7 @@ struct Claimant {
   bool local = false;   // the claim ends with the process that holds the lock
   std::string boot_id;  // of the machine; locks are valid only on the same machine until it reboots
   uint64_t serial = 0;  // in object stores: random, and different for each claim of a job
+  std::string process = {};  // local runs in object stores: CurrentProcess()
   friend bool operator==(const Claimant&, const Claimant&) = default;
 };
 
@@ -55,6 +56,10 @@ Result<std::optional<Claimant>> HolderOf(Env& env, const std::string& out);
 // Whether the holder is a local run on this machine that has ended. `boot_id`: this machine's.
 bool HasEnded(Env& env, const std::string& out, const Claimant& holder, const std::string& boot_id);
 
+// The same for a claim in an object store, which has no lock: whether the holder's process is gone.
+// False if this process cannot tell.
+bool HasLostProcess(const Claimant& holder);
+
 // No effect if `nonce` is not the holder.
 Status ReleaseOutput(Env& env, const std::string& out, uint64_t nonce);
 
@@ -68,5 +73,7 @@ std::string Describe(const Claimant& claimant);
 
 // Changes with every boot of this machine; "" if the system does not provide it.
 std::string CurrentBootId();
+// Identifies this process until the next boot: its PID namespace, its PID and its start time.
+std::string CurrentProcess();
 
 }  // namespace mr

@@ -9,6 +9,7 @@
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
+#include "common/io/paths.h"
 #include "common/output/announcement.h"
 #include "common/output/checksum.h"
 #include "common/output/names.h"
@@ -69,6 +70,12 @@ class Inspector {
     if (name == kHiddenDirectory || name.starts_with(kNetworkGhost) ||
         name.starts_with(kPlaceMarkPrefix))
       return {};
+    if (name == kWorkDirectory) {
+      const auto stat = env_.Stat(JoinPath(out_, name));
+      contents_.has_work = stat && stat->is_directory;
+      // `make --clean` may have just removed it.
+      if (contents_.has_work || !env_.Exists(JoinPath(out_, name))) return {};
+    }
     const uint32_t stage = StageOf(name);
     if (stage > 0 && stage <= stages_) return {};
     bool own = false;
@@ -117,7 +124,9 @@ class Inspector {
     const std::string directory = JoinPath(out_, name);
     const auto stat = env_.Stat(directory);
     if (!stat || !stat->is_directory) return Add(name, {""});
-    MR_ASSIGN_OR_RETURN(const OutputContents stage, InspectOutput(env_, directory));
+    MR_ASSIGN_OR_RETURN(OutputContents stage, InspectOutput(env_, directory));
+    // The directory of a stage is replaced as a whole.
+    if (stage.has_work) stage.foreign.emplace_back(kWorkDirectory);
     return Add(name, stage.foreign);
   }
 
@@ -141,13 +150,15 @@ class Inspector {
   OutputContents contents_;
 };
 
-// Whether `name`, below an output in a store, is temporary, or in one of `stages` (InspectOutput).
-// Other tools mark empty directories by an object whose name ends in a slash.
+// Whether `name`, below an output in a store, is temporary, in a _work, or in one of `stages`
+// (InspectOutput). Other tools mark empty directories by an object whose name ends in a slash.
 bool IsLeftOut(std::string_view name, uint32_t stages) {
   const uint32_t stage = StageOf(name.substr(0, name.find('/')));
-  const std::string hidden = StrCat("/", kHiddenDirectory, "/");
+  const auto is_below = [name](std::string_view directory) {
+    return StrCat("/", name).find(StrCat("/", directory, "/")) != std::string::npos;
+  };
   return name.empty() || name.ends_with('/') || (stage > 0 && stage <= stages) ||
-         StrCat("/", name).find(hidden) != std::string::npos;
+         is_below(kHiddenDirectory) || is_below(kWorkDirectory);
 }
 
 // In a store, every object that a job has published carries its author's token. Names include the
@@ -162,6 +173,7 @@ Result<OutputContents> InspectStore(Env& env, ObjectStore& store, const std::str
     std::vector<std::string> names;
     for (const ObjectInfo& object : page.objects) {
       std::string name = object.key.substr(prefix.size());
+      contents.has_work = contents.has_work || IsInWorkOf(out, JoinPath(out, name));
       if (!IsLeftOut(name, stages)) names.push_back(std::move(name));
     }
     std::vector<char> own(names.size());
@@ -207,6 +219,10 @@ bool HoldsOldContent(Env& env, const std::string& job_directory) {
   return names.error().code != ErrorCode::kNotFound;
 }
 
+bool IsInWorkOf(const std::string& out, const std::string& path) {
+  return IsWithin(path, JoinPath(out, kWorkDirectory));
+}
+
 Status RemoveOutput(Env& env, const std::string& out) {
   MR_ASSIGN_OR_RETURN(const OutputContents contents, InspectOutput(env, out));
   // Remove the receipt first: it proves that the others are output.
@@ -219,6 +235,7 @@ Status RemoveOutput(Env& env, const std::string& out) {
     return DeleteObjects(*store, names);
   }
   for (const std::string& name : names) MR_RETURN_IF_ERROR(env.RemoveTree(JoinPath(out, name)));
+  if (contents.has_work) return {};
   const Status removed = env.RemoveDirectory(out);
   if (removed || removed.error().code == ErrorCode::kNotFound) return {};
   return removed;

@@ -19,6 +19,7 @@ struct OutputContents {
   std::vector<std::string> own;
   // Everything else. Includes the path below a directory of Millrace: "_bad/notes.txt".
   std::vector<std::string> foreign;
+  bool has_work = false;  // the directory _work, which is in neither list
 };
 
 // Inspects `out`; a missing directory counts as empty. `receipt`: the output's receipt, if _SUCCESS
@@ -34,7 +35,10 @@ Status CheckReplaceable(const std::string& out, const OutputContents& contents);
 // replace them (--overwrite). They belong to the user. Also true if the directory cannot be read.
 bool HoldsOldContent(Env& env, const std::string& job_directory);
 
-// Removes a finished output: its files, and the directory if nothing else is in it.
+// Whether `path` is OUT/_work or lies below it. Compares only the texts.
+bool IsInWorkOf(const std::string& out, const std::string& path);
+
+// Removes a finished output: its files, and the directory if nothing else is in it. _work stays.
 Status RemoveOutput(Env& env, const std::string& out);
 
 }  // namespace mr

@@ -7,6 +7,9 @@ namespace mr {
 // the receipt; exists only if the output is complete
 inline constexpr char kSuccessFile[] = "_SUCCESS";
 inline constexpr char kBadDirectory[] = "_bad";  // records that --skip-bad-records left out
+// The outputs of a pipeline's earlier stages. It is not a part of the output that contains it: a
+// job may read from there, and never replaces or removes anything in it.
+inline constexpr char kWorkDirectory[] = "_work";
 // all temporary files, and the claim on the directory
 inline constexpr char kHiddenDirectory[] = ".millrace";
 inline constexpr char kClaimDirectory[] = "claim";     // in kHiddenDirectory

@@ -1,7 +1,9 @@
 #include "common/output/receipt.h"
 
 #include <charconv>
+#include <utility>
 
+#include "common/base/counter_values.h"
 #include "common/base/strings.h"
 #include "common/json/seal.h"
 #include "common/output/names.h"
@@ -73,6 +75,49 @@ std::optional<ReceiptRun> ParseReceiptRun(const Json& json) {
   }
 }
 
+// Throws Json::exception.
+std::optional<wire::Counters> ParseReceiptCounters(const Json& json) {
+  wire::Counters counters;
+  const Json exact = json.value("exact_counters", Json::object());
+  for (const auto& counter : exact.items()) {
+    if (!SetExactCounter(counter.key(), counter.value().get<std::string>(), counters))
+      return std::nullopt;
+  }
+  for (const std::string_view kind : {"user", "engine"}) {
+    for (const auto& counter : json.at("counters").at(std::string(kind)).items()) {
+      const std::string name =
+          StrCat(kind == "user" ? "" : wire::kEngineCounterPrefix, counter.key());
+      if (counters.contains(name)) continue;  // the rounded value of an exact one
+      if (!counter.value().is_number_integer()) return std::nullopt;
+      counters[name] = counter.value().get<int64_t>();
+    }
+  }
+  return counters;
+}
+
+// Sets the receipt's labels, counters, failed tasks and inputs: all of them, or none.
+void ParseReceiptOutcome(const Json& json, Receipt& receipt) {
+  try {
+    Labels labels;
+    for (const auto& label : json.at("config").at("labels").items())
+      labels[label.key()] = label.value().get<std::string>();
+    std::map<std::string, std::string> inputs;
+    for (const Json& file : json.at("files")) {
+      if (file.contains("input"))
+        inputs[file.at("name").get<std::string>()] = file["input"].get<std::string>();
+    }
+    std::optional<wire::Counters> counters = ParseReceiptCounters(json);
+    const Json& failed = json.at("failed_tasks");
+    if (!counters || !failed.is_array()) return;
+    receipt.labels = std::move(labels);
+    receipt.counters = std::move(*counters);
+    receipt.failed_tasks = failed.size();
+    receipt.inputs = std::move(inputs);
+  } catch (const Json::exception&) {  // the receipt still proves what its files are
+    return;
+  }
+}
+
 std::optional<Receipt> ReceiptOf(const Json& json) {
   const bool old = !json.contains("v");
   if (old ? json.at("format") != 1 : json.value("v", 1) > kJsonVersion) return std::nullopt;
@@ -85,6 +130,7 @@ std::optional<Receipt> ReceiptOf(const Json& json) {
   receipt.submitted_at = json.value("submitted_at", "");
   receipt.bad_records_have_sums = !old;
   if (!old) receipt.run = ParseReceiptRun(json);
+  if (!old) ParseReceiptOutcome(json, receipt);
   const Json& files = old ? json.at("output").at("files") : json.at("files");
   const Json& bad = old ? json.at("skipped_records").at("files") : json.at("bad_records");
   if (!ParseFiles(files, ParseFile, receipt.files) ||

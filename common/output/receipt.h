@@ -1,15 +1,17 @@
 // The receipt of a finished job, OUT/_SUCCESS: it lists the output files. The coordinator writes
 // the text (coordinator/core/state/manifest.h). This parser extracts the parts that prove that a
-// file belongs to a job, and those that help to plan the job's next run.
+// file belongs to a job, and those that tell whether and how to run the job again.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/io/env.h"
+#include "common/output/labels.h"
 #include "common/wire/job.h"
 
 namespace mr {
@@ -29,6 +31,12 @@ struct Receipt {
   bool bad_records_have_sums = true;   // false: only their names are known (receipts without "v")
   std::string submitted_at = {};       // in the form of committed_at
   std::optional<ReceiptRun> run = {};  // none: one of its fields is missing or of another type
+  // If a receipt lacks one of the next four, or has one of another type, it has none of them. So
+  // whoever finds a label can rely on the others. Check `changed` first.
+  Labels labels = {};
+  wire::Counters counters = {};  // all, as the job had them: see common/base/counter_values.h
+  size_t failed_tasks = 0;       // that the job gave up, so that their output is missing
+  std::map<std::string, std::string> inputs = {};  // --per-file: name of a file -> its input
 
   // Whether `id` may be the job that wrote the receipt. Without a nonce, only the numbers can be
   // compared. That is enough for a report, but no proof that a file may be removed.

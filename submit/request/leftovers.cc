@@ -64,6 +64,31 @@ Status AddLostUploads(Env& env, const std::string& output_dir, Duration age,
   return {};
 }
 
+// Undoes the replacement that a job has begun (worker/output/finish_job.cc), unless its own output
+// is complete. Can be repeated after an interruption.
+Status RestoreOldOutput(Env& env, const Leftover& leftover) {
+  const std::string& out = leftover.output_dir;
+  MR_ASSIGN_OR_RETURN(const std::optional<Receipt> receipt,
+                      ReadReceipt(env, JoinPath(out, kSuccessFile)));
+  if (receipt && receipt->job == leftover.job) return {};
+  MR_ASSIGN_OR_RETURN(const std::vector<std::string> published,
+                      PublishedBy(env, out, leftover.path, leftover.job));
+  for (const std::string& name : published) MR_RETURN_IF_ERROR(env.RemoveFile(JoinPath(out, name)));
+  const std::string old = JoinPath(leftover.path, kOldDirectory);
+  MR_ASSIGN_OR_RETURN(std::vector<std::string> names, env.ListDirectory(old));
+  // _SUCCESS comes last, because it guarantees that the other files exist.
+  std::ranges::stable_partition(names, [](const auto& name) { return name != kSuccessFile; });
+  for (const std::string& name : names) {
+    const std::string from = JoinPath(old, name), to = JoinPath(out, name);
+    MR_ASSIGN_OR_RETURN(const FileStat source, env.Stat(from));
+    // A rename that consists of link and unlink may have been interrupted.
+    if (const auto target = env.Stat(to); target && target->inode == source.inode) continue;
+    // A rename never replaces a directory that is not empty.
+    MR_RETURN_IF_ERROR(source.is_directory ? env.Rename(from, to) : env.RenameNoReplace(from, to));
+  }
+  return env.SyncDirectory(out);
+}
+
 }  // namespace
 
 std::optional<JobId> OwnerOfLeftover(std::string_view name) {
@@ -155,6 +180,33 @@ Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir) {
     MR_RETURN_IF_ERROR(RemoveLeftover(env, leftover));
   }
   return {};
+}
+
+Status RecoverOutput(Env& env, const std::string& output_dir,
+                     const std::function<bool(JobId)>& is_over) {
+  if (!env.Exists(JoinPath(output_dir, kHiddenDirectory))) return {};
+  const auto leftovers = FindLeftovers(env, output_dir);
+  // Read after the list, so that every job that is listed and runs has had its claim by then.
+  const auto holder = HolderOf(env, output_dir);
+  if (!leftovers || !holder) return {};  // the attempt to write there will report why
+  const std::optional<Claimant>& claimant = *holder;
+  if (claimant) {
+    const bool has_ended =
+        claimant->local
+            ? HasEnded(env, output_dir, *claimant, CurrentBootId()) || HasLostProcess(*claimant)
+            : is_over(JobOf(*claimant));
+    if (!has_ended) return {};
+  }
+  for (const Leftover& leftover : *leftovers) {
+    if (leftover.is_claim || !leftover.uploads.empty()) continue;
+    const bool has_claim = claimant && claimant->nonce == leftover.job.nonce;
+    // A local run claims the directory before its job exists.
+    if (!has_claim && !leftover.job.local() && !is_over(leftover.job)) continue;
+    if (leftover.holds_old_content && HoldsOldContent(env, leftover.path))
+      MR_RETURN_IF_ERROR(RestoreOldOutput(env, leftover));
+    MR_RETURN_IF_ERROR(RemoveLeftover(env, leftover));
+  }
+  return claimant ? RemoveLeftover(env, LeftoverOfClaim(env, output_dir, *claimant)) : Status();
 }
 
 }  // namespace mr::submit

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -49,5 +50,12 @@ Status RemoveLeftover(Env& env, const Leftover& leftover);
 // Finishes the cleanup of killed local runs that block `output_dir`. Errors: kAlreadyExists if such
 // a run had moved the user's files aside, naming the place.
 Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir);
+
+// The same for the directory of a pipeline's stage, which must be usable again without the user's
+// help. Also cleans up after killed local runs in an object store, and after jobs of a cluster for
+// which `is_over` is true. If such a job was replacing an output in a file system, moves that
+// output back. Changes nothing while a job that may be running has the claim. Errors: those of Env.
+Status RecoverOutput(Env& env, const std::string& output_dir,
+                     const std::function<bool(JobId)>& is_over);
 
 }  // namespace mr::submit

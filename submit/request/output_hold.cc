@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -12,6 +13,8 @@
 #include "common/io/marked_directory.h"
 #include "common/io/paths.h"
 #include "common/output/claim.h"
+#include "common/output/contents.h"
+#include "common/output/labels.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
 #include "submit/errors/error_codes.h"
@@ -20,13 +23,14 @@
 namespace mr::submit {
 namespace {
 
-Claimant ClaimantOfThisRun(uint64_t nonce) {
+Claimant ClaimantOfThisRun(uint64_t nonce, bool in_store) {
   Claimant claimant;
   claimant.nonce = nonce;
   claimant.user = UserName();
   claimant.since_unix_ms = SystemClock().Read().unix_ms;
   claimant.local = true;
   claimant.boot_id = CurrentBootId();
+  if (in_store) claimant.process = CurrentProcess();
   return claimant;
 }
 
@@ -44,12 +48,12 @@ Result<std::unique_ptr<OutputHold>> OutputHold::Acquire(Env& env, const std::str
   const std::string hidden = JoinPath(output_dir, kHiddenDirectory);
   const std::string workspace = JoinPath(hidden, StrCat("run-", nonce));
   std::unique_ptr<OutputHold> hold(new OutputHold(env, output_dir, nonce, !env.Exists(output_dir)));
-  auto claim = ClaimOutput(env, output_dir, ClaimantOfThisRun(nonce), workspace);
+  const bool in_store = env.StoreOf(output_dir).value_or(nullptr) != nullptr;
+  auto claim = ClaimOutput(env, output_dir, ClaimantOfThisRun(nonce, in_store), workspace);
   // now empty: the claim that was prepared in it has been moved
   [[maybe_unused]] const Status removed = env.RemoveDirectory(workspace);
   if (!claim) return Unusable(output_dir, claim.error());
-  MR_ASSIGN_OR_RETURN(const ObjectStore* const store, env.StoreOf(output_dir));
-  if (hold->made_ && store == nullptr) MR_RETURN_IF_ERROR(SyncParents(env, output_dir));
+  if (hold->made_ && !in_store) MR_RETURN_IF_ERROR(SyncParents(env, output_dir));
   hold->lock_ = std::move(claim->lock);
   return hold;
 }
@@ -105,7 +109,8 @@ Status CheckReadsNoOutput(const wire::JobSpec& spec) {
   if (!config.overwrite) return {};
   const std::string output = RealPath(config.output_dir);
   const auto check = [&](const std::string& path, std::string_view what) -> Status {
-    if (!IsWithin(RealPath(path), output)) return {};
+    const std::string real = RealPath(path);
+    if (!IsWithin(real, output) || IsInWorkOf(output, real)) return {};
     return Refuse(kCodeOutputExists, ErrorCode::kInvalidArgument,
                   StrCat("--overwrite would replace ", path, ", which is ", what,
                          " of this job. Choose another -o."));
@@ -118,6 +123,21 @@ Status CheckReadsNoOutput(const wire::JobSpec& spec) {
   for (const auto& [name, path] : config.side_files) MR_RETURN_IF_ERROR(check(path, "a side file"));
   if (!config.job_dir.empty()) MR_RETURN_IF_ERROR(check(config.job_dir, "the --job-dir"));
   return {};
+}
+
+void ProtectWorkDirectory(Env& env, wire::JobConfig& config) {
+  // A pipeline may create the directory while its last stage runs.
+  if (config.labels.contains(kPipelineLabel) ||
+      env.Exists(JoinPath(config.output_dir, kWorkDirectory)))
+    config.needs_minor = std::max(config.needs_minor, 1u);
+}
+
+std::optional<JobId> JobInTheWay(const Error& refusal) {
+  const std::vector<std::string_view> words = Split(refusal.text, ' ');
+  const bool is_busy = refusal.code == ErrorCode::kAlreadyExists && words.size() > 4 &&
+                       words[0] == "job" && words[2] == "is" && words[3] == "writing";
+  const auto job = ParseJobId(is_busy ? words[1] : "");
+  return job ? std::optional(*job) : std::nullopt;
 }
 
 std::string TellIfElsewhere(Env& env, JobId job, const wire::JobConfig& config) {

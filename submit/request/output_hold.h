@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,8 +53,16 @@ Status CheckCanHold(Env& env, const std::string& output_dir);
 Status CheckStageOutput(Env& env, const std::string& stage_dir, JobId job);
 
 // Checks that --overwrite does not replace files that the job reads. Errors: kInvalidArgument
-// naming the input, side file or --job-dir.
+// naming the input, side file or --job-dir. Files in OUT/_work are never replaced.
 Status CheckReadsNoOutput(const wire::JobSpec& spec);
+
+// Sets needs_minor if the job's output directory has a _work, or may get one. Workers of protocol
+// 1.0 refuse such a directory in a file system, and --overwrite makes them empty it in a store.
+void ProtectWorkDirectory(Env& env, wire::JobConfig& config);
+
+// If a coordinator has refused a job because another one writes to its directory, under whichever
+// name: that job, without its nonce. WatchJobRequest accepts it, and answers with its labels.
+std::optional<JobId> JobInTheWay(const Error& refusal);
 
 // A note for the user if only the workers can see the output of a successful job on a cluster, else
 // "".

@@ -13,21 +13,15 @@
 #include "common/base/location.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
+#include "common/output/contents.h"
+#include "common/output/data_manifest.h"
 #include "common/output/names.h"
 #include "submit/errors/error_codes.h"
-#include "submit/request/inputs/data_manifest.h"
 #include "submit/request/inputs/input_objects.h"
 #include "submit/request/inputs/name_patterns.h"
 
 namespace mr::submit {
 namespace {
-
-bool IsManifestAt(Env& env, const std::string& path) {
-  char head[kManifestHeadBytes];
-  const auto file = env.OpenForRead(path);
-  const size_t size = file ? (*file)->ReadAt(0, head).value_or(0) : 0;
-  return IsManifest({head, size});
-}
 
 // Finds the inputs that a shell has added to the data in expanding DIRECTORY/*. A marker that is
 // named without the data beside it is meant to be read.
@@ -45,11 +39,12 @@ class ShellMarkers {
     const auto [directory, name] = Cut(pattern.text);
     if (name == kManifestFile)
       return with_data_.contains(directory) &&
-             IsManifestAt(env, DataPath(pattern.text).value_or(""));
+             IsManifestFile(env, DataPath(pattern.text).value_or(""));
     // Hadoop and Spark keep uncommitted output in _temporary. Writers of Parquet sum up the footers
     // of their parts in _metadata and _common_metadata.
     const bool is_marker = name == kSuccessFile || name == kBadDirectory || name == "_temporary" ||
                            name == "_metadata" || name == "_common_metadata" ||
+                           name == kWorkDirectory ||
                            (name.starts_with("_stage") && ParseAs<uint32_t>(name.substr(6)));
     return is_marker && with_parts_.contains(directory);
   }
@@ -102,7 +97,8 @@ class Search {
 
  private:
   Status Enter(const Place& place) {
-    if (place.real == output_) {
+    const bool leads_to_work = place.at != kEverything && parts_[place.at] == kWorkDirectory;
+    if (place.real == output_ && !leads_to_work) {
       met_output_ = true;
       return {};
     }
@@ -134,7 +130,8 @@ class Search {
 
   // Whether to skip this name, unless a pattern begins with the same character.
   bool IsNoInput(const Place& place, const std::string& name) {
-    return name == kManifestFile ? IsManifestAt(env_, JoinPath(place.path, name)) : IsHidden(name);
+    return name == kManifestFile ? IsManifestFile(env_, JoinPath(place.path, name))
+                                 : IsHidden(name);
   }
 
   Status OneName(const Place& place, const std::string& name, size_t next) {
@@ -326,11 +323,11 @@ class Expander {
     bool met_output = false;
     for (const ObjectInfo& object : found) {
       const std::string name = StrCat(bucket, object.key);
-      const bool is_output = !output_.empty() && IsWithin(name, output_);
+      const bool is_output = IsInOutput(name);
       met_output = met_output || is_output;
       if (is_output) continue;
       if (name.ends_with(kManifestFile) && !key.ends_with(kManifestFile) &&
-          IsManifestAt(env_, name))
+          IsManifestFile(env_, name))
         continue;
       FileStat stat;
       stat.size_bytes = object.size_bytes;
@@ -352,8 +349,12 @@ class Expander {
                     StrCat("input ", pattern.text,
                            " is a different file in every process; use - to read standard input"));
     }
-    if (!output_.empty() && IsWithin(place.real, output_)) return RefuseOutput(path);
+    if (IsInOutput(place.real)) return RefuseOutput(path);
     return {};
+  }
+
+  bool IsInOutput(const std::string& real) const {
+    return !output_.empty() && IsWithin(real, output_) && !IsInWorkOf(output_, real);
   }
 
   tl::unexpected<Error> RefuseOutput(const std::string& input) const {
