@@ -65,6 +65,12 @@ struct AttemptContext {
   // Where the run file appears instead while there is room in memory. Empty: there is none.
   std::string memory_output_path = {};
 
+  // For mr_task.read_side: ReadSideTable() of worker/input, which depends on this library. Set it
+  // before user code runs.
+  Attempted<int> (*read_side)(AttemptContext& context, const mr_job_def& job, std::string_view name,
+                              uint32_t part, const mr_side_callback& callback) = nullptr;
+  uint64_t memory_limit_bytes = 0;  // of the process; 0 = none
+
   Env& outputs() const { return output_env != nullptr ? *output_env : env; }
 };
 

@@ -1,13 +1,17 @@
 #include "worker/userjob/user_job.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstring>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "common/base/counter_values.h"
 #include "common/base/hash.h"
 #include "common/base/key_text.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/wire/key_types.h"
 #include "worker/userjob/fork_guard.h"
@@ -42,6 +46,10 @@ uint64_t SeedOf(const wire::Assignment& assignment) {
   return Hash64(StrCat(PhaseName(task.phase), " ", task.index), assignment.config.seed);
 }
 
+uint64_t PhysicalMemoryBytes() {
+  return static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::getpagesize());
+}
+
 }  // namespace
 
 struct UserJob::Impl {
@@ -51,9 +59,10 @@ struct UserJob::Impl {
   void* instance = nullptr;
   std::string job_id;
   std::map<std::string, int64_t> counters;  // user code keeps pointers to the values
-  std::optional<wire::Failure> failure;     // of the call in progress
-  std::string_view batch;                   // bytes of the records being mapped
-  bool reads_file = false;                  // instead of records: mr_file
+  size_t counter_digits = 0;  // among them; those of doubles do not count toward the limit
+  std::optional<wire::Failure> failure;  // of the call in progress
+  std::string_view batch;                // bytes of the records being mapped
+  bool reads_file = false;               // instead of records: mr_file
 
   Impl(const mr_job_def& def, AttemptContext& context) : def(def), context(context) { FillTask(); }
 
@@ -64,6 +73,7 @@ struct UserJob::Impl {
   static int64_t* Counter(void* host, mr_bytes group, mr_bytes name);
   static void Fail(void* host, int kind, mr_bytes type, mr_bytes what);
   static void SetStatus(void* host, mr_bytes message);
+  static int ReadSide(void* host, mr_bytes name, uint32_t part, const mr_side_callback* callback);
 
   wire::Failure FailureHere(wire::FailureCause cause, std::string message);
   void AddPosition(wire::Failure& failure);
@@ -113,6 +123,27 @@ void UserJob::Impl::FillTask() {
   };
   task.status = SetStatus;
   task.fail = Fail;
+  task.read_side = ReadSide;
+  task.memory_limit =
+      context.memory_limit_bytes != 0 ? context.memory_limit_bytes : PhysicalMemoryBytes();
+}
+
+// A failure of the table has no position, so no record is blamed or skipped for it.
+int UserJob::Impl::ReadSide(void* host, mr_bytes name, uint32_t part,
+                            const mr_side_callback* callback) {
+  Impl& self = Of(host);
+  if (self.failure) return MR_FAILED;
+  if (callback == nullptr || callback->size <= offsetof(mr_side_callback, take) ||
+      callback->take == nullptr) {
+    self.failure = self.FailureHere(wire::FailureCause::kFatal, "read_side() got no callback");
+    return MR_FAILED;
+  }
+  CHECK(self.context.read_side != nullptr) << "this attempt cannot read side tables";
+  Attempted<int> answer =
+      self.context.read_side(self.context, self.def, View(name), part, *callback);
+  if (answer) return *answer;
+  if (!self.failure) self.failure = std::move(answer).error();
+  return MR_FAILED;
 }
 
 int64_t* UserJob::Impl::Counter(void* host, mr_bytes group, mr_bytes name) {
@@ -122,6 +153,10 @@ int64_t* UserJob::Impl::Counter(void* host, mr_bytes group, mr_bytes name) {
   if (!full.empty()) full += '.';
   full += View(name);
   if (auto found = self.counters.find(full); found != self.counters.end()) return &found->second;
+  if (IsCounterDigit(full, self.counters)) {
+    ++self.counter_digits;
+    return &self.counters.emplace(std::move(full), 0).first->second;
+  }
   std::string problem;
   if (View(name).empty() || full.size() > kCounterNameBytesMax) {
     problem = StrCat("counter name \"", Printable(full, 64), "\" has ", full.size(),
@@ -130,7 +165,7 @@ int64_t* UserJob::Impl::Counter(void* host, mr_bytes group, mr_bytes name) {
     problem =
         StrCat("counter \"", Printable(full),
                "\" is refused: names that start with \"mr.\" are reserved; choose another group");
-  } else if (self.counters.size() >= kCounterNamesMax) {
+  } else if (self.counters.size() - self.counter_digits >= kCounterNamesMax) {
     problem = StrCat("counter \"", Printable(full), "\" is above the limit of ", kCounterNamesMax,
                      " counters per job: do not make names from data, emit records instead");
   }

@@ -22,6 +22,7 @@
 #include "common/wire/tables.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/input/record_reader.h"
+#include "worker/input/side_reader.h"
 #include "worker/map/map_attempt.h"
 #include "worker/output/output_layout.h"
 #include "worker/output/output_writer.h"
@@ -407,7 +408,8 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
 Attempted<wire::AttemptResult> AttemptRunner::PrepareAndWork(AttemptContext& context) {
   if (const Status made = MakeFolders(context); !made)
     return tl::unexpected(FailureOf(made.error()));
-  auto copies = CopySideFiles(context.env, context.assignment.config, hello_.scratch_dirs.front());
+  auto copies = CopySideFiles(context.env, context.assignment.config, hello_.scratch_dirs.front(),
+                              side_directories_);
   if (!copies) return tl::unexpected(FailureOf(copies.error()));
   context.side_copies = std::move(*copies);
   ExportEnvironment(context.assignment, context.scratch_dir);
@@ -510,6 +512,8 @@ wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size
                          [&] { return link_.SourcesFetched(assignment.attempt); },
                          gate};
   context.output_env = output_env_.get();
+  context.read_side = ReadSideTable;
+  context.memory_limit_bytes = hello_.memory_limit_bytes;
   if (!hello_.memory_output_dir.empty())
     context.memory_output_path = RunFilePath(hello_.memory_output_dir, assignment.attempt);
   Attempted<wire::AttemptResult> result = PrepareAndWork(context);

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "common/base/clock.h"
@@ -79,6 +80,7 @@ class AttemptRunner {
   std::atomic<int64_t> store_requests_ = 0;  // these two: of the current attempt
   std::atomic<int64_t> store_retries_ = 0;
   std::optional<bool> has_files_;  // whether files came with the plugin; none: not known yet
+  std::set<std::string> side_directories_;  // see CopySideFiles()
   const Clock& clock_;
   BlackBox& black_box_;
   wire::TaskHello hello_;

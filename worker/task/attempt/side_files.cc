@@ -3,23 +3,36 @@
 #include "common/base/location.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "common/output/side_table.h"
 
 namespace mr::worker {
 
 Result<std::map<std::string, std::string>> CopySideFiles(Env& env, const wire::JobConfig& config,
-                                                         const std::string& directory) {
+                                                         const std::string& directory,
+                                                         std::set<std::string>& directories) {
   std::map<std::string, std::string> copies;
   for (const auto& [name, path] : config.side_files) {
-    if (PlaceOf(path) == Scheme::kFile) continue;
+    if (PlaceOf(path) == Scheme::kFile || directories.contains(name)) continue;
     const std::string place = JoinPath(directory, StrCat("side-", copies.size()));
     // The file's own name may say what it contains: stop.txt.gz
     const std::string copy = JoinPath(place, BaseName(path));
+    if (!env.Exists(copy)) {
+      const Result<FileStat> stat = env.Stat(path);
+      // A long pattern is not a valid name. A failure that may pass says nothing about the path.
+      const bool is_pattern = !stat && MayBeSidePattern(path) &&
+                              stat.error().code != ErrorCode::kUnavailable &&
+                              stat.error().code != ErrorCode::kIo;
+      if (is_pattern || (stat && stat->is_directory)) {
+        directories.insert(name);
+        continue;
+      }
+      if (!stat) return Fail(stat.error());
+      const std::string unfinished = StrCat(place, "/.", RandomSeed());
+      MR_RETURN_IF_ERROR(env.CreateDirectories(place));
+      MR_RETURN_IF_ERROR(CopyFile(env, path, unfinished));
+      MR_RETURN_IF_ERROR(env.Rename(unfinished, copy));
+    }
     copies[name] = copy;
-    if (env.Exists(copy)) continue;
-    const std::string unfinished = StrCat(place, "/.", RandomSeed());
-    MR_RETURN_IF_ERROR(env.CreateDirectories(place));
-    MR_RETURN_IF_ERROR(CopyFile(env, path, unfinished));
-    MR_RETURN_IF_ERROR(env.Rename(unfinished, copy));
   }
   return copies;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "common/io/env.h"
@@ -11,8 +12,10 @@ namespace mr::worker {
 
 // Returns the path of a copy for each side file that is in a store, by the side file's name. All
 // tasks of the job on this worker share the copies, which are in `directory`, the job's own.
-// Errors: those of Env.
+// A side table with several files is not copied; `directories` remembers their names, to save the
+// next call its requests. Errors: those of Env.
 Result<std::map<std::string, std::string>> CopySideFiles(Env& env, const wire::JobConfig& config,
-                                                         const std::string& directory);
+                                                         const std::string& directory,
+                                                         std::set<std::string>& directories);
 
 }  // namespace mr::worker

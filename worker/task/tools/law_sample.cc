@@ -8,6 +8,7 @@
 #include "worker/input/row_reader.h"
 #include "worker/input/table_reader.h"
 #include "worker/table/arrays.h"
+#include "worker/table/job_schemas.h"
 #include "worker/table/json_rows.h"
 
 namespace mr::worker {
@@ -116,8 +117,9 @@ Result<std::string> ConvertBeginning(Env& env, TableReader& reader, const wire::
   TableReader::Selection selection{.declared = &declared, .needs_all = true};
   if (config.column.empty()) {
     selection = {.stores_all = job != nullptr && (job->flags & MR_JOB_KEEPS_ROWS) != 0};
-    if (job != nullptr && job->input_schema != nullptr) {
-      MR_ASSIGN_OR_RETURN(declared, table::ImportSchema(*job->input_schema));
+    const ArrowSchema* schema = job != nullptr ? table::InputSchemaOf(*job, file.tag) : nullptr;
+    if (schema != nullptr) {
+      MR_ASSIGN_OR_RETURN(declared, table::ImportSchema(*schema));
       selection.declared = &declared;
     }
   }

@@ -10,6 +10,7 @@
 #include "common/wire/tables.h"
 #include "worker/input/file_input.h"
 #include "worker/input/row_reader.h"
+#include "worker/input/side_reader.h"
 #include "worker/input/table_reader.h"
 #include "worker/userjob/user_job.h"
 #include "worker/userjob/window_sink.h"
@@ -224,6 +225,7 @@ Attempted<SampledKeys> SampleKeys(Env& env, const mr_job_def& job,
   const auto black_box = std::make_unique<BlackBox>();
   AttemptContext context{assignment, env, *black_box, "sample", scratch_dir,
                          "",         {},  nullptr,    nullptr};
+  context.read_side = ReadSideTable;
   KeySample sample(limits);
   WindowSink sink(*black_box, [&](std::string_view frames) -> Attempted<void> {
     if (AddFrames(frames, sample)) return {};

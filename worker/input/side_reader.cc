@@ -1,0 +1,148 @@
+#include "worker/input/side_reader.h"
+
+#include <new>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/strings.h"
+#include "common/output/side_table.h"
+#include "worker/input/table_reader.h"
+#include "worker/run/process_budget.h"
+#include "worker/table/job_schemas.h"
+#include "worker/userjob/host_scope.h"
+
+namespace mr::worker {
+namespace {
+
+class SideTableReader {
+ public:
+  SideTableReader(AttemptContext& context, const mr_side_callback& callback)
+      : context_(context),
+        callback_(callback),
+        callers_phase_(context.black_box.where.phase),
+        host_scope_(context.black_box, MR_PHASE_NONE) {
+    config_.input_format = wire::InputFormat::kRows;
+    config_.task_memory_bytes = BudgetWithinLimit(context.assignment.config.task_memory_bytes);
+  }
+
+  // `given`: the table's path. `source`: the same, or that of its copy on this worker.
+  Result<int> Read(const std::string& given, const std::string& source, const ArrowSchema& schema,
+                   uint32_t part) {
+    MR_ASSIGN_OR_RETURN(const table::Column declared, table::ImportSchema(schema));
+    MR_ASSIGN_OR_RETURN(const std::vector<SidePart> parts, ListSideParts(context_.env, source));
+    if (part != MR_ALL_PARTS && part >= parts.size()) {
+      return Fail(ErrorCode::kInvalidArgument,
+                  StrCat("the job reads its part ", part, " (from 0), but ", given, " has ",
+                         FormatCounted(parts.size(), "file")));
+    }
+    for (uint32_t i = 0; i < parts.size(); ++i) {
+      if (part != MR_ALL_PARTS && part != i) continue;
+      MR_ASSIGN_OR_RETURN(const wire::InputFile file, FindSidePart(context_.env, parts[i]));
+      const std::string& name = given == source ? file.path : given;
+      mr_side_rows rows{};
+      rows.size = sizeof rows;
+      rows.part = i;
+      rows.file_name = {name.data(), name.size()};
+      rows.schema = &schema;
+      MR_ASSIGN_OR_RETURN(const int answer, ReadFile(file, declared, rows));
+      if (answer != MR_OK) return answer;
+    }
+    return MR_OK;
+  }
+
+ private:
+  Result<int> ReadFile(const wire::InputFile& file, const table::Column& declared,
+                       mr_side_rows rows) {
+    MR_ASSIGN_OR_RETURN(const auto reader,
+                        TableReader::Open(context_.env, {file, 0, file.size_bytes}, config_));
+    MR_RETURN_IF_ERROR(reader->Select({.declared = &declared}));
+    for (RecordReader::Batch batch;; rows.first_no += batch.records->size()) {
+      MR_ASSIGN_OR_RETURN(const bool more, reader->Next(batch));
+      context_.black_box.Beat();
+      if (!more) break;
+      if (!batch.why_bad.empty()) return BadRowError(file, batch);
+      if (batch.records->empty()) continue;
+      const ArrowArray columns = SliceOfRows(batch.rows, 0, batch.records->size());
+      rows.batch = &columns;
+      const PhaseScope user_code(context_.black_box, callers_phase_);
+      if (const int answer = callback_.take(callback_.user, &rows); answer != MR_OK) return answer;
+    }
+    MR_RETURN_IF_ERROR(reader->CheckUnchanged(file));
+    return MR_OK;
+  }
+
+  tl::unexpected<Error> BadRowError(const wire::InputFile& file, const RecordReader::Batch& batch) {
+    const bool has_rows = batch.first_row > 0;
+    const uint64_t number =
+        has_rows ? batch.first_row : LineNumberAt(context_.env, file, batch.first_offset);
+    return Fail(ErrorCode::kInvalidArgument, StrCat(file.path, has_rows ? " row " : " line ",
+                                                    FormatCount(number), ", ", batch.why_bad));
+  }
+
+  AttemptContext& context_;
+  const mr_side_callback& callback_;
+  const uint32_t callers_phase_;
+  const PhaseScope host_scope_;
+  wire::JobConfig config_;
+};
+
+tl::unexpected<wire::Failure> SideTableFailure(wire::FailureCause cause, std::string_view name,
+                                               std::string_view text) {
+  wire::Failure failure;
+  failure.cause = cause;
+  failure.message = StrCat("side table ", Printable(name), ": ", text);
+  return tl::unexpected(std::move(failure));
+}
+
+// An unusable table is the job's fault, unless the disk or the network failed at that moment.
+tl::unexpected<wire::Failure> SideReadFailure(std::string_view name, const Error& error) {
+  switch (error.code) {
+    case ErrorCode::kNotFound:
+    case ErrorCode::kPermission:
+      return SideTableFailure(wire::FailureCause::kBadInput, name,
+                              error.text + "; every worker must be able to read the side files");
+    case ErrorCode::kInvalidArgument:
+    case ErrorCode::kDataLoss:
+    case ErrorCode::kUnsupported:
+      return SideTableFailure(wire::FailureCause::kBadInput, name, error.text);
+    case ErrorCode::kNoSpace:  // a page exceeds the reader's memory
+      return SideTableFailure(wire::FailureCause::kBadParameter, name, error.text);
+    default:
+      return SideTableFailure(FailureOf(error).cause, name, error.text);
+  }
+}
+
+}  // namespace
+
+Attempted<int> ReadSideTable(AttemptContext& context, const mr_job_def& job, std::string_view name,
+                             uint32_t part, const mr_side_callback& callback) {
+  const ArrowSchema* const schema = table::SideSchemaOf(job, name);
+  if (schema == nullptr) {
+    return SideTableFailure(wire::FailureCause::kFatal, name,
+                            "the job reads it, but its tagged_schemas have no columns for it");
+  }
+  const auto& side_files = context.assignment.config.side_files;
+  const auto given = side_files.find(std::string(name));
+  if (given == side_files.end()) {
+    return SideTableFailure(wire::FailureCause::kFatal, name,
+                            StrCat("it was not given; add -f ", Printable(name), "=PATH"));
+  }
+  const std::string& path = given->second;
+  const auto copy = context.side_copies.find(given->first);
+  const std::string& source = copy != context.side_copies.end() ? copy->second : path;
+  // No exception may pass through the plugin, which may be written in C.
+  try {
+    const StageScope reading(context.stages, wire::Stage::kRead);
+    Result<int> answer = SideTableReader(context, callback).Read(path, source, *schema, part);
+    if (answer) return *answer;
+    Error& error = answer.error();
+    if (const size_t at = error.text.find(source); at != std::string::npos)
+      error.text.replace(at, source.size(), path);
+    return SideReadFailure(name, error);
+  } catch (const std::bad_alloc&) {
+    return SideTableFailure(wire::FailureCause::kMemory, name, "cannot be read");
+  }
+}
+
+}  // namespace mr::worker
