@@ -31,8 +31,13 @@ std::string FormatWithColumns(const std::string& format, const std::string& colu
 std::string JobText(const PluginJob& job) {
   std::string text = StrCat(job.name, job.help.empty() ? "" : StrCat(": ", job.help), "\n");
   text += StrCat("  keys      ", job.key_type, "\n  values    ", job.value_type, "\n");
-  text += StrCat("  input     ", FormatWithColumns(job.input_format, job.input_columns),
-                 "\n  output    ",
+  if (job.input_tags.empty() || !job.input_columns.empty())
+    text += StrCat("  input     ", FormatWithColumns(job.input_format, job.input_columns), "\n");
+  for (const InputTagInfo& tag : job.input_tags) {
+    text += StrCat("  input     -I ", tag.name, "=PATH   ", tag.required ? "" : "(optional)   ",
+                   FormatWithColumns("rows", tag.columns), "\n");
+  }
+  text += StrCat("  output    ",
                  job.keeps_rows ? "rows of the input, with all their columns"
                                 : FormatWithColumns(job.output_format, job.output_columns),
                  "\n");
@@ -53,6 +58,8 @@ std::string JobText(const PluginJob& job) {
   for (const SideFileInfo& file : job.side_files) {
     text += StrCat("  -f ", file.name, "=PATH   (", file.required ? "required" : "optional", ")",
                    file.help.empty() ? "" : StrCat("   ", file.help), "\n");
+    if (!file.columns.empty())
+      text += StrCat("            ", FormatWithColumns("rows", file.columns), "\n");
   }
   return text;
 }

@@ -6,13 +6,14 @@
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
 #include "common/io/paths.h"
+#include "common/output/side_table.h"
 #include "common/wire/codec.h"
 #include "common/wire/tables.h"
 #include "submit/commands/run_job.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
 #include "submit/request/failing_input.h"
-#include "submit/request/table_tool.h"
+#include "submit/request/table_job.h"
 #include "submit/views/law_report.h"
 #include "submit/views/line_diff.h"
 
@@ -90,12 +91,14 @@ Result<wire::JobSpec> MakeSpec(Env& env, const RunOptions& options, const Checke
 }
 
 // Refuses what `run` would refuse.
-Status CheckTestedTables(const Invocation& in, const wire::JobSpec& spec, const PluginJob& job) {
+Status CheckTestedTables(const Invocation& in, wire::JobSpec& spec, const PluginJob& job) {
+  MR_ASSIGN_OR_RETURN(const auto side_warnings, CheckSideTables(in.env, job, spec));
+  for (const std::string& warning : side_warnings) in.console.Warn(warning);
   if (!wire::ReadsTables(spec.config)) {
     if (!in.settings.Has("input-format")) return {};
     return in.settings.Wrong("input-format", "is only for jobs that read tables");
   }
-  MR_ASSIGN_OR_RETURN(const TableCheck check, CheckTables(spec, job.input_columns));
+  MR_ASSIGN_OR_RETURN(const TableCheck check, CheckInputColumns(job, spec));
   for (const std::string& warning : check.warnings) in.console.Warn(warning);
   return {};
 }
@@ -105,7 +108,10 @@ Status CheckExpected(const Invocation& in, const wire::JobSpec& spec, const std:
   if (!in.settings.Flag("update")) return {};
   std::vector<std::string> read = {plugin};
   for (const wire::InputFile& input : spec.inputs) read.push_back(input.path);
-  for (const auto& [name, path] : spec.config.side_files) read.push_back(path);
+  for (const auto& [name, path] : spec.config.side_files) {
+    MR_ASSIGN_OR_RETURN(const std::vector<SidePart> parts, ListSideParts(in.env, path));
+    for (const SidePart& part : parts) read.push_back(part.path);
+  }
   MR_ASSIGN_OR_RETURN(const std::string expected, AbsolutePath(in.settings.Get("expect")));
   const auto is_expected = [real = RealPath(expected)](const std::string& path) {
     return RealPath(path) == real;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/output/side_table.h"
 #include "common/wire/codec.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
@@ -43,7 +44,7 @@ std::string ChangeText(const wire::InputFile& then, const FileStat& now) {
 }
 
 Status CheckSideFile(Env& env, const std::string& name, const std::string& path) {
-  if (const auto found = env.Stat(path); !found)
+  if (const auto found = ListSideTable(env, path); !found)
     return Fail(found.error().code, StrCat("the side file ", name, ": ", found.error().text));
   return {};
 }

@@ -7,11 +7,13 @@
 #include <vector>
 
 #include "common/base/clock.h"
+#include "common/base/location.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "common/json/views.h"
 #include "common/options/input_format.h"
 #include "common/options/version.h"
+#include "common/output/side_table.h"
 #include "common/wire/codec.h"
 #include "common/wire/tables.h"
 #include "submit/local/new_directory.h"
@@ -168,11 +170,29 @@ class Exporter {
 
   Status CopySideFiles() {
     for (auto& [name, path] : order_.assignment.config.side_files) {
-      const std::string copy = StrCat("side/", side_files_++, "/", BaseName(path));
-      MR_RETURN_IF_ERROR(CopyWhole(path, copy));
+      const std::string place = StrCat("side/", side_files_++);
+      const Result<FileStat> stat = env_.Stat(path);
+      const bool is_file = stat && stat->is_regular;
+      const std::string copy = is_file ? JoinPath(place, BaseName(path)) : place;
+      MR_RETURN_IF_ERROR(is_file ? CopyWhole(path, copy) : CopySideTable(path, copy));
       path = copy;
     }
     return {};
+  }
+
+  // The files keep their order, and the ends of their names, which may tell their format.
+  Status CopySideTable(const std::string& path, const std::string& copy) {
+    constexpr size_t kFirstNumber = 10'000'000;  // so that all have the same number of digits
+    MR_ASSIGN_OR_RETURN(const std::vector<wire::InputFile> files, ListSideTable(env_, path));
+    for (size_t i = 0; i < files.size(); ++i) {
+      const wire::InputFile& file = files[i];
+      const std::string name = StrCat(copy, "/", kFirstNumber + i, "/", BaseName(file.path));
+      MR_RETURN_IF_ERROR(Copy(file.path, name, {0, file.size_bytes}));
+    }
+    if (!files.empty()) return {};
+    // A directory without files is no table.
+    MR_RETURN_IF_ERROR(env_.CreateDirectories(JoinPath(draft_, copy)));
+    return ReplaceFile(env_, StrCat(draft_, "/", copy, "/empty.jsonl"), "");
   }
 
   // Run files have the same names everywhere.
@@ -266,7 +286,13 @@ Result<wire::CapsuleOrder> ReadCapsuleOrder(Env& env, const std::string& directo
 // must be in it. `order`: with absolute paths.
 Status CheckFiles(Env& env, const std::string& directory, const wire::CapsuleOrder& order) {
   std::vector<std::string> files{JoinPath(directory, wire::kCapsulePluginFile)};
-  for (const auto& [name, path] : order.assignment.config.side_files) files.push_back(path);
+  for (const auto& [name, path] : order.assignment.config.side_files) {
+    files.push_back(path);
+    if (PlaceOf(path) != Scheme::kFile) continue;  // refused below, without any request
+    // If the table cannot be listed here, its task fails in the same way.
+    for (const SidePart& part : ListSideParts(env, path).value_or(std::vector<SidePart>()))
+      files.push_back(part.path);
+  }
   if (const auto* map = std::get_if<wire::MapWork>(&order.assignment.work)) {
     for (const wire::Split& split : map->splits) files.push_back(split.file.path);
   }

@@ -7,6 +7,7 @@
 #include "common/base/content.h"
 #include "common/base/limits.h"
 #include "common/base/location.h"
+#include "common/base/shown_name.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
 #include "common/io/given_file.h"
@@ -16,6 +17,7 @@
 #include "common/options/job_command.h"
 #include "common/options/job_options.h"
 #include "common/output/contents.h"
+#include "common/output/side_table.h"
 #include "common/wire/tables.h"
 #include "submit/config/config_files.h"
 #include "submit/config/store_settings.h"
@@ -80,7 +82,9 @@ Result<std::map<std::string, std::string>> ReadSideFiles(Env& env, const Setting
   for (auto& [name, path] : pairs) {
     MR_ASSIGN_OR_RETURN(path, OfOption("file", DataPath(path)));
     const Result<FileStat> stat = env.Stat(path);
-    if (!stat || !stat->is_regular || DependsOnProcess(path)) {
+    // Only the job knows whether a directory or a pattern will do: see CheckSideTables().
+    const bool may_be_table = stat ? stat->is_directory : MayBeSidePattern(path);
+    if (!((stat && stat->is_regular) || may_be_table) || DependsOnProcess(path)) {
       return Refuse(
           kCodeSideFile, ErrorCode::kNotFound,
           StrCat("side file ", path, " (-f ", name, "=…) does not exist or is not a file."));
@@ -329,6 +333,13 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   }
   MR_ASSIGN_OR_RETURN(config.stores, StoresOf(settings));
   MR_ASSIGN_OR_RETURN(config.labels, Pairs(settings, "labels"));
+  for (const auto& [name, value] : config.labels) {
+    if (!IsReservedLabel(name)) continue;
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        StrCat("--labels: '", Printable(name),
+               "' is reserved for pipelines; choose a name that does not begin with 'mr.'"));
+  }
   MR_RETURN_IF_ERROR(ReadSizingOptions(settings, options));
   MR_ASSIGN_OR_RETURN(config.environment, ReadEnvironment(settings));
   MR_ASSIGN_OR_RETURN(config.side_files, ReadSideFiles(env, settings));
@@ -341,7 +352,8 @@ std::map<std::string, Setting> SettingsOf(const wire::JobSpec& spec, const std::
   const auto set = [&](std::string_view name, std::vector<std::string> values) {
     if (!values.empty()) settings[std::string(name)] = Setting{std::move(values), origin};
   };
-  const wire::JobConfig& config = spec.config;
+  wire::JobConfig config = spec.config;
+  std::erase_if(config.labels, [](const auto& label) { return IsReservedLabel(label.first); });
   std::vector<std::string> inputs;
   for (const wire::InputFile& file : spec.inputs) {
     inputs.push_back(file.tag.empty() ? file.path : StrCat(file.tag, "=", file.path));

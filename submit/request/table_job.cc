@@ -1,14 +1,19 @@
 #include "submit/request/table_job.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/io/parquet_module.h"
+#include "common/io/paths.h"
 #include "common/json/json.h"
 #include "common/options/input_format.h"
+#include "common/output/side_table.h"
 #include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 
@@ -63,6 +68,54 @@ std::string WhyChildrenDiffer(const Json& written, const Json& declared, bool by
     if (!why.empty()) return why;
   }
   return "";
+}
+
+bool IsAboutTable(const Error& error) {
+  return error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kDataLoss ||
+         error.code == ErrorCode::kUnsupported;
+}
+
+// Whether tasks would find the job's own output when they list `directory`.
+bool HoldsOwnOutput(const std::string& directory, const std::string& output_dir) {
+  if (output_dir.empty()) return false;
+  const std::string real = RealPath(directory), output = RealPath(output_dir);
+  if (!IsWithin(output, real)) return false;
+  const std::string below = output.substr(real.size() - (real.ends_with('/') ? 1 : 0));
+  return below.find("/_") == std::string::npos && below.find("/.") == std::string::npos;
+}
+
+// Returns warnings. Errors do not name the table.
+Result<std::vector<std::string>> CheckSideTable(Env& env, const std::string& path,
+                                                const std::string& columns,
+                                                wire::JobConfig& config) {
+  if (HoldsOwnOutput(path, config.output_dir)) {
+    return Fail(ErrorCode::kAlreadyExists,
+                StrCat(path, " contains the job's own output. Choose another -o"));
+  }
+  wire::JobSpec table;
+  table.config.input_format = wire::InputFormat::kRows;
+  table.config.stores = config.stores;
+  table.config.user = config.user;
+  table.config.task_memory_bytes = config.task_memory_bytes;
+  MR_ASSIGN_OR_RETURN(table.inputs, ListSideTable(env, path));
+  if (table.inputs.empty()) return std::vector{StrCat(path, " has no parts, so it is empty")};
+  table.config.needs_parquet = std::ranges::any_of(
+      table.inputs, [](const wire::InputFile& file) { return HasParquetSuffix(file.path); });
+  MR_RETURN_IF_ERROR(CheckHasParquet(table.config));
+  MR_ASSIGN_OR_RETURN(TableCheck check, CheckTables(table, columns));
+  config.needs_parquet |= table.config.needs_parquet || check.has_parquet;
+  return std::move(check.warnings);
+}
+
+Error SideTableRefusal(const std::string& name, const Error& error) {
+  std::string text = StrCat("side table ", name, ": ", error.text);
+  // That option describes only the inputs.
+  constexpr std::string_view kOption = "add --input-format csv";
+  if (const size_t at = text.find(kOption); at != std::string::npos)
+    text.replace(at, kOption.size(), "give it a name that ends with .csv or .tsv");
+  if (!CodeIn(text).empty()) return {error.code, std::move(text)};
+  return Refuse(IsAboutTable(error) ? kCodeTable : kCodeSideFile, error.code, std::move(text))
+      .value();
 }
 
 }  // namespace
@@ -163,6 +216,54 @@ Status CheckHasParquet(const wire::JobConfig& config) {
                        writes_parquet ? ". --output-format jsonl writes rows without it" : ""));
 }
 
+Result<TableCheck> CheckInputColumns(const PluginJob& job, const wire::JobSpec& spec) {
+  if (job.input_tags.empty()) return CheckTables(spec, job.input_columns);
+  std::set<std::string> tags;
+  std::map<std::string, std::vector<wire::InputFile>> by_tag;  // "": tags without own columns
+  for (const wire::InputFile& file : spec.inputs) {
+    tags.insert(file.tag);
+    const bool is_declared = std::ranges::count(job.input_tags, file.tag, &InputTagInfo::name) > 0;
+    by_tag[is_declared ? file.tag : ""].push_back(file);
+  }
+  MR_RETURN_IF_ERROR(CheckInputTags(job, tags));
+  TableCheck all;
+  for (auto& [tag, files] : by_tag) {
+    const std::string which = tag.empty() ? "" : StrCat("input ", tag, ": ");
+    const Result<TableCheck> check =
+        CheckTables({spec.config, std::move(files)}, InputColumnsOf(job, tag));
+    if (!check) return Fail(check.error().code, which + check.error().text);
+    for (const std::string& warning : check->warnings) all.warnings.push_back(which + warning);
+    all.has_parquet |= check->has_parquet;
+    all.parquet_bytes += check->parquet_bytes;
+  }
+  return all;
+}
+
+Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
+                                                 wire::JobSpec& spec) {
+  wire::JobConfig& config = spec.config;
+  std::vector<std::string> warnings;
+  for (const auto& [name, path] : config.side_files) {
+    if (const std::string columns = SideColumnsOf(job, name); !columns.empty()) {
+      const auto checked = CheckSideTable(env, path, columns, config);
+      if (!checked) return Fail(SideTableRefusal(name, checked.error()));
+      for (const std::string& warning : *checked)
+        warnings.push_back(StrCat("side table ", name, ": ", warning));
+      continue;
+    }
+    // In a chain, it may be a table of another stage.
+    if (config.stages > 0 && std::ranges::count(job.side_files, name, &SideFileInfo::name) == 0)
+      continue;
+    if (const Result<FileStat> stat = env.Stat(path); !stat || !stat->is_regular) {
+      return Refuse(kCodeSideFile, ErrorCode::kNotFound,
+                    StrCat("side file ", path, " (-f ", name,
+                           "=…) does not exist or is not a file. Only a side table, such as an "
+                           "mr::Lookup, may be a directory or a pattern."));
+    }
+  }
+  return warnings;
+}
+
 Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job,
                                  const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
@@ -174,13 +275,10 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
                          " keeps rows of Parquet files as Parquet, but a later stage reads text. "
                          "Run that stage as a job of its own, with --columns NAME"));
   }
-  Result<TableCheck> check = CheckTables(spec, job.input_columns);
+  Result<TableCheck> check = CheckInputColumns(job, spec);
   if (check) return check;
   const Error& error = check.error();
-  const bool is_about_table = error.code == ErrorCode::kInvalidArgument ||
-                              error.code == ErrorCode::kDataLoss ||
-                              error.code == ErrorCode::kUnsupported;
-  if (!is_about_table) return check;
+  if (!IsAboutTable(error)) return check;
   std::string text = error.text;
   if (config.column.find(',') != std::string::npos)
     text += ". --columns takes one name; to read several columns, declare them with mr::Rows";

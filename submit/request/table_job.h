@@ -2,8 +2,10 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "common/base/result.h"
+#include "common/io/env.h"
 #include "common/wire/job.h"
 #include "submit/request/job_request.h"
 #include "submit/request/plugin/plugin_info.h"
@@ -31,8 +33,19 @@ Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec);
 // Errors: kUnsupported with the remedy, if the job needs the Parquet module and it is missing here.
 Status CheckHasParquet(const wire::JobConfig& config);
 
+// Checks the tags of the inputs, and compares the inputs of each tag with its columns. Errors: those
+// of CheckInputTags() and CheckTables().
+Result<TableCheck> CheckInputColumns(const PluginJob& job, const wire::JobSpec& spec);
+
+// Compares the job's side tables with their columns, and sets needs_parquet if one has Parquet files.
+// Each other side file must be one file. Call it after CheckTableJob(), for which needs_parquet
+// describes the inputs. Returns warnings. Errors: those of ListSideTable(), CheckHasParquet() and
+// CheckTables().
+Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
+                                                 wire::JobSpec& spec);
+
 // Compares the job's columns with its inputs. Starts no process unless the job reads tables. Call
-// it after JudgeInputs(). Errors: those of CheckHasParquet() and CheckTables().
+// it after JudgeInputs(). Errors: those of CheckHasParquet() and CheckInputColumns().
 Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job,
                                  const wire::JobSpec& spec);
 
