@@ -16,10 +16,13 @@ std::optional<std::string> ScalarText(const toml::node& value) {
   if (const auto* number = value.as_integer()) return StrCat(number->get());
   if (const auto* flag = value.as_boolean()) return std::string(flag->get() ? "true" : "false");
   if (const auto* real = value.as_floating_point()) {
-    std::ostringstream out;
-    out.precision(15);
-    out << real->get();
-    return out.str();
+    // The fewest digits that read back as the same number; 17 are always enough.
+    for (int digits = 15;; ++digits) {
+      std::ostringstream out;
+      out.precision(digits);
+      out << real->get();
+      if (digits == 17 || ParseAs<double>(out.str()) == real->get()) return out.str();
+    }
   }
   return std::nullopt;
 }

@@ -227,6 +227,11 @@ Result<std::vector<ConfigLayer>> ReadConfigFiles(Env& env, const ConfigPlaces& p
 Result<std::map<std::string, Setting>> ParseJobFile(std::string_view text,
                                                     const std::string& path) {
   MR_ASSIGN_OR_RETURN(TomlTable document, ParseToml(text, path));
+  return ReadJobTable(std::move(document), "", {});
+}
+
+Result<Layer> ReadJobTable(TomlTable document, std::string_view name,
+                           const std::vector<std::string>& other_keys) {
   Setting params;
   const auto table = document.find("params");
   if (table != document.end() && table->second.kind == TomlNode::Kind::kTable) {
@@ -240,8 +245,12 @@ Result<std::map<std::string, Setting>> ParseJobFile(std::string_view text,
   std::vector<std::string> known = JobNames();
   known.push_back("plugin");
   known.push_back("inputs");
-  MR_ASSIGN_OR_RETURN(auto settings, ReadLayer(document, "", known));
-  if (!params.values.empty()) settings.emplace("param", std::move(params));
+  known.insert(known.end(), other_keys.begin(), other_keys.end());
+  MR_ASSIGN_OR_RETURN(auto settings, ReadLayer(document, name, known));
+  if (params.values.empty()) return settings;
+  // The key `param` is stronger than the table, because the last value of a name counts.
+  Setting& all = settings.try_emplace("param", Setting{{}, params.origin}).first->second;
+  all.values.insert(all.values.begin(), params.values.begin(), params.values.end());
   return settings;
 }
 

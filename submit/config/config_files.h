@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "common/io/env.h"
+#include "common/options/toml_reader.h"
 #include "submit/config/command_line.h"
 #include "submit/config/settings.h"
 
@@ -73,6 +74,9 @@ Result<std::vector<ConfigLayer>> ReadConfigFiles(Env& env, const ConfigPlaces& p
 
 // Parses a job file: long options of run, plugin, inputs, and a table [params].
 Result<std::map<std::string, Setting>> ParseJobFile(std::string_view text, const std::string& path);
+// The same for the table called `name` of a larger file, which may also have `other_keys`.
+Result<Layer> ReadJobTable(TomlTable document, std::string_view name,
+                           const std::vector<std::string>& other_keys);
 // Parses a --param-file, which holds only lines `name = value`. Returns them as "name=value".
 Result<std::vector<std::string>> ParseParamFile(std::string_view text, const std::string& path);
 

@@ -23,6 +23,7 @@ inline constexpr std::string_view kCodeSideFile = ExplainedCode("MR0312");
 inline constexpr std::string_view kCodeInputContent = ExplainedCode("MR0313");
 inline constexpr std::string_view kCodeTable = ExplainedCode("MR0314");
 inline constexpr std::string_view kCodeNoParquet = ExplainedCode("MR0315");
+inline constexpr std::string_view kCodePipeline = ExplainedCode("MR0316");
 inline constexpr std::string_view kCodeUnreachable = ExplainedCode("MR0401");
 
 using wire::CodeOf;  // of a FailureCause

@@ -121,6 +121,16 @@ those that the previous stage writes. Tasks check the other files.
   scripts/setup and build again. mrsubmit doctor says whether the module is there.
 - Rows in JSON lines and CSV need no module: --output-format jsonl
 )"},
+    {"MR0316", "The pipeline file is missing or has a mistake.",
+     R"(mrsubmit make checks all stages before it starts any. The message begins with the file and line.
+
+  ranks.toml:9: stage ranks: there is no stage 'strat' (@strat). Did you mean start?
+
+- A stage has the keys of a file for --spec, and also repeat, incremental and batch-size.
+- A value that begins with @ is a reference: @input, @input/TAG, @params.NAME, @STAGE,
+  @STAGE/OUTPUT or @STAGE#COUNTER. Write @@ for a plain @.
+- Paths are relative to the file. The last stage of the file writes the output.
+)"},
 
     // ---- MR04xx: the cluster
     {"MR0401", "The coordinator does not answer.",

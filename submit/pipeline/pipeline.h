@@ -31,6 +31,7 @@ struct StageSideFile {
   std::string name = {};
   OutputReference output = {};
   bool is_table = false;  // the job reads it as rows, so it may have several parts
+  bool required = true;
   std::string origin = {};
 };
 
@@ -66,7 +67,8 @@ struct Stage {
   std::optional<StageRepeat> repeat = {};
   bool incremental = false;
   std::optional<uint64_t> batch_bytes = {};  // none: the default
-  // For messages: where each key is, also as "params.NAME" and "file.NAME".
+  // For messages: where each key is, also as "params.NAME" and "file.NAME". For a parameter whose
+  // value is from [params], "value.NAME" is that line, or "-P OTHER_NAME".
   std::map<std::string, std::string> origins = {};
 };
 

@@ -1,4 +1,4 @@
-// Compares the stages of a pipeline file with their jobs and with each other. Pure.
+// Compares the stages of a pipeline file with their jobs and with each other.
 #pragma once
 
 #include <span>

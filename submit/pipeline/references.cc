@@ -1,0 +1,128 @@
+#include "submit/pipeline/references.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstddef>
+
+#include "common/base/strings.h"
+#include "submit/errors/error_codes.h"
+
+namespace mr::submit {
+namespace {
+
+constexpr size_t kStageNameBytesMax = 64;
+
+std::string WithSingleAtSigns(std::string_view text) {
+  std::string plain;
+  for (size_t i = 0; i < text.size(); ++i) {
+    plain.push_back(text[i]);
+    if (text.substr(i, 2) == "@@") ++i;
+  }
+  return plain;
+}
+
+std::string WithDoubleAtSigns(std::string_view text) {
+  std::string escaped;
+  for (const char c : text) escaped.append(c == '@' ? 2 : 1, c);
+  return escaped;
+}
+
+// Where `text` has `option` as a whole word.
+size_t FindOptionWord(std::string_view text, std::string_view option) {
+  for (size_t at = text.find(option); at != text.npos; at = text.find(option, at + 1)) {
+    const std::string_view next = text.substr(at + option.size(), 1);
+    if ((at == 0 || !IsPlainWord(text.substr(at - 1, 1))) && !IsPlainWord(next)) return at;
+  }
+  return text.npos;
+}
+
+}  // namespace
+
+bool IsPlainWord(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
+  });
+}
+
+std::string WhyNoStageName(std::string_view name) {
+  if (name == "input" || name == "params") return StrCat("@", name, " has another meaning");
+  if (!IsPlainWord(name) || name.find('.') != name.npos || name.front() == '_' ||
+      name.front() == '-' || name.size() > kStageNameBytesMax) {
+    return StrCat("a name has at most ", kStageNameBytesMax,
+                  " ASCII letters, digits, _ and -, and begins with a letter or a digit");
+  }
+  return "";
+}
+
+Result<Reference> ParseReference(std::string_view text) {
+  using enum Reference::Kind;
+  if (!text.starts_with('@') || text.starts_with("@@"))
+    return Reference{kText, WithSingleAtSigns(text)};
+  const size_t end = std::min(text.find_first_of("/#."), text.size());
+  const std::string name(text.substr(1, end - 1));
+  const std::string_view mark = text.substr(end, 1);
+  std::string detail(text.substr(end + mark.size()));
+  // A counter that does not exist is 0, so a stray space would go unnoticed.
+  const bool is_name = !detail.empty() && Trim(detail).size() == detail.size();
+  if (name == "input") {
+    const bool is_optional = detail.ends_with('?');
+    if (is_optional) detail.pop_back();
+    if (mark.empty() || (mark == "/" && IsPlainWord(detail)))
+      return Reference{kInput, "", detail, is_optional};
+  } else if (name == "params") {
+    if (mark == "." && is_name) return Reference{kParam, detail};
+  } else if (WhyNoStageName(name).empty()) {
+    if (mark.empty() || (mark == "/" && IsPlainWord(detail)))
+      return Reference{kOutput, name, detail};
+    if (mark == "#" && is_name) return Reference{kCounter, name, detail};
+  }
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("'", Printable(text),
+                     "' is not a reference. Write @input, @input/TAG, @params.NAME, @STAGE, "
+                     "@STAGE/OUTPUT or @STAGE#COUNTER as the whole value, or @@ for a plain @"));
+}
+
+std::string ReferenceText(const Reference& reference) {
+  using enum Reference::Kind;
+  if (reference.kind == kText) return WithDoubleAtSigns(reference.name);
+  if (reference.kind == kParam) return StrCat("@params.", reference.name);
+  const std::string_view mark = reference.kind == kCounter ? "#" : "/";
+  return StrCat("@", reference.kind == kInput ? "input" : reference.name,
+                reference.detail.empty() ? "" : mark, reference.detail,
+                reference.is_optional ? "?" : "");
+}
+
+tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,
+                               std::string_view text) {
+  const std::string whole = StrCat(origin, origin.empty() ? "" : ": ",
+                                   stage.empty() ? "" : StrCat("stage ", stage, ": "), text);
+  const bool has_code = !CodeIn(text).empty() && text.ends_with(']');
+  return Fail(ErrorCode::kInvalidArgument, has_code ? whole : WithCode(whole, kCodePipeline));
+}
+
+tl::unexpected<Error> RefuseOption(const Stage& stage, const Error& error) {
+  const std::string* origin = &stage.origin;
+  size_t first = std::string::npos;
+  for (const auto& [key, place] : stage.origins) {
+    size_t at = FindOptionWord(error.text, StrCat("--", key));
+    if (key == "reducers") at = std::min(at, FindOptionWord(error.text, "-r"));
+    if (key == "file") at = std::min(at, FindOptionWord(error.text, "-f"));
+    if (at >= first) continue;
+    first = at;
+    origin = &place;
+  }
+  // In the file, an option has no dashes.
+  return RefuseAt(*origin, stage.name,
+                  std::string_view(error.text).substr(first == 0 && error.text[1] == '-' ? 2 : 0));
+}
+
+const std::string& OriginOfKey(const Stage& stage, const std::string& key) {
+  const auto found = stage.origins.find(key);
+  return found == stage.origins.end() ? stage.origin : found->second;
+}
+
+std::string SuggestName(std::string_view nearest) {
+  return nearest.empty() ? "" : StrCat(" Did you mean ", Printable(nearest), "?");
+}
+
+}  // namespace mr::submit

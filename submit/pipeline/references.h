@@ -1,0 +1,53 @@
+// The values of a pipeline file that stand for something else, and errors that name their line.
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "common/base/result.h"
+#include "submit/pipeline/pipeline.h"
+
+namespace mr::submit {
+
+struct Reference {
+  enum class Kind : uint8_t {
+    kText,     // no reference: `name` is the text, with @ for each @@
+    kInput,    // @input or @input/DETAIL
+    kParam,    // @params.NAME
+    kOutput,   // @NAME or @NAME/DETAIL
+    kCounter,  // @NAME#DETAIL
+  };
+  Kind kind = Kind::kText;
+  std::string name = {};
+  std::string detail = {};
+  bool is_optional = false;  // @input/DETAIL?
+  friend bool operator==(const Reference&, const Reference&) = default;
+
+  bool names_stage() const { return kind == Kind::kOutput || kind == Kind::kCounter; }
+};
+
+// A reference is a whole value that begins with a single @. Errors: kInvalidArgument with the
+// forms that exist.
+Result<Reference> ParseReference(std::string_view text);
+// The text that ParseReference() reads as `reference`.
+std::string ReferenceText(const Reference& reference);
+
+// Why `name` cannot be the name of a stage; empty if it can.
+std::string WhyNoStageName(std::string_view name);
+// Whether `text` can be the tag of an input or the name of a named output.
+bool IsPlainWord(std::string_view text);
+
+// "ORIGIN: stage NAME: TEXT", with the code MR0316 unless the text has one. `stage` may be empty.
+tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,
+                               std::string_view text);
+// The same for an error about the stage's options, at the first of its keys that the text names as
+// an option, or else at its header.
+tl::unexpected<Error> RefuseOption(const Stage& stage, const Error& error);
+// Where the stage has this entry of Stage::origins, or else its header.
+const std::string& OriginOfKey(const Stage& stage, const std::string& key);
+// " Did you mean NEAREST?", or nothing if `nearest` is empty.
+std::string SuggestName(std::string_view nearest);
+
+}  // namespace mr::submit
