@@ -5,6 +5,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/net/old_peer.h"
+#include "common/net/poller.h"
 #include "common/net/zmq_socket.h"
 #include "common/socket/endpoint.h"
 #include "common/wire/codec.h"
@@ -15,8 +16,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr int kChannelKey = 0;
-constexpr int kInterruptKey = 1;
+constexpr int kInterruptKey = -1;  // the key of a channel is the index of its client
 // If there is no answer for this long, the request is sent again: it, or its answer, may be lost.
 constexpr Duration kFirstTry = milliseconds(1000);
 constexpr Duration kLongestTry = milliseconds(5000);
@@ -69,13 +69,21 @@ Result<std::unique_ptr<Client>> Client::Connect(NetContext& context, const std::
   return client;
 }
 
+Result<std::unique_ptr<Client>> Client::Duplicate() const {
+  auto other = std::make_unique<Client>(context_, coordinator_, contact_, cluster_);
+  other->finder_ = finder_;
+  other->client_ = client_;
+  other->last_request_id_ = last_request_id_;
+  other->epoch_ = epoch_;
+  MR_RETURN_IF_ERROR(other->Follow());
+  return other;
+}
+
 // Connects to the member that the finder has chosen.
 Status Client::Follow() {
-  if (channel_) poller_.Remove(kChannelKey);
   connected_to_ = finder_.current();
   const KeyPair* keys = contact_.keys ? &*contact_.keys : nullptr;
   MR_ASSIGN_OR_RETURN(channel_, RequestChannel::Connect(context_, connected_to_, keys));
-  poller_.Add(*channel_, kChannelKey);
   return {};
 }
 
@@ -148,73 +156,98 @@ std::optional<Result<wire::ResponseBody>> Client::TakeAnswer(uint64_t request_id
   return std::nullopt;
 }
 
-Result<wire::ResponseBody> Client::Call(wire::RequestBody body, Duration timeout,
-                                        int interrupt_fd) {
-  const Time started = SteadyNow();
-  const Time deadline = started + timeout;
+Status Client::Start(wire::RequestBody body, Duration timeout) {
+  const Time now = SteadyNow();
   const Duration held = HeldFor(body);
-  const uint64_t request_id = next_request_id_++;
-  wire::Request request{.cluster = cluster_,
-                        .client = client_,
-                        .request_id = request_id,
-                        .epoch = epoch_,
-                        .body = std::move(body)};
-  const std::string bytes = wire::Encode(request);
-  MR_RETURN_IF_ERROR(CheckLength(request.body, bytes.size()));
-  if (interrupt_fd >= 0) poller_.AddFd(interrupt_fd, kInterruptKey);
-  struct Remover {
-    Poller& poller;
-    ~Remover() { poller.Remove(kInterruptKey); }
-  } remover{poller_};
+  const wire::Request request{.cluster = cluster_,
+                              .client = client_,
+                              .request_id = ++*last_request_id_,
+                              .epoch = epoch_,
+                              .body = std::move(body)};
+  pending_ = {.bytes = wire::Encode(request),
+              .request_id = request.request_id,
+              .timeout = timeout,
+              .held = held,
+              .patience = kFirstTry,
+              .deadline = now + timeout};
+  MR_RETURN_IF_ERROR(CheckLength(request.body, pending_.bytes.size()));
+  return Send(now);
+}
 
-  bool ever_sent = false;
-  bool connecting = false;
-  Duration patience = kFirstTry;
-  Time next_send = started;
-  for (Time now = started; now < deadline; now = SteadyNow()) {
-    if (now >= next_send) {
-      // no answer in time, or no connection: if there are several members, ask the next one
-      if (next_send != started) {
-        LookAgain();
-        if (connected_to_ == finder_.current()) finder_.OnSilence();
-      }
-      if (connected_to_ != finder_.current()) MR_RETURN_IF_ERROR(Follow());
-      const Status sent = channel_->Send(bytes);
-      if (!sent && sent.error().code != ErrorCode::kUnavailable) return Fail(sent.error());
-      next_send = now + (sent ? held + patience : kConnectPause);
-      connecting = !sent;
-      if (sent) patience = std::min(patience * 3 / 2, kLongestTry);
-      ever_sent = ever_sent || sent.has_value();
+Status Client::Send(Time now) {
+  if (connected_to_ != finder_.current()) MR_RETURN_IF_ERROR(Follow());
+  const Status sent = channel_->Send(pending_.bytes);
+  if (!sent && sent.error().code != ErrorCode::kUnavailable) return sent;
+  pending_.next_send = now + (sent ? pending_.held + pending_.patience : kConnectPause);
+  pending_.connecting = !sent;
+  if (sent) pending_.patience = std::min(pending_.patience * 3 / 2, kLongestTry);
+  pending_.ever_sent = pending_.ever_sent || sent.has_value();
+  return {};
+}
+
+Client::Outcome Client::OnTime(Time now) {
+  if (now >= pending_.deadline) return Fail(NoAnswer(pending_.timeout, pending_.ever_sent));
+  if (now < pending_.next_send) return std::nullopt;
+  // no answer in time, or no connection: if there are several members, ask the next one
+  LookAgain();
+  if (connected_to_ == finder_.current()) finder_.OnSilence();
+  if (const Status sent = Send(now); !sent) return Fail(sent.error());
+  return std::nullopt;
+}
+
+Client::Outcome Client::OnReady(Time waited_since) {
+  if (Outcome answer = TakeAnswer(pending_.request_id)) return answer;
+  if (channel_->TakeRefused()) {
+    if (const Status patient = OnRefused(); !patient) return Fail(patient.error());
+    pending_.next_send = SteadyNow() + kRefusedPause;
+    return std::nullopt;
+  }
+  const bool lost = channel_->TakeLost();
+  const bool same_member = connected_to_ == finder_.current();
+  if (lost && same_member && !pending_.connecting) {
+    pending_.next_send = SteadyNow();               // the member that had the request is gone
+  } else if (pending_.connecting && same_member) {  // woken because the connection is up
+    if (!channel_->Send(pending_.bytes)) return std::nullopt;
+    pending_.connecting = false;
+    pending_.ever_sent = true;
+    pending_.next_send = SteadyNow() + pending_.held + pending_.patience;
+  } else if (!same_member || finder_.ask_at() > waited_since) {
+    pending_.next_send = finder_.ask_at();  // this member does not lead
+    pending_.patience = kFirstTry;
+  }
+  return std::nullopt;
+}
+
+Result<Client::Answer> Client::WaitForAny(std::span<Client* const> clients, int interrupt_fd) {
+  for (;;) {
+    Poller poller;  // a new one, because a client may have replaced its channel
+    if (interrupt_fd >= 0) poller.AddFd(interrupt_fd, kInterruptKey);
+    Time until = Time::max();
+    for (size_t i = 0; i < clients.size(); ++i) {
+      poller.Add(*clients[i]->channel_, static_cast<int>(i));
+      until = std::min({until, clients[i]->pending_.next_send, clients[i]->pending_.deadline});
     }
-    MR_ASSIGN_OR_RETURN(const std::vector<int> ready,
-                        poller_.Wait(std::min(next_send, deadline) - now));
-    if (std::find(ready.begin(), ready.end(), kInterruptKey) != ready.end()) {
+    const Time before = SteadyNow();
+    MR_ASSIGN_OR_RETURN(const std::vector<int> ready, poller.Wait(until - before));
+    if (std::ranges::count(ready, kInterruptKey) > 0)
       return Fail(ErrorCode::kCancelled, "interrupted");
+    // Answers come before timeouts: they may have arrived while the caller was busy.
+    for (const int key : ready) {
+      const auto index = static_cast<size_t>(key);
+      if (Outcome end = clients[index]->OnReady(before)) return Answer{index, std::move(*end)};
     }
-    if (std::find(ready.begin(), ready.end(), kChannelKey) == ready.end()) continue;
-    if (auto answer = TakeAnswer(request_id)) return std::move(*answer);
-    if (channel_->TakeRefused()) {
-      MR_RETURN_IF_ERROR(OnRefused());
-      next_send = SteadyNow() + kRefusedPause;
-      continue;
-    }
-    const bool lost = channel_->TakeLost();
-    if (lost && connected_to_ == finder_.current() && !connecting) {
-      next_send = SteadyNow();  // the member that had the request is gone
-      continue;
-    }
-    if (connecting && connected_to_ == finder_.current()) {  // woken because the connection is up
-      const Status sent = channel_->Send(bytes);
-      if (!sent) continue;
-      connecting = false;
-      ever_sent = true;
-      next_send = SteadyNow() + held + patience;
-    } else if (connected_to_ != finder_.current() || finder_.ask_at() > now) {
-      next_send = finder_.ask_at();  // this member does not lead
-      patience = kFirstTry;
+    for (size_t i = 0; i < clients.size(); ++i) {
+      if (Outcome end = clients[i]->OnTime(SteadyNow())) return Answer{i, std::move(*end)};
     }
   }
-  return Fail(NoAnswer(timeout, ever_sent));
+}
+
+Result<wire::ResponseBody> Client::Call(wire::RequestBody body, Duration timeout,
+                                        int interrupt_fd) {
+  MR_RETURN_IF_ERROR(Start(std::move(body), timeout));
+  Client* const self = this;
+  MR_ASSIGN_OR_RETURN(Answer answer, WaitForAny({&self, 1}, interrupt_fd));
+  return std::move(answer.response);
 }
 
 Error Client::NoAnswer(Duration timeout, bool ever_sent) const {

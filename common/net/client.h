@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -11,7 +12,6 @@
 #include "common/net/contact.h"
 #include "common/net/context.h"
 #include "common/net/leader_finder.h"
-#include "common/net/poller.h"
 #include "common/net/request_channel.h"
 #include "common/wire/control.h"
 
@@ -46,6 +46,21 @@ class Client {
                 "the coordinator answered with an unexpected kind of message");
   }
 
+  // A connection carries one request at a time. To wait for several answers, Start a request on
+  // each of several connections, and then WaitForAny.
+
+  // Another connection, which the coordinator takes for the same client.
+  Result<std::unique_ptr<Client>> Duplicate() const;
+  // The first half of Call. Abandons the previous request, if that has not ended.
+  Status Start(wire::RequestBody body, Duration timeout);
+  struct Answer {
+    size_t index = 0;                     // in `clients`
+    Result<wire::ResponseBody> response;  // as from Call
+  };
+  // Waits until the request of one of `clients` ends; each must have one. The other requests stay
+  // in flight, and after kCancelled all do.
+  static Result<Answer> WaitForAny(std::span<Client* const> clients, int interrupt_fd);
+
   uint64_t epoch() const { return epoch_; }
   // the coordinator that is asked at the moment
   const std::string& endpoint() const { return channel_->endpoint(); }
@@ -58,6 +73,23 @@ class Client {
   Client(NetContext& context, std::string coordinator, Contact contact, std::string cluster);
 
  private:
+  // The request in flight.
+  struct Pending {
+    std::string bytes;
+    uint64_t request_id = 0;
+    Duration timeout{};
+    Duration held{};  // how long the coordinator may hold it on purpose
+    Duration patience{};
+    Time deadline{};
+    Time next_send{};
+    bool ever_sent = false;
+    bool connecting = false;
+  };
+  using Outcome = std::optional<Result<wire::ResponseBody>>;  // none: the request goes on
+
+  Status Send(Time now);
+  Outcome OnReady(Time waited_since);
+  Outcome OnTime(Time now);
   Status Follow();
   void LookAgain();
   Status OnRefused();
@@ -74,10 +106,10 @@ class Client {
   // The coordinator has refused all connections since then, and its files have not changed.
   std::optional<Time> refused_since_;
   std::unique_ptr<RequestChannel> channel_;
-  Poller poller_;
+  Pending pending_;
   std::string cluster_;
   uint64_t client_ = 0;
-  uint64_t next_request_id_ = 1;
+  std::shared_ptr<uint64_t> last_request_id_ = std::make_shared<uint64_t>(0);  // of duplicates too
   uint64_t epoch_ = 0;
 };
 

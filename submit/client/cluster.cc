@@ -43,6 +43,7 @@ std::string_view PartOfProtocol1(const wire::JobSpec& spec) {
   if (config.output_format == wire::OutputFormat::kParquet) return "output in Parquet";
   if (config.per_file) return "--per-file";
   if (!config.csv_separator.empty()) return "--csv-separator";
+  if (config.needs_minor > 0) return "an output directory with _work";
   for (const wire::S3Settings& s3 : config.stores.s3) {
     if (s3.anonymous || s3.requester_pays || !s3.encryption.empty() || !s3.kms_key.empty())
       return "anonymous access, encryption or requester-pays in S3";
@@ -69,6 +70,16 @@ Status CheckSize(const wire::SubmitJobRequest& request, size_t inputs) {
       ErrorCode::kInvalidArgument,
       StrCat("the job's parameters and environment take ", FormatSize(bytes), "; the limit is ",
              FormatSize(wire::kMaxRequestBytes), ". Put long values into a side file (--file)"));
+}
+
+wire::WatchJobRequest WatchRequestFor(const Cluster::Watched& watched) {
+  wire::WatchJobRequest request;
+  request.job = watched.job;
+  request.user = UserName();
+  request.mine = true;
+  request.since_version = watched.since;
+  request.wait_ms = watched.wait_ms;
+  return request;
 }
 
 }  // namespace
@@ -152,15 +163,48 @@ void Cluster::TellSilence() const {
 
 Result<wire::JobView> Cluster::Watch(JobId job, uint64_t since, uint32_t wait_ms,
                                      int interrupt_fd) {
-  wire::WatchJobRequest request;
-  request.job = job;
-  request.user = UserName();
-  request.mine = true;
-  request.since_version = since;
-  request.wait_ms = wait_ms;
   MR_ASSIGN_OR_RETURN(wire::JobResponse response,
-                      Ask<wire::JobResponse>(std::move(request), interrupt_fd));
+                      Ask<wire::JobResponse>(WatchRequestFor({job, since, wait_ms}), interrupt_fd));
   return std::move(response.job);
+}
+
+// Returns the connection that has a request for the job in flight.
+Result<size_t> Cluster::StartWatch(const Watched& watched) {
+  auto& all = watch_connections_;
+  auto found = std::ranges::find(all, watched.job, &WatchConnection::job);
+  if (found != all.end()) return static_cast<size_t>(found - all.begin());
+  found = std::ranges::find(all, JobId{}, &WatchConnection::job);
+  if (found == all.end()) {
+    MR_ASSIGN_OR_RETURN(std::unique_ptr<net::Client> client, client_->Duplicate());
+    found = all.insert(all.end(), {std::move(client), {}});
+  }
+  MR_RETURN_IF_ERROR(found->client->Start(WatchRequestFor(watched), timeout_));
+  found->job = watched.job;
+  return static_cast<size_t>(found - all.begin());
+}
+
+Result<wire::JobView> Cluster::WatchAny(std::span<const Watched> jobs, int interrupt_fd) {
+  // A single job needs no second connection.
+  const Watched& first = jobs.front();
+  if (jobs.size() == 1 &&
+      std::ranges::count(watch_connections_, first.job, &WatchConnection::job) == 0)
+    return Watch(first.job, first.since, first.wait_ms, interrupt_fd);
+  std::vector<size_t> used;
+  std::vector<net::Client*> clients;
+  for (const Watched& watched : jobs) {
+    MR_ASSIGN_OR_RETURN(const size_t index, StartWatch(watched));
+    used.push_back(index);
+    clients.push_back(watch_connections_[index].client.get());
+  }
+  MR_ASSIGN_OR_RETURN(net::Client::Answer answer, net::Client::WaitForAny(clients, interrupt_fd));
+  watch_connections_[used[answer.index]].job = {};
+  if (!answer.response) {
+    const Error& error = answer.response.error();
+    return Fail(error.code == ErrorCode::kTimeout ? Unreachable() : error);
+  }
+  if (auto* response = std::get_if<wire::JobResponse>(&*answer.response))
+    return std::move(response->job);
+  return Fail(ErrorCode::kInternal, "the coordinator answered with an unexpected kind of message");
 }
 
 Result<JobId> Cluster::FindJob(const std::string& text) {

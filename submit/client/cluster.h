@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,14 @@ class Cluster {
   // The newest state of `job` (0: this user's newest job). Waits up to `wait_ms` for a version
   // newer than `since`.
   Result<wire::JobView> Watch(JobId job, uint64_t since, uint32_t wait_ms, int interrupt_fd = -1);
+  struct Watched {
+    JobId job;
+    uint64_t since = 0;
+    uint32_t wait_ms = 0;
+  };
+  // Watch for several jobs at once: returns the first answer. The other requests stay in flight, on
+  // connections of their own, and a later call with their jobs waits for them.
+  Result<wire::JobView> WatchAny(std::span<const Watched> jobs, int interrupt_fd);
   // Finds the job that "j42" or "last" currently refers to. The result contains the nonce, so that
   // later requests cannot reach another job that gets the same number after a restart of the
   // coordinator.
@@ -69,7 +78,13 @@ class Cluster {
   void set_timeout(Duration timeout) { timeout_ = timeout; }  // of each request from now on
 
  private:
+  struct WatchConnection {
+    std::unique_ptr<net::Client> client;
+    JobId job;  // of the request in flight; none: the connection is free
+  };
+
   Status AwaitProtocol1(std::string_view needed_for);
+  Result<size_t> StartWatch(const Watched& watched);
 
   static constexpr Duration kQuietTime = std::chrono::seconds(3);
 
@@ -80,6 +95,7 @@ class Cluster {
   std::optional<Console> console_;       // none: waits silently
   std::unique_ptr<net::NetContext> context_;
   std::unique_ptr<net::Client> client_;
+  std::vector<WatchConnection> watch_connections_;
   Duration timeout_{};
   bool has_key_file_ = false;
   bool heard_ = false;  // the coordinator has answered
