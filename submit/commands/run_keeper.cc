@@ -9,6 +9,7 @@
 
 #include "common/base/strings.h"
 #include "common/io/env.h"
+#include "common/output/labels.h"
 #include "submit/views/log_filter.h"
 #include "submit/watch/attempt_log.h"
 
@@ -17,6 +18,10 @@ namespace {
 
 constexpr uint32_t kTasksPerPage = 10'000;
 constexpr uint64_t kLogBytesMax = 64u << 20;  // of all attempts together
+// The private coordinator numbers its jobs consecutively, so a pipeline takes ids in blocks, and
+// returns the rest of the last one. It gets another block unless another run has taken that.
+constexpr uint32_t kIdsPerBlock = 1000;
+constexpr size_t kJobsKeptPerStage = 2;
 
 // Returns the SHA-256 of the job's plugin; empty if the job had no tasks.
 Result<std::string> KeepReplays(Cluster& cluster, const KeptRun& run, JobId job) {
@@ -146,6 +151,20 @@ RunKeeper::RunKeeper(const Invocation& invocation, uint32_t jobs) : console_(inv
     first_job_ = *first;
   else
     GiveUp(first.error());
+  next_job_ = first_job_;
+  end_of_ids_ = {first_job_.value + jobs, 0};
+}
+
+RunKeeper::RunKeeper(const Invocation& invocation, ForPipeline)
+    : RunKeeper(invocation, kIdsPerBlock) {
+  is_pipeline_ = true;
+}
+
+// If anything fails here, ids stay unused, and a later run removes the excess.
+RunKeeper::~RunKeeper() {
+  if (!is_pipeline_ || !history_) return;
+  [[maybe_unused]] const Status returned = history_->MoveEndOfIds(end_of_ids_, next_job_);
+  [[maybe_unused]] const auto removed = history_->Remove(LocalHistory::Clean::kExcess);
 }
 
 void RunKeeper::GiveUp(const Error& error) {
@@ -159,10 +178,17 @@ void RunKeeper::GiveUp(const Error& error) {
 void RunKeeper::Begin(Cluster& cluster, JobId job, const wire::JobSpec& spec,
                       std::string_view plugin) {
   if (!history_) return;
+  next_job_ = {std::max(next_job_.value, job.value + 1), 0};
+  if (next_job_.value > end_of_ids_.value) {
+    const JobId new_end{next_job_.value + kIdsPerBlock, 0};
+    if (const Status taken = history_->MoveEndOfIds(end_of_ids_, new_end); !taken)
+      return GiveUp(taken.error());
+    end_of_ids_ = new_end;
+  }
   const auto begin = [&]() -> Status {
     if (keeps()) {
       MR_ASSIGN_OR_RETURN(const wire::JobView view, cluster.Watch(job, 0, 0));
-      MR_RETURN_IF_ERROR(history_->Begin(view, spec, plugin));
+      MR_RETURN_IF_ERROR(history_->Begin(view, spec, plugin, is_pipeline_ ? first_job_ : JobId{}));
     }
     return history_->SetLast(job);
   };
@@ -172,14 +198,30 @@ void RunKeeper::Begin(Cluster& cluster, JobId job, const wire::JobSpec& spec,
   }
 }
 
+void RunKeeper::ForgetEarlierJobsOfStage(const LocalHistory& history, const wire::JobView& job) {
+  std::deque<JobId>& kept = succeeded_[LabelOf(job.labels, kStageLabel)];
+  kept.push_back(job.id);
+  if (kept.size() <= kJobsKeptPerStage) return;
+  // A replay may be using it.
+  if (const auto unused = history.Run(kept.front()).Hold()) history.Forget(kept.front());
+  kept.pop_front();
+}
+
 std::string RunKeeper::End(Cluster& cluster, EventSource& events, const LocalCluster& local,
                            const wire::JobView& job) {
   if (!history_) return "";
   Result<Written> written;
   if (keeps()) written = KeepAll(cluster, events, local, *history_, job);
   if (!written) history_->Forget(job.id);
-  // What cannot be removed now is removed after a later run.
-  [[maybe_unused]] const auto removed = history_->Remove(LocalHistory::Clean::kExcess);
+  if (!is_pipeline_) {
+    // What cannot be removed now is removed after a later run.
+    [[maybe_unused]] const auto removed = history_->Remove(LocalHistory::Clean::kExcess);
+  } else if (written && job.state == wire::JobState::kSucceeded) {
+    if (keeps()) ForgetEarlierJobsOfStage(*history_, job);
+  } else if (written && job.state == wire::JobState::kFailed) {
+    // `last` means the job that the user has to look into.
+    [[maybe_unused]] const Status named = history_->SetLast(job.id);
+  }
   if (!written) GiveUp(written.error());
   if (!written || written->tasks.empty()) return "";
   return StrCat(FormatCounted(written->tasks.size(), "task"), " wrote ",

@@ -3,7 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -19,6 +22,13 @@ class RunKeeper {
  public:
   // Takes an id for each of `jobs` jobs.
   RunKeeper(const Invocation& invocation, uint32_t jobs);
+  // For a pipeline, whose number of jobs is not known in advance. Its jobs count as one run. Of the
+  // rounds or batches of a stage, those that failed and the last two that succeeded are kept.
+  struct ForPipeline {};
+  RunKeeper(const Invocation& invocation, ForPipeline);
+  ~RunKeeper();
+  RunKeeper(const RunKeeper&) = delete;
+  RunKeeper& operator=(const RunKeeper&) = delete;
 
   JobId first_job() const { return first_job_; }
   bool keeps() const { return history_ && history_->keeps_runs(); }
@@ -32,10 +42,15 @@ class RunKeeper {
 
  private:
   void GiveUp(const Error& error);
+  void ForgetEarlierJobsOfStage(const LocalHistory& history, const wire::JobView& job);
 
   const Console& console_;
   std::optional<LocalHistory> history_;  // none: nothing is kept
   JobId first_job_{JobId::kNotKept};
+  JobId next_job_;    // after the last one that has begun
+  JobId end_of_ids_;  // after the last id that was taken
+  bool is_pipeline_ = false;
+  std::map<std::string, std::deque<JobId>> succeeded_;  // kept jobs by stage, oldest first
 };
 
 }  // namespace mr::submit

@@ -12,6 +12,7 @@ namespace mr::submit {
 namespace {
 
 constexpr std::string_view kOriginFile = "origin";
+constexpr std::string_view kPipelineFile = "pipeline";
 constexpr std::string_view kUseFile = "use";
 constexpr std::string_view kLogsDirectory = "logs";
 
@@ -45,6 +46,14 @@ Result<RunOrigin> KeptRun::ReadOrigin() const {
   const std::optional<ProcessMark> process = ParseProcessMark(lines.front());
   if (!process || lines.size() != 3) return Fail(Damaged(kOriginFile));
   return RunOrigin{*process, std::string(lines[1])};
+}
+
+Status KeptRun::WritePipeline(JobId first_job) const {
+  return ReplaceFile(env_, JoinPath(directory_, kPipelineFile), ToString(first_job) + "\n");
+}
+
+std::string KeptRun::ReadPipeline() const {
+  return ReadWholeFile(env_, JoinPath(directory_, kPipelineFile), 4096).value_or("");
 }
 
 Status KeptRun::WriteAnswer(const wire::ResponseBody& answer) const {

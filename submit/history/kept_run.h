@@ -1,6 +1,7 @@
 // One run of `run --local`, as a directory of files:
 //
 //   origin               the mrsubmit process that runs it, and the SHA-256 of its plugin
+//   pipeline             only for a job of `make`: the id of the first job of that command
 //   JobResponse, …       what its private coordinator answered when it ended; each file is one
 //                        encoded wire::Response, named after its body
 //   logs/m0.1.log        what an attempt wrote; only if it wrote anything
@@ -38,6 +39,9 @@ class KeptRun {
 
   Status WriteOrigin(const RunOrigin& origin) const;
   Result<RunOrigin> ReadOrigin() const;
+
+  Status WritePipeline(JobId first_job) const;
+  std::string ReadPipeline() const;  // the same text for all jobs of one command; else empty
 
   // Replaces the answer of the same type.
   Status WriteAnswer(const wire::ResponseBody& answer) const;

@@ -102,6 +102,16 @@ Result<JobId> LocalHistory::TakeIds(uint32_t count) const {
   return JobId{JobId::kLocal + next, 0};
 }
 
+Status LocalHistory::MoveEndOfIds(JobId end, JobId new_end) const {
+  MR_ASSIGN_OR_RETURN(const auto lock, Lock());
+  MR_ASSIGN_OR_RETURN(const uint64_t next, ReadNext());
+  if (JobId::kLocal + next != end.value) {
+    return Fail(ErrorCode::kAlreadyExists,
+                StrCat("another local run has taken the number ", ToString(end)));
+  }
+  return ReplaceFile(env_, PathOf(kNextFile), StrCat(new_end.value - JobId::kLocal, "\n"));
+}
+
 // ---- runs ---------------------------------------------------------------------------------------
 
 std::string LocalHistory::PluginPath(const std::string& sha256) const {
@@ -136,7 +146,7 @@ Status LocalHistory::WriteSpec(const KeptRun& run, const wire::JobSpec& spec,
 }
 
 Status LocalHistory::Begin(const wire::JobView& job, const wire::JobSpec& spec,
-                           std::string_view plugin) const {
+                           std::string_view plugin, JobId pipeline) const {
   const std::string name = ToString(job.id);
   const std::string unfinished = PathOf(StrCat(std::string(1, kUnfinished), name));
   MR_ASSIGN_OR_RETURN(const auto lock, Lock());
@@ -144,6 +154,7 @@ Status LocalHistory::Begin(const wire::JobView& job, const wire::JobSpec& spec,
     MR_RETURN_IF_ERROR(env_.CreateDirectories(unfinished));
     const KeptRun run(env_, unfinished);
     MR_RETURN_IF_ERROR(WriteSpec(run, spec, plugin));
+    if (pipeline.value != 0) MR_RETURN_IF_ERROR(run.WritePipeline(pipeline));
     MR_RETURN_IF_ERROR(run.WriteAnswer(wire::JobResponse{job}));
     return env_.Rename(unfinished, PathOf(name));
   };
@@ -229,11 +240,14 @@ Result<std::vector<std::pair<JobId, uint64_t>>> LocalHistory::Remove(Clean what,
   if (!CarriesMark(env_, directory_, kHistoryMark)) return removed;
   MR_ASSIGN_OR_RETURN(const auto lock, Lock());
   uint64_t runs = 0, bytes = 0;  // up to this one, from the newest
+  std::string pipeline;          // of the previous one; the ids of a pipeline are consecutive
   for (const JobId id : List()) {
     const KeptRun run = Run(id);
+    const std::string previous = std::exchange(pipeline, run.ReadPipeline());
+    if (pipeline.empty() || pipeline != previous) ++runs;
     const uint64_t size = BytesBelow(env_, run.directory());
     bytes += size;
-    const bool excess = ++runs > limits_.runs || (runs > 1 && bytes > limits_.bytes);
+    const bool excess = runs > limits_.runs || (runs > 1 && bytes > limits_.bytes);
     if (!excess && what == Clean::kExcess) continue;
     const Result<wire::JobView> job = run.ReadJob();
     const bool damaged = !job && job.error().code == ErrorCode::kDataLoss;

@@ -27,7 +27,7 @@
 
 namespace mr::submit {
 
-// The oldest runs beyond these limits are removed.
+// The oldest runs beyond these limits are removed. All jobs of one pipeline count as one run.
 struct HistoryLimits {
   uint64_t runs = 20;  // 0: keep only the numbers
   uint64_t bytes = 2ull << 30;
@@ -46,11 +46,15 @@ class LocalHistory {
   // Returns the first of `count` consecutive new ids, without nonce. Creates the directory. Errors:
   // those of Env; kAlreadyExists if the directory belongs to something else.
   Result<JobId> TakeIds(uint32_t count) const;
-  // Adds a run of this process.
-  Status Begin(const wire::JobView& job, const wire::JobSpec& spec, std::string_view plugin) const;
+  // Takes more ids, or returns unused ones: those of this process end before `new_end` instead of
+  // `end`. Errors: kAlreadyExists if another process has taken the ids that follow; those of Env.
+  Status MoveEndOfIds(JobId end, JobId new_end) const;
+  // Adds a run of this process. `pipeline`: the first job of its pipeline; none for other jobs.
+  Status Begin(const wire::JobView& job, const wire::JobSpec& spec, std::string_view plugin,
+               JobId pipeline = {}) const;
   // The job runs another plugin now.
   Status ReplacePlugin(JobId job, const wire::JobSpec& spec, std::string_view plugin) const;
-  // Removes a run of this process that could not be kept completely.
+  // Removes a run of this process: one that could not be kept completely, or an earlier round.
   void Forget(JobId job) const;
   // `job`: the user's newest run, local or on a cluster.
   Status SetLast(JobId job) const;
