@@ -18,6 +18,17 @@
 namespace mr::submit {
 namespace {
 
+// Commands for the terminal.
+constexpr std::string_view kHideCursor = "?25l";
+constexpr std::string_view kShowCursor = "?25h";
+constexpr std::string_view kLineStart = "G";
+constexpr std::string_view kClearLine = "K";
+constexpr std::string_view kClearBelow = "J";
+
+// The height of the frame on the terminal; 0: there is none. The thread that reads signals may
+// print the last message.
+std::atomic<size_t> frame_lines_drawn = 0;
+
 bool LocaleIsUtf8() {
   for (const char* name : {"LC_ALL", "LC_CTYPE", "LANG"}) {
     const std::string value = VariableOr(name);
@@ -112,10 +123,32 @@ std::string Console::Shown(std::string_view text) const {
   }
 }
 
-bool Console::Out(std::string_view text) const { return PrintBytes(Shown(text)); }
-bool Console::OutBytes(std::string_view bytes) const { return PrintBytes(bytes); }
+bool Console::Out(std::string_view text) const { return OutBytes(Shown(text)); }
+
+bool Console::OutBytes(std::string_view bytes) const {
+  if (out_is_terminal_) EraseFrame();
+  return PrintBytes(bytes);
+}
+
+void Console::DrawFrame(const std::vector<std::string>& lines) const {
+  const Style& style = err_style_;
+  const size_t drawn = frame_lines_drawn.exchange(lines.size());
+  std::string text = drawn == 0 ? style.Command(kHideCursor) : style.Command(StrCat(drawn, "A"));
+  for (const std::string& line : lines)
+    text += StrCat(style.Command(kLineStart), line, style.Command(kClearLine), "\n");
+  PrintErrorBytes(Shown(text + style.Command(kClearBelow)));
+}
+
+void Console::EraseFrame() const {
+  const size_t drawn = frame_lines_drawn.exchange(0);
+  if (drawn == 0) return;
+  const Style& style = err_style_;
+  PrintErrorBytes(Shown(StrCat(style.Command(kLineStart), style.Command(StrCat(drawn, "A")),
+                               style.Command(kClearBelow), style.Command(kShowCursor))));
+}
 
 void Console::Err(std::string_view text) const {
+  EraseFrame();
   PrintErrorBytes(Shown(text));
   static std::atomic<bool> explained = false;  // once is enough, also for a chain of jobs
   if (quiet_ || json_ || !err_is_terminal_) return;
@@ -144,6 +177,12 @@ size_t Console::ErrWidth() const {
   winsize size{};
   if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) return size.ws_col;
   return 80;
+}
+
+size_t Console::ErrHeight() const {
+  winsize size{};
+  if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0) return size.ws_row;
+  return 24;
 }
 
 }  // namespace mr::submit

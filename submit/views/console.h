@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "submit/config/settings.h"
 
@@ -62,6 +63,11 @@ class Console {
   void Note(std::string_view text) const;
   // Prints a hint about what to do next, but only on a terminal.
   void Hint(std::string_view text) const;
+  // Draws lines on standard error in place of the previous frame. None may be wider than the
+  // terminal. Any other text for the terminal erases the frame first, whichever Console prints it.
+  void DrawFrame(const std::vector<std::string>& lines) const;
+  // Erases the frame and shows the cursor again.
+  void EraseFrame() const;
 
   bool json() const { return json_; }
   bool quiet() const { return quiet_; }
@@ -69,7 +75,8 @@ class Console {
   bool err_is_terminal() const { return err_is_terminal_; }
   bool out_is_terminal() const { return out_is_terminal_; }
   bool in_is_terminal() const { return in_is_terminal_; }
-  size_t ErrWidth() const;  // columns of the terminal, 80 if unknown
+  size_t ErrWidth() const;   // columns of the terminal, 80 if unknown
+  size_t ErrHeight() const;  // its rows, 24 if unknown
   const Style& err_style() const { return err_style_; }
   const Style& out_style() const { return out_style_; }
   // The bytes that Out and Err write for this text.

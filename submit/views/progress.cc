@@ -14,16 +14,6 @@ std::string Percent(double fraction) {
   return StrCat(static_cast<int>(std::floor(fraction * 100 + 1e-9)));
 }
 
-std::string PadLeft(std::string text, size_t width) {
-  const size_t have = DisplayWidth(text);
-  return have < width ? std::string(width - have, ' ') + text : text;
-}
-
-std::string PadRight(std::string text, size_t width) {
-  const size_t have = DisplayWidth(text);
-  return have < width ? text + std::string(width - have, ' ') : text;
-}
-
 std::string Rate(double bytes_per_second) {
   return bytes_per_second < 1 ? ""
                               : StrCat(FormatSize(static_cast<uint64_t>(bytes_per_second)), "/s");
@@ -94,6 +84,16 @@ std::string FootLine(const wire::JobView& job, const ProgressMeter& meter,
 }
 
 }  // namespace
+
+std::string PadLeft(std::string text, size_t width) {
+  const size_t have = DisplayWidth(text);
+  return have < width ? std::string(width - have, ' ') + text : text;
+}
+
+std::string PadRight(std::string text, size_t width) {
+  const size_t have = DisplayWidth(text);
+  return have < width ? text + std::string(width - have, ' ') : text;
+}
 
 std::string WholeSeconds(double seconds) {
   const std::string text = FormatElapsed(static_cast<int64_t>(std::ceil(seconds)) * 1000);

@@ -20,12 +20,17 @@ struct FrameOptions {
   Style style;
   std::string page;  // address of the job's page, or empty
   int64_t now_unix_ms = 0;
+  size_t height = 24;  // the frame of a pipeline has no more lines
 };
 
 // Texts from other users, without line ends that could forge a line.
 std::string InOneLine(std::string_view text);
 std::string ReasonOf(const wire::JobView& job);
 std::string OutputOf(const wire::JobView& job);
+
+// With spaces up to `width` columns.
+std::string PadLeft(std::string text, size_t width);
+std::string PadRight(std::string text, size_t width);
 
 // A bar of `width` columns.
 std::string Bar(double fraction, size_t width, const Style& style);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
+#include <variant>
 
 #include "common/base/clock.h"
+#include "common/base/counter_values.h"
 #include "common/base/strings.h"
 #include "common/wire/engine_counters.h"
 #include "common/wire/file_cuts.h"
@@ -357,6 +359,12 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
   const std::string task = ToString(job.failure->attempt.task);
   std::string replay = context.kept ? ReplayLine(job) : "";
   if (!replay.empty()) replay += kIndent;
+  if (context.of_pipeline) {
+    const std::string logs =
+        StrCat("mrsubmit logs ", task, "    everything this task wrote\n", kIndent, SaveLine(job));
+    return StrCat("\n", Label("try"), replay, context.kept ? logs : "",
+                  "after a fix, run the same command again; finished stages are kept\n");
+  }
   if (context.local) {
     return StrCat("\n", Label("try"), replay, context.kept ? SaveLine(job) : "",
                   context.keeps_stages
@@ -437,13 +445,28 @@ std::string FailureBody(const wire::JobConfig& config, const wire::Failure& fail
   return FailureBody(job, context);
 }
 
+std::vector<std::string> DoubtsAboutResult(const wire::JobView& job) {
+  std::vector<std::string> doubts;
+  for (const wire::Finding& finding : job.findings) {
+    if (finding.code == "MR2014" || finding.code == "MR2015")
+      doubts.push_back(WithCode(Printable(finding.text, 1000), finding.code));
+  }
+  return doubts;
+}
+
+std::string ShownCounter(const CounterValue& value) {
+  const int64_t* whole = std::get_if<int64_t>(&value);
+  if (whole == nullptr) return CounterText(value);
+  const auto bits = static_cast<uint64_t>(*whole);
+  return *whole < 0 ? "-" + FormatCount(-bits) : FormatCount(bits);
+}
+
 std::string UserCounters(const wire::Counters& counters, const Style& style) {
   std::string text;
-  for (const auto& [name, value] : counters) {
+  for (const auto& [name, value] : ValuesOfCounters(counters)) {
     if (wire::IsEngineCounter(name)) continue;
     if (!text.empty()) text += StrCat(" ", style.dot(), " ");
-    text += StrCat(name, " ", value < 0 ? "-" : "",
-                   FormatCount(static_cast<uint64_t>(value < 0 ? -value : value)));
+    text += StrCat(name, " ", ShownCounter(value));
   }
   return text;
 }
@@ -519,7 +542,7 @@ std::string KilledReport(const wire::JobView& job, const ReportContext& context)
   return StrCat(style.Red(style.bad()), " ", NameOf(job, context), " was killed after ",
                 FormatElapsed(WallMs(job)), job.reason.empty() ? "" : ": ", ReasonOf(job), "\n",
                 Label("effects"), EffectsText(job, context), "\n", FindingLines(job),
-                job.kept_maps > 0 && !context.local
+                job.kept_maps > 0 && !context.local && !context.of_pipeline
                     ? StrCat("\n", Label("try"), ResumeLine(job, ""))
                     : std::string());
 }

@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
+#include "common/base/counter_values.h"
 #include "common/wire/control.h"
 #include "submit/views/console.h"
 
@@ -21,6 +23,7 @@ struct ReportContext {
   bool verbose = false;          // print all details, even for a small local job
   wire::PluginBuild build = {};  // of the job's plugin, if known
   std::string endpoint = {};     // for -c in suggested commands; empty = not needed
+  bool of_pipeline = false;      // the job belongs to a stage of `make`
 };
 
 // Several lines, each with its newline.
@@ -38,6 +41,11 @@ std::string KilledReport(const wire::JobView& job, const ReportContext& context)
 // The report on a success, a failure or a kill, according to the job's state.
 std::string EndReport(const wire::JobView& job, const ReportContext& context);
 
+// Findings which say that the result may be wrong. Even a quiet run shows them.
+std::vector<std::string> DoubtsAboutResult(const wire::JobView& job);
+
+// "4,312" or "0.25"
+std::string ShownCounter(const CounterValue& value);
 // "words 4,312,998,120 · lines_skipped 17": the user's counters on one line; empty if there are
 // none.
 std::string UserCounters(const wire::Counters& counters, const Style& style);

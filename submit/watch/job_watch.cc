@@ -1,16 +1,16 @@
 #include "submit/watch/job_watch.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
-#include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
 
 namespace mr::submit {
 namespace {
-
-constexpr Duration kThrottleMax = std::chrono::milliseconds(100);
 
 InterruptRules::Setup RulesFor(const WatchOptions& options, const Console& console) {
   const bool terminal = console.in_is_terminal() && console.err_is_terminal();
@@ -19,50 +19,95 @@ InterruptRules::Setup RulesFor(const WatchOptions& options, const Console& conso
 
 }  // namespace
 
-JobWatch::JobWatch(Cluster& cluster, Console& console, EventSource& events, WatchOptions options)
+JobWatch::JobWatch(Cluster& cluster, Console& console, EventSource& events, WatchOptions options,
+                   WatchDisplay* stages)
     : cluster_(cluster),
       console_(console),
       events_(events),
       options_(std::move(options)),
-      display_(console, options_.display),
+      own_display_(stages ? nullptr : std::make_unique<ProgressDisplay>(console, options_.display)),
+      display_(stages ? *stages : *own_display_),
       rules_(RulesFor(options_, console)),
-      outage_(options_.outage_timeout),
-      echo_(options_.echo) {}
+      begin_(Read().mono),
+      outage_(options_.outage_timeout) {}
 
 WatchEnd JobWatch::Run(JobId job) {
-  job_ = job;
-  begin_ = Read().mono;
+  Add(job, options_.report);
+  return Wait();
+}
+
+void JobWatch::Add(JobId job, ReportContext report) {
+  report.of_pipeline = !own_display_;
+  jobs_.push_back({job, std::move(report), TaskEcho(options_.echo)});
   if (console_.in_is_terminal() && console_.err_is_terminal()) events_.WatchKeys();
+}
+
+WatchEnd JobWatch::Wait() {
+  CHECK(!jobs_.empty()) << "there is no job to wait for";
   while (!exit_code_) {
     HandleEvents();
     if (exit_code_ || CheckTime()) break;
-    const uint64_t version = view_ ? view_->version : 0;
-    Result<wire::JobView> answer =
-        cluster_.Watch(job_, version, view_ ? WaitMs() : 0, events_.descriptor());
-    if (!answer) {
-      OnLost(answer.error());
+    Result<wire::JobView> view = NextView();
+    if (!view) {
+      OnLost(view.error());
       continue;
     }
     if (outage_.OnAnswer()) display_.Say("mrsubmit: the coordinator is back");
-    const bool first = !view_;
-    if (!first) api::HoldProgress(*view_, *answer);
-    view_ = std::move(*answer);
-    job_ = view_->id;
-    if (first) display_.Submitted(*view_, Read());
-    TellPause();
-    if (const std::string full = options_.local ? options_.local->TellFullDisk() : "";
-        !full.empty())
-      display_.Say(StrCat("mrsubmit: ", full));
-    display_.Update(*view_, Read());
-    Echo();
-    if (wire::IsEnded(view_->state))
-      Finish();
-    else
-      Throttle();
+    const auto job =
+        std::ranges::find(jobs_, view->id.value, [](const Job& each) { return each.id.value; });
+    if (job == jobs_.end()) {
+      Stop(kExitBug, StrCat("the coordinator was asked for ", Ids(), " and answered with ",
+                            ToString(view->id)));
+      break;
+    }
+    Show(*job, *view);
+    if (!wire::IsEnded(view->state)) continue;
+    WatchEnd end = Finish(*job, *view);
+    jobs_.erase(job);
+    return end;
   }
-  // Scripts read up to the result line, so print it even if the job continues without this command.
-  if (view_) display_.Result(*view_, exit_code_.value_or(kExitBug), Read());
-  return {exit_code_.value_or(kExitBug), view_, echoed_};
+  return Abandon(exit_code_.value_or(kExitBug));
+}
+
+std::optional<int> JobWatch::interrupted() const {
+  if (!rules_.killing()) return std::nullopt;
+  return gave_up_ ? kExitStillRunning : rules_.KilledExitCode();
+}
+
+// The coordinator answers at once if the state of a job changes, and tells mere progress at most
+// ten times a second. So requests need no pause between them.
+Result<wire::JobView> JobWatch::NextView() {
+  std::vector<Cluster::Watched> watched;
+  watched.reserve(jobs_.size());
+  for (const Job& job : jobs_)
+    watched.push_back({job.id, job.view ? job.view->version : 0, job.view ? WaitMs() : 0});
+  return cluster_.WatchAny(watched, events_.descriptor());
+}
+
+void JobWatch::Show(Job& job, wire::JobView& view) {
+  if (job.view)
+    api::HoldProgress(*job.view, view);
+  else
+    display_.Submitted(view, Read());
+  job.id = view.id;
+  TellPause(job, view);
+  if (const std::string full = options_.local ? options_.local->TellFullDisk() : ""; !full.empty())
+    display_.Say(StrCat("mrsubmit: ", full));
+  display_.Update(view, Read());
+  Echo(job, view);
+  job.view = view;
+}
+
+std::string JobWatch::Ids(std::string_view separator) const {
+  std::vector<std::string> ids;
+  ids.reserve(jobs_.size());
+  for (const Job& job : jobs_) ids.push_back(ToString(job.id));
+  return Join(ids, separator);
+}
+
+std::string JobWatch::HowToContinue() const {
+  return own_display_ ? StrCat("Watch it again: mrsubmit attach ", Ids())
+                      : "No other stage starts until you run the same command again";
 }
 
 void JobWatch::OnLost(const Error& error) {
@@ -81,8 +126,7 @@ void JobWatch::OnLost(const Error& error) {
     return;
   }
   Stop(kExitUnreachable,
-       StrCat(error.text, "\n", ToString(job_),
-              " may still be running. Watch it again: mrsubmit attach ", ToString(job_)));
+       StrCat(error.text, "\n", Ids(), " may still be running. ", HowToContinue()));
 }
 
 void JobWatch::Stop(int exit_code, const std::string& line) {
@@ -122,17 +166,14 @@ bool JobWatch::CheckTime() {
       Decide(rules_.OnEvent({EventKind::kHangup, 0}, now));
       return false;
     }
-    Stop(kExitStillRunning,
-         StrCat(ToString(job_),
-                " is still running after --wait-timeout. Watch it again: mrsubmit attach ",
-                ToString(job_)));
+    Stop(kExitStillRunning, StrCat(Ids(), jobs_.size() == 1 ? " is" : " are",
+                                   " still running after --wait-timeout. ", HowToContinue()));
     return true;
   }
   return false;
 }
 
 void JobWatch::Decide(Decision decision) {
-  const std::string id = ToString(job_);
   switch (decision) {
     case Decision::kNothing:
       return;
@@ -149,15 +190,19 @@ void JobWatch::Decide(Decision decision) {
       return;
     case Decision::kDetach:
       display_.Clear();
-      console_.Note(StrCat("detached. Watch: mrsubmit attach ", id, "   Stop: mrsubmit kill ", id));
+      console_.Note(
+          StrCat("detached. ",
+                 own_display_ ? StrCat("Watch: mrsubmit attach ", Ids()) : HowToContinue() + ".",
+                 "   Stop: mrsubmit kill ", Ids(" ")));
       exit_code_ = kExitStillRunning;
       return;
     case Decision::kLeave:
       Stop(options_.local != nullptr ? rules_.KilledExitCode() : kExitStillRunning,
            options_.local != nullptr
                ? ""
-               : StrCat("stopped before ", id, " was reported killed; check with: mrsubmit status ",
-                        id));
+               : StrCat("stopped before ", Ids(), jobs_.size() == 1 ? " was" : " were",
+                        " reported killed; check with: mrsubmit ",
+                        jobs_.size() == 1 ? StrCat("status ", Ids()) : "ls"));
       return;
   }
 }
@@ -166,9 +211,9 @@ void JobWatch::AskQuestion() {
   const auto seconds =
       std::chrono::ceil<std::chrono::seconds>(rules_.AskTimeLeft(Read().mono)).count();
   std::string state;
-  if (view_) {
-    state = StrCat(" (map ", static_cast<int>(PhaseFraction(view_->map) * 100), " %");
-    if (const std::optional<double> eta_s = display_.meter().pace().eta_s)
+  if (const std::optional<wire::JobView>& view = jobs_.front().view; view && own_display_) {
+    state = StrCat(" (map ", static_cast<int>(PhaseFraction(view->map) * 100), " %");
+    if (const std::optional<double> eta_s = display_.eta_s())
       state += StrCat(", about ", FormatElapsed(static_cast<int64_t>(*eta_s * 1000)), " left");
     state += ")";
   }
@@ -176,8 +221,9 @@ void JobWatch::AskQuestion() {
   const std::string out =
       local ? StrCat("[k] kill (in ", seconds, " s; a local job cannot be detached)   ")
             : StrCat("[k] kill   [d] detach (in ", seconds, " s)   ");
-  display_.SetQuestion(StrCat("  ", local ? "the job" : ToString(job_), " is running", state,
-                              ".   ", out, "[c] continue   Ctrl-C again: kill"));
+  const std::string what = !own_display_ ? "the pipeline" : local ? "the job" : Ids();
+  display_.SetQuestion(
+      StrCat("  ", what, " is running", state, ".   ", out, "[c] continue   Ctrl-C again: kill"));
   display_.Redraw(Read());
 }
 
@@ -185,72 +231,60 @@ void JobWatch::Kill() {
   if (gave_up_) {
     display_.Say("mrsubmit: --wait-timeout has expired; a local job ends with this command");
   } else if (options_.local != nullptr && !rules_.asking()) {
-    display_.Say("killing the job; a local job ends with this command");
+    display_.Say(StrCat("killing the job", jobs_.size() == 1 ? "" : "s",
+                        "; a local job ends with this command"));
   } else {
-    display_.Say(StrCat("killing ", ToString(job_), " …"));
+    display_.Say(StrCat("killing ", Ids(), " …"));
   }
   wire::KillRequest request;
-  request.job = job_;
   request.reason = gave_up_ ? StrCat("--wait-timeout ", options_.wait_timeout_text)
                             : StrCat("interrupted by ", UserName());
-  // Not interruptible: a second Ctrl-C must not cancel the request of the first one.
-  const Result<wire::KillResponse> answer = cluster_.Ask<wire::KillResponse>(std::move(request));
-  if (!answer) Stop(ExitCodeOf(answer.error()), answer.error().text);
+  for (const Job& job : jobs_) {
+    request.job = job.id;
+    // Not interruptible: a second Ctrl-C must not cancel the request of the first one.
+    const Result<wire::KillResponse> answer = cluster_.Ask<wire::KillResponse>(request);
+    if (!answer) return Stop(ExitCodeOf(answer.error()), answer.error().text);
+  }
 }
 
 // Reports each pause once: what happened, and what to type. The progress display continues below.
-void JobWatch::TellPause() {
-  const bool paused = view_->state == wire::JobState::kPaused;
-  if (paused == told_pause_) return;
-  told_pause_ = paused;
+void JobWatch::TellPause(Job& job, const wire::JobView& view) {
+  const bool paused = view.state == wire::JobState::kPaused;
+  if (paused == std::exchange(job.told_pause, paused)) return;
   if (display_.only_json()) return;  // JSON has its own line for each change of state
-  if (paused) {
-    display_.Clear();
-    console_.Err(PausedReport(*view_, options_.report));
-  } else if (!wire::IsEnded(view_->state)) {
-    display_.Say(StrCat(ToString(job_), " resumed"));
-  }
+  if (paused)
+    console_.Err(PausedReport(view, job.report));
+  else if (!wire::IsEnded(view.state))
+    display_.Say(StrCat(ToString(job.id), " resumed"));
 }
 
-void JobWatch::Echo() {
-  if (view_->map.total + view_->reduce.total > options_.echo_tasks_max) return;
-  echoed_ = options_.echo == EchoWhat::kAll;
+void JobWatch::Echo(Job& job, const wire::JobView& view) {
+  if (view.map.total + view.reduce.total > options_.echo_tasks_max) return;
+  job.echoed = options_.echo == EchoWhat::kAll;
   const std::string text =
-      echo_.Take(cluster_, events_, job_, Read().mono, wire::IsEnded(view_->state));
+      job.echo.Take(cluster_, events_, job.id, Read().mono, wire::IsEnded(view.state));
   if (!text.empty()) display_.Say(text.substr(0, text.size() - 1));
 }
 
-void JobWatch::Finish() {
-  const bool ours = view_->state == wire::JobState::kKilled && rules_.killing();
-  exit_code_ =
-      ours ? (gave_up_ ? kExitStillRunning : rules_.KilledExitCode()) : ExitCodeOf(view_->state);
-  display_.Result(*view_, *exit_code_, Read());
-  const bool failed = *exit_code_ != kExitDone;
-  if (display_.only_json()) return;
-  if (display_.mode() == ProgressMode::kPlain) {
-    console_.Note(StrCat(FormatLocalTime(Read().unix_ms), " ", ToString(view_->id), " ",
-                         view_->state == wire::JobState::kSucceeded ? "succeeded"
-                         : view_->state == wire::JobState::kKilled  ? "KILLED"
-                                                                    : "FAILED"));
+WatchEnd JobWatch::Finish(const Job& job, const wire::JobView& view) {
+  int exit_code = ExitCodeOf(view.state);
+  if (view.state == wire::JobState::kKilled) exit_code = interrupted().value_or(exit_code);
+  display_.Ended(view, exit_code, job.report, Read());
+  return {exit_code, view, job.echoed};
+}
+
+WatchEnd JobWatch::Abandon(int exit_code) {
+  for (const Job& job : jobs_) {
+    if (job.view) display_.Ended(*job.view, exit_code, job.report, Read());
   }
-  if (failed || !console_.quiet()) return console_.Err(EndReport(*view_, options_.report));
-  // Even a quiet run says that its result may be wrong.
-  for (const wire::Finding& finding : view_->findings) {
-    if (finding.code == "MR2014" || finding.code == "MR2015")
-      console_.Warn(WithCode(Printable(finding.text, 1000), finding.code));
-  }
+  WatchEnd end{exit_code, std::move(jobs_.front().view), jobs_.front().echoed, /*stopped=*/true};
+  jobs_.clear();
+  return end;
 }
 
 uint32_t JobWatch::WaitMs() const {
   if (rules_.asking()) return 200;
   return display_.mode() == ProgressMode::kBar ? 200 : 1000;
-}
-
-void JobWatch::Throttle() {
-  // The state of a busy job changes constantly. The longer a job runs, the less an immediate update
-  // matters; a short job is polled without a pause.
-  const Duration gap = std::min(kThrottleMax, (Read().mono - begin_) / 20);
-  if (gap >= std::chrono::milliseconds(1)) events_.Wait(gap);
 }
 
 }  // namespace mr::submit

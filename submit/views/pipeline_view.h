@@ -1,0 +1,88 @@
+// Renders the stages of a pipeline: the frame while it runs, its JSON lines, and the summary at its
+// end. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/wire/views.h"
+#include "submit/views/console.h"
+#include "submit/views/progress.h"
+
+namespace mr::submit {
+
+// What a job does for its stage.
+struct JobRole {
+  enum class Kind : uint8_t { kWhole, kRound, kBatch, kCopy };  // kCopy: a loop's result to OUT
+  Kind kind = Kind::kWhole;
+  uint32_t round = 0;           // from 1
+  uint32_t rounds_max = 0;      // at-most
+  std::string until_zero = {};  // the counter that ends the loop; empty if there is none
+  bool attached = false;        // an earlier command has submitted the job
+};
+
+struct StageView {
+  // kStopped: the command has ended while the stage was running.
+  enum class State : uint8_t { kWaiting, kUpToDate, kRunning, kDone, kFailed, kStopped };
+
+  std::string name;
+  State state = State::kWaiting;
+  std::vector<wire::JobView> running = {};  // its jobs that have not ended
+  JobRole role = {};                        // of its newest job
+  JobId job = {};                           // its newest job, or the one that failed
+  int64_t started_unix_ms = 0;
+  int64_t elapsed_ms = 0;          // once it has ended
+  uint32_t rounds = 0;             // the last round that has succeeded
+  std::string round_counter = {};  // "moved 12": of that round
+  uint32_t batches_reused = 0;
+  uint32_t batches_to_run = 0;
+  uint32_t batches_done = 0;
+  uint64_t output_files = 0;  // this and the next: of all new batches, or of the newest job
+  uint64_t output_bytes = 0;
+  wire::Counters counters = {};  // of the newest job that succeeded, except for a copy
+  uint64_t skipped_records = 0;  // this and the following: of all its jobs in this command
+  std::string skipped_in = {};   // the newest output with skipped records
+  uint64_t failed_tasks = 0;     // that jobs have continued without
+  uint64_t warnings = 0;
+  std::string last_warning = {};
+  std::vector<wire::Finding> findings = {};  // the first of each code
+};
+
+struct PipelineView {
+  std::string name;
+  std::vector<StageView> stages;
+  int64_t started_unix_ms = 0;
+};
+
+// Adds what an ended job has done to its stage.
+void AddEndedJob(StageView& stage, const JobRole& role, const wire::JobView& job);
+
+// "ranks", "ranks round 7", "sign batch" or "ranks copy".
+std::string JobLabel(const StageView& stage, const JobRole& role);
+// "up to date", "done in 0:02.1   4 files, 1.2 MiB   31 rounds"; without a bar.
+std::string StageStateText(const StageView& stage, const Style& style);
+
+// The lines of one frame: none wider than options.width, and at most options.height. If not all
+// stages fit, those that run or have failed come first, then those next to them.
+std::vector<std::string> RenderPipelineFrame(const PipelineView& pipeline,
+                                             const FrameOptions& options);
+
+struct PipelineEnd {
+  int exit_code = 0;
+  std::string output = {};  // as the user wrote it
+  size_t output_stage = 0;  // the stage that has written it
+  int64_t unix_ms = 0;
+  bool hints = false;  // a user is at the terminal
+};
+// A few lines, each with its newline, however many stages there are.
+std::string PipelineSummary(const PipelineView& pipeline, const PipelineEnd& end,
+                            const Style& style);
+
+// {"type":"pipeline_stage",…}: a job of the stage begins, or the stage has changed its state.
+std::string PipelineStageJson(const StageView& stage, int64_t now_unix_ms);
+// {"type":"pipeline_result",…}: the last line.
+std::string PipelineResultJson(const PipelineView& pipeline, const PipelineEnd& end);
+
+}  // namespace mr::submit
