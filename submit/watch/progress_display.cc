@@ -10,7 +10,7 @@ namespace mr::submit {
 namespace {
 
 constexpr size_t kBarWidthMin = 60;
-constexpr Duration kRedraw = std::chrono::milliseconds(100);
+constexpr Duration kFrameInterval = std::chrono::milliseconds(100);
 // A job that ends sooner shows no bars at all, because they would only flash.
 constexpr Duration kFirstFrame = std::chrono::milliseconds(150);
 
@@ -55,7 +55,7 @@ void WatchDisplay::Redraw(Now now) {
   std::vector<std::string> lines = Frame(frame);
   if (lines.empty()) return;
   if (!question_.empty()) lines.push_back(CutToWidth(question_, frame.width));
-  next_frame_ = now.mono + kRedraw;
+  next_frame_ = now.mono + kFrameInterval;
   console_.DrawFrame(lines);
 }
 
