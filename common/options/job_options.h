@@ -27,8 +27,18 @@ using JobField =
                  wire::SandboxLevel wire::JobConfig::*, std::string wire::JobConfig::*,
                  std::map<std::string, std::string> wire::JobConfig::*>;
 
+// Whether another value of an option can change what a job writes, or how that is divided into
+// files. If so, the option is part of the job's recipe (submit/pipeline/recipe.h).
+enum class ShapesOutput : uint8_t {
+  kUnanswered,  // a test refuses this
+  kNo,
+  kYes,
+  kByContent,  // it names files, parameters or other options, and those count instead of its text
+};
+
 // How an option relates to the job.
 struct JobColumns {
+  ShapesOutput shapes = ShapesOutput::kUnanswered;
   JobField field = {};         // none: the option controls `run` itself, or has its own rule
   std::string_view json = {};  // the field's key in the JSON of a job
   // For an enum or a bool: its words, indexed by value. A choice that is not listed does not change

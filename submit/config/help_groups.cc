@@ -35,7 +35,7 @@ constexpr Heading kJobHeadings[] = {
      "csv-separator growing-inputs"},
     {"output", "output-format compress-output row-group-size per-file"},
     {"what tasks can use", "param-file file ship ship-archive env job-dir workdir seed sandbox"},
-    {"naming and repeating a job", "name labels spec like resume"},
+    {"naming and repeating a job", "name labels spec like resume reuse"},
     {"chains of jobs", "then then-param then-reducers keep-stages"},
     {"while the job runs", "detach wait-timeout on-interrupt tie open echo"},
     {"failures",
