@@ -18,6 +18,7 @@
 #include "common/io/env.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/pipeline/recipe.h"
+#include "submit/pipeline/removal.h"
 #include "submit/pipeline/stored_output.h"
 
 namespace mr::submit {
@@ -44,8 +45,7 @@ struct BatchPlan {
   size_t files_to_run = 0;
   std::string reason;  // "new: crawl/12-25/a.parquet and 11 more"; empty if nothing has changed
 
-  // "batch-ID" for each batch: what RemoveStageOutputs() must keep once all of them have run.
-  std::set<std::string> Names() const;
+  std::set<std::string> Names() const;  // "batch-ID" for each batch
 };
 
 // Called only if there are new files, because the default needs the size of the cluster.
@@ -59,6 +59,10 @@ Result<BatchPlan> PlanBatches(Env& env, const std::string& directory, Recipe rec
 
 // Stores the batch's list, unless it is there. Call it before the batch's job is submitted.
 Status WriteBatchList(Env& env, const Batch& batch);
+
+// Call it when all batches of the plan are done, also if none had to run. Removes all other outputs
+// of the stage.
+Result<LeftPaths> FinishBatches(Env& env, const std::string& directory, const BatchPlan& plan);
 
 // PartsOf() for all batches, whose outputs must be whole. `per_file`: the job writes a part for each
 // input file, so that the parts can have exactly the order of the inputs.

@@ -26,6 +26,11 @@ struct Freshness {
 // Reads no file.
 Freshness JudgeFreshness(const StoredOutput& output, const Recipe& recipe);
 
+// The line "reuse" of `run --reuse --json`. For an output that is up to date, it has the job, the
+// files and the counters of the receipt, which the line "result" would have had.
+std::string ReuseJson(const StoredOutput& output, const std::string& recipe_sha256,
+                      const Freshness& freshness);
+
 // The refusal to replace an output that has no recipe.
 tl::unexpected<Error> RefuseWithoutRecipe(const StoredOutput& output);
 

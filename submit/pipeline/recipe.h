@@ -22,20 +22,21 @@ struct Recipe {
   std::map<std::string, std::string> digests;
   bool always_runs = false;  // --job-dir: the job's effects are unknown
 
-  // These explain a difference.
   std::string plugin_sha256;
   std::map<std::string, std::string> params;  // including defaults
   std::vector<RecipeFile> inputs;
-
-  std::string side_stamp;  // see common/output/side_stamp.h; not part of sha256
-  // Until then, a change to the newest file may leave its time as it is.
-  int64_t unsettled_until_unix_ns = 0;
+  std::vector<RecipeFile> side_files;  // the files of all of them
+  std::string side_stamp;              // see common/output/side_stamp.h; not part of sha256
 };
+
+// The label with ShortDigests(), by which a later run can say what has changed.
+inline constexpr char kRecipePartsLabel[] = "mr.recipe-parts";
 
 // Keys of Recipe::digests that are not the names of options.
 inline constexpr char kRecipeCode[] = "code";
 inline constexpr char kRecipeJob[] = "job";
 inline constexpr char kRecipeLoop[] = "loop";
+inline constexpr char kRecipeFileCount[] = "files";  // only in ShortDigests()
 
 // `plugin_sha256`: with the shipped files. `inputs`: exactly those that will be submitted. Lists the
 // side files of `options`; parts of an output with a recipe count by their checksums. Errors: those
@@ -49,12 +50,16 @@ Recipe WithInputs(Recipe recipe, std::vector<RecipeFile> inputs);
 // The recipe of a loop, from that of its first round.
 Recipe LoopRecipe(Recipe first_round, std::string_view replaces, std::string_view until_zero);
 
-// The first digits of each digest, as the value of a label: "code:1f0c22d7 input:9a3e5b01 …".
+// The number of inputs and the first digits of each digest, as many as a label can hold:
+// "files:12 code:1f0c22 input:9a3e5b …".
 std::string ShortDigests(const Recipe& recipe);
 
-// Gives a job the labels of its recipe. Call it before each submission: it also waits until a
-// change to any of the files would change that file's time. That takes at most 20 ms, or 2 s in a
-// file system with coarse times, and only if a file has just been written.
+// A file that is written twice within one tick of its file system's clock keeps its time. Returns how
+// long it takes until that tick is over for all files: about 20 ms after a write, or 2 s if times
+// are whole seconds. A job that starts later reads the last content that has this time.
+int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms);
+
+// Gives a job the labels of its recipe, and waits for SettlingMs(). Call it before each submission.
 void AttachRecipe(const Recipe& recipe, wire::JobConfig& config);
 
 }  // namespace mr::submit

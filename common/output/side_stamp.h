@@ -1,0 +1,57 @@
+// A job with a recipe must have read the side files that its recipe names. Tasks compare each input
+// with the job's list, but they open side files by path. So the job carries a stamp of them, and its
+// finish task publishes nothing if the stamp has changed. Otherwise the output would pass for up to
+// date as soon as the earlier side files came back.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/hash.h"
+#include "common/base/result.h"
+#include "common/base/strings.h"
+#include "common/io/env.h"
+#include "common/output/side_table.h"
+#include "common/wire/job.h"
+
+namespace mr {
+
+inline constexpr char kSideStampLabel[] = "mr.recipe-sides";
+
+// `files`: ListSideTable() of each side file, in the order of their names.
+inline std::string SideStamp(const std::vector<wire::InputFile>& files) {
+  StreamHash64 hash;
+  for (const wire::InputFile& file : files) {
+    hash.Update(StrCat(file.path.size(), " ", file.path, " ", file.size_bytes, " ", file.mtime_ns,
+                       " ", file.etag, "\n"));
+  }
+  return ToHex64(hash.Digest());
+}
+
+// Passes for a job without a stamp. Errors: kInvalidArgument if a side file has changed; others if
+// one cannot be looked at.
+inline Status CheckSideStamp(Env& env, const wire::JobConfig& config) {
+  const auto stamp = config.labels.find(kSideStampLabel);
+  if (stamp == config.labels.end()) return {};
+  std::vector<wire::InputFile> files;
+  std::vector<std::string> paths;
+  bool is_gone = false;
+  for (const auto& [name, path] : config.side_files) {
+    paths.push_back(Printable(path));
+    const Result<std::vector<wire::InputFile>> listed = ListSideTable(env, path);
+    if (listed) {
+      files.insert(files.end(), listed->begin(), listed->end());
+      continue;
+    }
+    const ErrorCode code = listed.error().code;
+    if (code != ErrorCode::kNotFound && code != ErrorCode::kDataLoss) return Fail(listed.error());
+    is_gone = true;
+  }
+  if (!is_gone && SideStamp(files) == stamp->second) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("side file ", Join(paths, " or "),
+                     " has changed since the job was submitted, or this worker has another copy of "
+                     "it. The output would not match its recipe; run the command again"));
+}
+
+}  // namespace mr

@@ -1,0 +1,72 @@
+#include "submit/commands/run_reuse.h"
+
+#include "common/base/strings.h"
+#include "submit/commands/run_job.h"
+#include "submit/pipeline/freshness.h"
+#include "submit/pipeline/recipe.h"
+#include "submit/pipeline/stored_output.h"
+#include "submit/request/leftovers.h"
+
+namespace mr::submit {
+namespace {
+
+void TellFreshness(const Console& console, const RunOptions& options, const StoredOutput& output,
+                   const Recipe& recipe, const Freshness& freshness) {
+  if (console.json()) {
+    console.Out(ReuseJson(output, recipe.sha256, freshness) + "\n");
+    return;
+  }
+  const std::string shown = Printable(options.output, 4096);
+  const std::string text =
+      freshness.state == Freshness::State::kCurrent
+          ? StrCat(shown, " is up to date: ", ToString(output.receipt.job), " wrote it at ",
+                   output.receipt.committed_at, "; no job was started")
+          : StrCat(shown, " is not up to date: ", freshness.reason);
+  if (options.dry_run)
+    console.Out(text + "\n");
+  else if (freshness.state != Freshness::State::kAbsent)
+    console.Note(text);
+}
+
+}  // namespace
+
+std::string WhyNotReusable(const RunOptions& options) {
+  if (!options.then.empty())
+    return "--reuse and --then cannot be combined: the stages of a chain have no recipes. Use "
+           "'mrsubmit make' with a pipeline file, or one 'run --reuse' for each job";
+  if (options.output == "-")
+    return "--reuse needs an output directory, which keeps the recipe: use -o DIR, then: mrsubmit "
+           "cat DIR";
+  if (options.stdin_is_input)
+    return "--reuse cannot tell whether INPUT '-' (standard input) has changed; save it to a file";
+  if (options.resume)
+    return "--reuse and --resume cannot be combined: the maps of the earlier job may come from "
+           "other code than the recipe names";
+  return "";
+}
+
+std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
+                               const std::string& plugin_sha256, const PluginJob& job,
+                               const std::vector<wire::InputFile>& inputs) {
+  Env& env = invocation.env;
+  const Result<Recipe> recipe =
+      MakeRecipe(env, options, plugin_sha256, job, IdentifyFiles(env, inputs));
+  if (!recipe) return StopBefore(invocation, recipe.error()).value();
+  // A run that was killed may have moved the output aside.
+  const Status recovered =
+      options.dry_run ? Status()
+                      : RecoverOutput(env, options.config.output_dir, [](JobId) { return false; });
+  if (!recovered) return StopBefore(invocation, recovered.error()).value();
+  const Result<StoredOutput> output = ReadStoredOutput(env, options.config.output_dir);
+  if (!output) return StopBefore(invocation, output.error()).value();
+  const Freshness freshness = JudgeFreshness(*output, *recipe);
+  if (freshness.state == Freshness::State::kNoRecipe && !options.config.overwrite)
+    return StopBefore(invocation, RefuseWithoutRecipe(*output).value()).value();
+  TellFreshness(invocation.console, options, *output, *recipe, freshness);
+  if (freshness.state == Freshness::State::kCurrent) return kExitDone;
+  if (freshness.state == Freshness::State::kStale) options.config.overwrite = true;
+  AttachRecipe(*recipe, options.config);
+  return std::nullopt;
+}
+
+}  // namespace mr::submit

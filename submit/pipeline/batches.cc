@@ -1,0 +1,299 @@
+#include "submit/pipeline/batches.h"
+
+#include <algorithm>
+#include <iterator>
+#include <span>
+#include <unordered_map>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/parallel.h"
+#include "common/base/strings.h"
+#include "common/output/store_output.h"
+#include "submit/pipeline/batch_list.h"
+
+namespace mr::submit {
+namespace {
+
+// A stored list, compared with the stage's inputs.
+struct KnownBatch {
+  std::string id;
+  std::vector<size_t> positions;  // of the files that are still inputs, ascending
+  std::vector<size_t> changed;    // some of these
+  std::vector<std::string> removed;
+  bool is_intact = false;  // its files give the same list again
+};
+
+class BatchPlanner {
+ public:
+  BatchPlanner(Env& env, const std::string& directory, Recipe recipe)
+      : env_(env),
+        directory_(directory),
+        inputs_(std::exchange(recipe.inputs, {})),
+        recipe_(std::move(recipe)),
+        taken_(inputs_.size()) {
+    entries_.reserve(inputs_.size());
+    positions_.reserve(inputs_.size());
+    for (const RecipeFile& input : inputs_) {
+      BatchEntry entry{input.file.path, input.file.tag, 0, VersionOf(input)};
+      std::vector<size_t>& copies = positions_[KeyOfEntry(entry)];
+      entry.copy = copies.size();
+      copies.push_back(entries_.size());
+      entries_.push_back(std::move(entry));
+    }
+  }
+
+  // Lists overlap after a crash, or if two clients have grouped the files differently. Each step
+  // takes only files that are still free, and the batches that are up to date come first.
+  Result<BatchPlan> Plan(const BatchBytes& batch_bytes) {
+    MR_RETURN_IF_ERROR(ReadLists());
+    MR_RETURN_IF_ERROR(KeepIntact());
+    const size_t kept = plan_.batches.size();
+    AddSuccessors();
+    const size_t succeeded = plan_.batches.size();
+    MR_RETURN_IF_ERROR(AddNew(batch_bytes));
+    MR_RETURN_IF_ERROR(Judge(std::span(plan_.batches).subspan(kept)));
+    Explain(kept, succeeded);
+    std::ranges::sort(plan_.batches, {},
+                      [](const Batch& batch) { return batch.positions.front(); });
+    return std::move(plan_);
+  }
+
+ private:
+  static std::string KeyOfEntry(const BatchEntry& entry) {
+    return StrCat(entry.tag.size(), " ", entry.tag, entry.path);
+  }
+
+  Status ReadLists() {
+    const Result<std::vector<std::string>> names = env_.ListDirectory(directory_);
+    if (!names) return names.error().code == ErrorCode::kNotFound ? Status() : Fail(names.error());
+    for (const std::string& name : *names) {
+      const std::string_view id = BatchIdIn(name, kBatchListSuffix);
+      if (!id.empty()) known_.emplace_back().id = id;
+    }
+    MR_RETURN_IF_ERROR(RunInParallel(known_.size(), ReadThreadsFor(env_, directory_),
+                                     [&](size_t i, size_t) { return ReadList(known_[i]); }));
+    // Every client prefers the same ones.
+    std::ranges::stable_sort(known_, std::greater<>(),
+                             [](const KnownBatch& known) { return known.positions.size(); });
+    return {};
+  }
+
+  // A list that is damaged, or has just been removed, has no files.
+  Status ReadList(KnownBatch& known) const {
+    const std::string path = JoinPath(directory_, StrCat(kBatchPrefix, known.id, kBatchListSuffix));
+    const Result<std::string> text = ReadWholeFile(env_, path);
+    if (!text) return text.error().code == ErrorCode::kNotFound ? Status() : Fail(text.error());
+    Result<std::vector<BatchEntry>> listed = ParseBatchList(*text, known.id);
+    if (!listed && listed.error().code == ErrorCode::kDataLoss) return {};
+    if (!listed) return Fail(listed.error().code, StrCat(path, " ", listed.error().text));
+    for (BatchEntry& entry : *listed) {
+      const auto copies = positions_.find(KeyOfEntry(entry));
+      if (copies == positions_.end() || entry.copy >= copies->second.size()) {
+        known.removed.push_back(std::move(entry.path));
+        continue;
+      }
+      const size_t position = copies->second[entry.copy];
+      known.positions.push_back(position);
+      if (entries_[position].version != entry.version) known.changed.push_back(position);
+    }
+    std::vector<size_t>& positions = known.positions;
+    known.is_intact =
+        known.changed.empty() && known.removed.empty() &&
+        std::ranges::adjacent_find(positions, std::greater_equal<>()) == positions.end();
+    std::ranges::sort(positions);
+    positions.erase(std::unique(positions.begin(), positions.end()), positions.end());
+    return {};
+  }
+
+  // `id`: of its stored list; empty if it has none.
+  Batch MakeBatch(std::vector<size_t> positions, const std::string& id) const {
+    Batch batch;
+    batch.id = id;
+    if (id.empty()) {
+      std::vector<BatchEntry> entries;
+      entries.reserve(positions.size());
+      for (const size_t position : positions) entries.push_back(entries_[position]);
+      batch.missing_list = FormatBatchList(entries);
+      batch.id = BatchIdOf(batch.missing_list);
+    }
+    std::vector<RecipeFile> files;
+    files.reserve(positions.size());
+    for (const size_t position : positions) files.push_back(inputs_[position]);
+    batch.recipe = WithInputs(recipe_, std::move(files));
+    batch.output.directory = JoinPath(directory_, StrCat(kBatchPrefix, batch.id));
+    batch.positions = std::move(positions);
+    return batch;
+  }
+
+  Status Judge(std::span<Batch> batches) const {
+    const auto judge = [&](size_t i, size_t) -> Status {
+      Batch& batch = batches[i];
+      MR_ASSIGN_OR_RETURN(batch.output, ReadStoredOutput(env_, batch.output.directory));
+      batch.freshness = JudgeFreshness(batch.output, batch.recipe);
+      return {};
+    };
+    return RunInParallel(batches.size(), ReadThreadsFor(env_, directory_), judge);
+  }
+
+  void Take(Batch batch) {
+    for (const size_t position : batch.positions) {
+      DCHECK(!taken_[position]) << "an input is in only one batch";
+      taken_[position] = true;
+    }
+    plan_.batches.push_back(std::move(batch));
+  }
+
+  // A list without an output is kept too: its job may be running for a client that has died.
+  Status KeepIntact() {
+    std::vector<Batch> intact;
+    for (const KnownBatch& known : known_) {
+      if (known.is_intact) intact.push_back(MakeBatch(known.positions, known.id));
+    }
+    MR_RETURN_IF_ERROR(Judge(intact));
+    std::stable_partition(intact.begin(), intact.end(),
+                          [](const Batch& batch) { return !batch.runs(); });
+    for (Batch& batch : intact) {
+      if (std::ranges::none_of(batch.positions, [&](size_t at) -> bool { return taken_[at]; }))
+        Take(std::move(batch));
+    }
+    return {};
+  }
+
+  // What is left of each other list stays together.
+  void AddSuccessors() {
+    const auto is_free = [&](size_t position) { return !taken_[position]; };
+    for (const KnownBatch& known : known_) {
+      removed_.insert(known.removed.begin(), known.removed.end());
+      std::ranges::copy_if(known.changed, std::back_inserter(changed_), is_free);
+      std::vector<size_t> rest;
+      std::ranges::copy_if(known.positions, std::back_inserter(rest), is_free);
+      if (!rest.empty()) Take(MakeBatch(std::move(rest), ""));
+    }
+  }
+
+  Status AddNew(const BatchBytes& batch_bytes) {
+    if (std::find(taken_.begin(), taken_.end(), false) == taken_.end()) return {};
+    MR_ASSIGN_OR_RETURN(const uint64_t limit_bytes, batch_bytes());
+    std::vector<size_t> group;
+    uint64_t bytes = 0;
+    for (size_t position = 0; position < inputs_.size(); ++position) {
+      if (taken_[position]) continue;
+      const uint64_t size_bytes = inputs_[position].file.size_bytes;
+      if (!group.empty() && (bytes + size_bytes > limit_bytes || group.size() == kMaxBatchFiles)) {
+        Take(MakeBatch(std::exchange(group, {}), ""));
+        bytes = 0;
+      }
+      group.push_back(position);
+      bytes += size_bytes;
+    }
+    Take(MakeBatch(std::move(group), ""));
+    return {};
+  }
+
+  // The batches before `kept` have their lists, and those from `succeeded` on are new.
+  void Explain(size_t kept, size_t succeeded) {
+    std::vector<size_t> added, unfinished;
+    std::string other;
+    plan_.files = inputs_.size();
+    for (size_t i = 0; i < plan_.batches.size(); ++i) {
+      const Batch& batch = plan_.batches[i];
+      if (!batch.runs()) continue;
+      plan_.files_to_run += batch.positions.size();
+      const bool is_absent = batch.freshness.state == Freshness::State::kAbsent;
+      if (i >= succeeded || (i < kept && is_absent)) {
+        std::vector<size_t>& group = i < kept ? unfinished : added;
+        group.insert(group.end(), batch.positions.begin(), batch.positions.end());
+      } else if (i < kept && other.empty()) {
+        other = batch.freshness.reason;
+      }
+    }
+    std::vector<std::string> reasons = {other, NamePositions("new", added),
+                                        NamePositions("changed", changed_),
+                                        NameFiles("removed", {removed_.begin(), removed_.end()}),
+                                        NamePositions("unfinished", unfinished)};
+    std::erase(reasons, "");
+    plan_.reason = Join(reasons, "; ");
+    if (reasons.empty() && plan_.files_to_run > 0)
+      plan_.reason = "the order or the grouping of the files changed";
+  }
+
+  std::string NamePositions(std::string_view what, std::vector<size_t> positions) const {
+    std::ranges::sort(positions);
+    std::vector<std::string> paths;
+    paths.reserve(positions.size());
+    for (const size_t position : positions) paths.push_back(entries_[position].path);
+    return NameFiles(what, paths);
+  }
+
+  Env& env_;
+  const std::string& directory_;
+  const std::vector<RecipeFile> inputs_;
+  const Recipe recipe_;              // without inputs
+  std::vector<bool> taken_;          // for each input: it is in plan_
+  std::vector<BatchEntry> entries_;  // for each input
+  std::unordered_map<std::string, std::vector<size_t>> positions_;  // of each copy, by KeyOfEntry()
+  std::vector<KnownBatch> known_;
+  std::vector<size_t> changed_;
+  std::set<std::string> removed_;
+  BatchPlan plan_;
+};
+
+// 3 for …/part-m-00003.gz
+size_t TaskOfBatchPart(std::string_view path) {
+  std::string_view name = path.substr(path.rfind('/') + 1);
+  name.remove_prefix(name.find('-') + 3);
+  size_t task = 0;
+  return TakeNumber(name, task) ? task : 0;
+}
+
+}  // namespace
+
+std::set<std::string> BatchPlan::Names() const {
+  std::set<std::string> names;
+  for (const Batch& batch : batches) names.insert(StrCat(kBatchPrefix, batch.id));
+  return names;
+}
+
+Result<BatchPlan> PlanBatches(Env& env, const std::string& directory, Recipe recipe,
+                              const BatchBytes& batch_bytes) {
+  return BatchPlanner(env, directory, std::move(recipe)).Plan(batch_bytes);
+}
+
+Status WriteBatchList(Env& env, const Batch& batch) {
+  if (batch.missing_list.empty()) return {};
+  const std::string path = StrCat(batch.output.directory, kBatchListSuffix);
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
+  if (store != nullptr)
+    return store->Put(KeyOf(path), batch.missing_list, IfExists::kReplace, {}).map([](auto&&) {});
+  MR_RETURN_IF_ERROR(env.CreateDirectories(ParentPath(path)));
+  return WriteFileAtomically(env, path, batch.missing_list);
+}
+
+Result<LeftPaths> FinishBatches(Env& env, const std::string& directory, const BatchPlan& plan) {
+  // A batch that has lost its list can be up to date, so that it has not run.
+  for (const Batch& batch : plan.batches) {
+    if (!batch.runs()) MR_RETURN_IF_ERROR(WriteBatchList(env, batch));
+  }
+  return RemoveStageOutputs(env, directory, plan.Names());
+}
+
+std::vector<RecipeFile> PartsOfBatches(const std::vector<Batch>& batches, bool per_file,
+                                       std::string_view name, const std::string& tag) {
+  std::vector<RecipeFile> parts;
+  std::vector<std::pair<size_t, size_t>> order;  // the position of an input, an index in `parts`
+  for (const Batch& batch : batches) {
+    for (RecipeFile& part : PartsOf(batch.output, name, tag)) {
+      const size_t file = per_file ? TaskOfBatchPart(part.file.path) : 0;
+      order.emplace_back(batch.positions[std::min(file, batch.positions.size() - 1)], parts.size());
+      parts.push_back(std::move(part));
+    }
+  }
+  std::ranges::sort(order);
+  std::vector<RecipeFile> sorted;
+  sorted.reserve(parts.size());
+  for (const auto& [position, index] : order) sorted.push_back(std::move(parts[index]));
+  return sorted;
+}
+
+}  // namespace mr::submit

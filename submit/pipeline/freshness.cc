@@ -1,0 +1,159 @@
+#include "submit/pipeline/freshness.h"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "common/base/clock.h"
+#include "common/base/strings.h"
+#include "common/io/env.h"
+#include "common/io/marked_directory.h"
+#include "common/json/views.h"
+#include "common/output/labels.h"
+#include "submit/errors/error_codes.h"
+
+namespace mr::submit {
+namespace {
+
+using DigestsByName = std::map<std::string, std::string>;
+
+DigestsByName ParseShortDigests(std::string_view text) {
+  DigestsByName digests;
+  for (const std::string_view word : Split(text, ' ')) {
+    const size_t colon = word.find(':');
+    if (colon != std::string_view::npos)
+      digests.emplace(word.substr(0, colon), word.substr(colon + 1));
+  }
+  return digests;
+}
+
+// The names that only one of them has, or that have different values.
+std::vector<std::string> DifferingNames(const DigestsByName& first, const DigestsByName& second) {
+  std::set<std::string> names;
+  for (const auto& [one, other] : {std::pair(&first, &second), std::pair(&second, &first)}) {
+    for (const auto& [name, value] : *one) {
+      const auto found = other->find(name);
+      if (found == other->end() || found->second != value) names.insert(name);
+    }
+  }
+  return {names.begin(), names.end()};
+}
+
+std::string WhyParamsDiffer(const Receipt& receipt, const Recipe& recipe) {
+  std::vector<std::string> names;
+  if (receipt.run) names = DifferingNames(receipt.run->config.params, recipe.params);
+  if (names.empty()) return "a parameter changed";
+  return StrCat(names.size() == 1 ? "parameter " : "parameters ", NameSome(names), " changed");
+}
+
+// A receipt does not list the job's inputs. But files that are younger than the job are suspects,
+// and if the others give the earlier digest, they are exactly the new ones.
+std::string WhyInputsDiffer(const Receipt& receipt, const DigestsByName& earlier,
+                            const Recipe& recipe) {
+  const std::optional<int64_t> submitted_ms = ParseUtc(receipt.submitted_at);
+  std::vector<RecipeFile> older;
+  std::vector<std::string> younger;
+  for (const RecipeFile& input : recipe.inputs) {
+    if (submitted_ms && !input.is_stage_part && input.file.mtime_ns / 1'000'000 >= *submitted_ms)
+      younger.push_back(input.file.path);
+    else
+      older.push_back(input);
+  }
+  const size_t count = recipe.inputs.size();
+  const size_t before = ParseAs<size_t>(LabelOf(earlier, kRecipeFileCount)).value_or(count);
+  if (younger.empty()) {
+    return before == count ? "the inputs changed"
+                           : StrCat("the inputs changed: ", FormatCounted(count, "file"),
+                                    " instead of ", FormatCount(before));
+  }
+  const DigestsByName without = ParseShortDigests(ShortDigests(WithInputs({}, std::move(older))));
+  if (LabelOf(without, "input") == LabelOf(earlier, "input")) return NameFiles("new", younger);
+  return NameFiles(count > before ? "new or changed" : "changed", younger);
+}
+
+std::string WhyRecipesDiffer(const StoredOutput& output, const Recipe& recipe) {
+  const DigestsByName earlier = ParseShortDigests(output.Label(kRecipePartsLabel));
+  std::vector<std::string> reasons;
+  for (const std::string& name : DifferingNames(earlier, ParseShortDigests(ShortDigests(recipe)))) {
+    if (earlier.empty() || name == kRecipeFileCount) continue;
+    reasons.push_back(name == kRecipeCode   ? "the code changed"
+                      : name == kRecipeJob  ? "it is another job of the plugin"
+                      : name == kRecipeLoop ? "repeat changed"
+                      : name == "param"     ? WhyParamsDiffer(output.receipt, recipe)
+                      : name == "input"     ? WhyInputsDiffer(output.receipt, earlier, recipe)
+                      : name == "file"      ? "a side file changed"
+                                            : StrCat("--", Printable(name), " changed"));
+  }
+  return reasons.empty() ? "the recipe changed" : Join(reasons, "; ");
+}
+
+// For a whole output. Empty if it is up to date.
+std::string WhyOutputIsStale(const StoredOutput& output, const Recipe& recipe) {
+  const Receipt& receipt = output.receipt;
+  if (output.Label(kRecipeLabel) != recipe.sha256) return WhyRecipesDiffer(output, recipe);
+  // `mrsubmit set` changes the plugin of a job, but not its labels.
+  if (!receipt.run || receipt.run->config.plugin_sha256 != recipe.plugin_sha256)
+    return StrCat(ToString(receipt.job), " was finished with another plugin");
+  if (receipt.failed_tasks > 0)
+    return StrCat(FormatCounted(receipt.failed_tasks, "task"), " of ", ToString(receipt.job),
+                  " failed");
+  if (!recipe.always_runs) return "";
+  return recipe.digests.contains("job-dir") ? "a job with --job-dir always runs" : "--force";
+}
+
+}  // namespace
+
+Freshness JudgeFreshness(const StoredOutput& output, const Recipe& recipe) {
+  using State = Freshness::State;
+  switch (output.state) {
+    case StoredOutput::State::kAbsent:
+      return {State::kAbsent, "no output yet"};
+    case StoredOutput::State::kNoRecipe:
+      return {State::kNoRecipe, StrCat("the output has no recipe: ", output.flaw)};
+    case StoredOutput::State::kBroken:
+      return {State::kStale, output.flaw};
+    case StoredOutput::State::kWhole:
+      break;
+  }
+  std::string reason = WhyOutputIsStale(output, recipe);
+  const State state = reason.empty() ? State::kCurrent : State::kStale;
+  return {state, std::move(reason)};
+}
+
+std::string ReuseJson(const StoredOutput& output, const std::string& recipe_sha256,
+                      const Freshness& freshness) {
+  const bool is_current = freshness.state == Freshness::State::kCurrent;
+  Json line = JsonLine("reuse");
+  line["output"] = output.directory;
+  line["recipe"] = recipe_sha256;
+  line["up_to_date"] = is_current;
+  line["reason"] = freshness.reason;
+  if (is_current) {
+    line["job"] = ToString(output.receipt.job);
+    line["committed_at"] = output.receipt.committed_at;
+    line["files"] = ListJson(output.receipt.files);
+    line["counters"] = ToJson(output.receipt.counters);
+  }
+  return DumpJson(line);
+}
+
+tl::unexpected<Error> RefuseWithoutRecipe(const StoredOutput& output) {
+  const bool is_output = !output.receipt.committed_at.empty();
+  return Refuse(kCodeOutputExists, ErrorCode::kAlreadyExists,
+                StrCat(output.directory, " exists and has no recipe: ", output.flaw, ". ",
+                       is_output ? "Choose another place, or give --overwrite once to replace it."
+                                 : "Choose another place, or move it away (--overwrite replaces "
+                                   "only the output of an earlier job)."));
+}
+
+std::string NameFiles(std::string_view what, const std::vector<std::string>& paths) {
+  if (paths.empty()) return "";
+  std::string_view first = paths.front();
+  const std::string here = JoinPath(AbsolutePath(".").value_or("/"), "");
+  if (here != "/" && first.starts_with(here)) first.remove_prefix(here.size());
+  return StrCat(what, ": ", Printable(first, 4096),
+                paths.size() > 1 ? StrCat(" and ", FormatCount(paths.size() - 1), " more") : "");
+}
+
+}  // namespace mr::submit

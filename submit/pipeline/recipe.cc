@@ -1,0 +1,178 @@
+#include "submit/pipeline/recipe.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "common/base/clock.h"
+#include "common/base/hash.h"
+#include "common/base/shown_name.h"
+#include "common/base/strings.h"
+#include "common/options/input_format.h"
+#include "common/options/job_options.h"
+#include "common/options/sizing.h"
+#include "common/output/labels.h"
+#include "common/output/side_stamp.h"
+#include "common/output/side_table.h"
+
+namespace mr::submit {
+namespace {
+
+// Raise it when the same text may stand for another result than before. All outputs become stale.
+constexpr int kRecipeVersion = 1;
+constexpr size_t kShortDigestDigits = 6;
+
+// Texts with their lengths, so that no two sequences have the same bytes.
+class RecipeText {
+ public:
+  RecipeText& Add(std::string_view text) {
+    bytes_.append(StrCat(text.size(), ":")).append(text);
+    return *this;
+  }
+  RecipeText& AddFiles(const std::vector<RecipeFile>& files) {
+    Add(StrCat(files.size()));
+    for (const RecipeFile& file : files) {
+      // The name of a part tells its format.
+      Add(file.is_stage_part ? BaseName(file.file.path) : file.file.path);
+      Add(file.file.tag).Add(VersionOf(file));
+    }
+    return *this;
+  }
+  RecipeText& AddPairs(const std::map<std::string, std::string>& pairs) {
+    for (const auto& [name, value] : pairs) Add(name).Add(value);
+    return *this;
+  }
+  std::string Digest() const { return Sha256Hex(bytes_); }
+
+ private:
+  std::string bytes_;
+};
+
+void SumUpRecipe(Recipe& recipe) {
+  recipe.sha256 = RecipeText().Add(StrCat(kRecipeVersion)).AddPairs(recipe.digests).Digest();
+}
+
+// The value of an option that shapes the output. It differs from the value for RunOptions() only if
+// the user has asked for something else than the default.
+std::vector<std::string> ShapingValue(const JobOption& row, const RunOptions& options) {
+  using Texts = std::vector<std::string>;
+  const wire::JobConfig& config = options.config;
+  const std::string_view name = row.option.name;
+  const auto only_if = [](bool given, std::string text) {
+    return given ? Texts{std::move(text)} : Texts();
+  };
+  // For these, the default is a choice of Millrace or of the plugin, and no value means the same.
+  if (name == "reducers")
+    return only_if(options.reducers.has_value(), StrCat(options.reducers.value_or(0)));
+  if (name == "split-size") return only_if(options.split_given, StrCat(config.split_bytes));
+  if (name == "input-format") return only_if(options.input_format_given, InputFormatText(config));
+  if (name == "input-compression") {
+    const wire::Compression codec = options.input_compression.value_or(wire::Compression::kAuto);
+    return {StrCat(static_cast<int>(codec))};
+  }
+  if (name == "output-format")
+    return {options.output_format, StrCat(options.next_stage_reads_text)};
+  if (name == "compress-output") {
+    return {StrCat(options.compression_given), StrCat(static_cast<int>(config.output_compression)),
+            StrCat(static_cast<int>(config.page_compression))};
+  }
+  if (name == "part-size") return {StrCat(PartBytesOf(config))};
+  const std::optional<uint64_t> number = NumberOf(row, config);
+  return number ? Texts{StrCat(*number)} : TextsOf(row, config);
+}
+
+// Options with their default value are left out, so that a new option makes no output stale.
+void AddOptionDigests(const RunOptions& options, Recipe& recipe) {
+  const RunOptions defaults;
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.shapes != ShapesOutput::kYes) continue;
+    const std::vector<std::string> value = ShapingValue(row, options);
+    if (value == ShapingValue(row, defaults)) continue;
+    RecipeText text;
+    for (const std::string& each : value) text.Add(each);
+    recipe.digests[std::string(row.option.name)] = text.Digest();
+  }
+}
+
+Status AddSideDigest(Env& env, const wire::JobConfig& config, Recipe& recipe) {
+  if (config.side_files.empty()) return {};
+  RecipeText text;
+  for (const auto& [name, path] : config.side_files) {
+    MR_ASSIGN_OR_RETURN(std::vector<wire::InputFile> listed, ListSideTable(env, path));
+    std::vector<RecipeFile> files = IdentifyFiles(env, std::move(listed));
+    for (RecipeFile& file : files) file.is_stage_part = file.checksum.has_value();
+    text.Add(name).AddFiles(files);
+    recipe.side_files.insert(recipe.side_files.end(), files.begin(), files.end());
+  }
+  recipe.digests["file"] = text.Digest();
+  recipe.side_stamp = SideStamp(InputFilesOf(recipe.side_files));
+  return {};
+}
+
+}  // namespace
+
+Result<Recipe> MakeRecipe(Env& env, const RunOptions& options, const std::string& plugin_sha256,
+                          const PluginJob& job, std::vector<RecipeFile> inputs) {
+  Recipe recipe;
+  recipe.always_runs = !options.config.job_dir.empty();
+  recipe.plugin_sha256 = plugin_sha256;
+  MR_ASSIGN_OR_RETURN(recipe.params, CheckParams(job, options.params));
+  recipe.digests[kRecipeCode] = plugin_sha256;
+  recipe.digests[kRecipeJob] = RecipeText().Add(job.name).Digest();
+  recipe.digests["param"] = RecipeText().AddPairs(recipe.params).Digest();
+  AddOptionDigests(options, recipe);
+  MR_RETURN_IF_ERROR(AddSideDigest(env, options.config, recipe));
+  return WithInputs(std::move(recipe), std::move(inputs));
+}
+
+Recipe WithInputs(Recipe recipe, std::vector<RecipeFile> inputs) {
+  recipe.inputs = std::move(inputs);
+  recipe.digests["input"] = RecipeText().AddFiles(recipe.inputs).Digest();
+  SumUpRecipe(recipe);
+  return recipe;
+}
+
+Recipe LoopRecipe(Recipe first_round, std::string_view replaces, std::string_view until_zero) {
+  first_round.digests[kRecipeLoop] = RecipeText().Add(replaces).Add(until_zero).Digest();
+  SumUpRecipe(first_round);
+  return first_round;
+}
+
+std::string ShortDigests(const Recipe& recipe) {
+  std::string text = StrCat(kRecipeFileCount, ":", recipe.inputs.size());
+  for (const auto& [name, digest] : recipe.digests) {
+    const std::string word = StrCat(" ", name, ":", digest.substr(0, kShortDigestDigits));
+    if (text.size() + word.size() <= kMaxShownNameBytes) text += word;
+  }
+  return text;
+}
+
+int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms) {
+  constexpr int64_t kFineTickMs = 20;      // Linux reads the clock for files every 1 to 10 ms
+  constexpr int64_t kCoarseTickMs = 2000;  // of FAT; other file systems have 1 s
+  int64_t wait_ms = 0;
+  for (const std::vector<RecipeFile>* files : {&recipe.inputs, &recipe.side_files}) {
+    for (const RecipeFile& each : *files) {
+      if (each.checksum || !each.file.etag.empty()) continue;
+      const int64_t tick_ms = each.file.mtime_ns % 1'000'000'000 == 0 ? kCoarseTickMs : kFineTickMs;
+      const int64_t age_ms = now_unix_ms - each.file.mtime_ns / 1'000'000;
+      // A file from the far future gets an earlier time if it changes.
+      if (age_ms > -tick_ms) wait_ms = std::max(wait_ms, tick_ms - age_ms);
+    }
+  }
+  return wait_ms;
+}
+
+void AttachRecipe(const Recipe& recipe, wire::JobConfig& config) {
+  config.labels[kRecipeLabel] = recipe.sha256;
+  config.labels[kRecipePartsLabel] = ShortDigests(recipe);
+  config.labels.erase(kSideStampLabel);
+  if (!recipe.side_stamp.empty()) config.labels[kSideStampLabel] = recipe.side_stamp;
+  std::this_thread::sleep_for(
+      std::chrono::milliseconds(SettlingMs(recipe, SystemClock().Read().unix_ms)));
+}
+
+}  // namespace mr::submit

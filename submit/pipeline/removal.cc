@@ -1,0 +1,209 @@
+#include "submit/pipeline/removal.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "common/base/strings.h"
+#include "common/output/claim.h"
+#include "common/output/labels.h"
+#include "common/output/names.h"
+#include "common/output/receipt.h"
+#include "common/output/store_output.h"
+#include "submit/pipeline/batch_list.h"
+#include "submit/request/leftovers.h"
+
+namespace mr::submit {
+namespace {
+
+// N for "round-N"; 0 for other names.
+uint64_t RoundOfName(std::string_view name) {
+  constexpr std::string_view kPrefix = "round-";
+  return name.starts_with(kPrefix) ? ParseAs<uint64_t>(name.substr(kPrefix.size())).value_or(0) : 0;
+}
+
+// Whether WriteFileAtomically() was writing a list under this name.
+bool IsTemporaryList(std::string_view name) {
+  const size_t mark = name.rfind(".tmp-");
+  return name.starts_with('.') && mark != std::string_view::npos && mark > 0 &&
+         ParseAs<uint64_t>(name.substr(mark + 5)) &&
+         !BatchIdIn(name.substr(1, mark - 1), kBatchListSuffix).empty();
+}
+
+// Another process may remove the same files at the same time, so nothing that is missing is an error.
+class OutputRemover {
+ public:
+  OutputRemover(Env& env, ObjectStore* store) : env_(env), store_(store) {}
+
+  Status RemoveOutput(const std::string& directory) {
+    if (!IsDirectory(directory)) return Leave(directory);
+    MR_RETURN_IF_ERROR(RemoveListed(directory));
+    return RemoveOrName(directory);
+  }
+
+  // Removes the files of the directory's receipt, and then the receipt.
+  Status RemoveListed(const std::string& directory) {
+    if (env_.Exists(JoinPath(directory, kHiddenDirectory))) {
+      MR_RETURN_IF_ERROR(RecoverOutput(env_, directory, [](JobId) { return false; }));
+      MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env_, directory));
+      if (holder) return {};
+      RemoveIfEmpty(JoinPath(directory, kHiddenDirectory));
+    }
+    const std::string path = JoinPath(directory, kSuccessFile);
+    MR_ASSIGN_OR_RETURN(const std::optional<Receipt> receipt, ReadReceipt(env_, path));
+    if (!receipt || receipt->changed || !receipt->labels.contains(kRecipeLabel)) return {};
+    const std::string bad = JoinPath(directory, kBadDirectory);
+    if (!receipt->bad_records.empty() && IsDirectory(bad)) {
+      MR_RETURN_IF_ERROR(RemoveDurably(bad, receipt->bad_records));
+      RemoveIfEmpty(bad);
+    }
+    MR_RETURN_IF_ERROR(RemoveDurably(directory, receipt->files));
+    return RemoveFiles({path});
+  }
+
+  Status RemoveStage(const std::string& directory, const std::set<std::string>& keep) {
+    MR_ASSIGN_OR_RETURN(std::vector<std::string> names, Names(directory));
+    if (!keep.contains(kPlainOutput) && std::ranges::find(names, kSuccessFile) != names.end()) {
+      MR_RETURN_IF_ERROR(RemoveListed(directory));
+      MR_ASSIGN_OR_RETURN(names, Names(directory));
+    }
+    // The output of a batch comes before its list, whose name is longer.
+    std::ranges::stable_sort(names, {}, RoundOfName);
+    for (const std::string& name : names) {
+      const std::string path = JoinPath(directory, name);
+      const std::string_view list_id = BatchIdIn(name, kBatchListSuffix);
+      if (keep.contains(list_id.empty() ? name : StrCat(kBatchPrefix, list_id))) continue;
+      if (RoundOfName(name) > 0 || !BatchIdIn(name).empty()) {
+        MR_RETURN_IF_ERROR(RemoveOutput(path));
+      } else if (!list_id.empty()) {
+        MR_RETURN_IF_ERROR(RemoveList(path));
+      } else if (keep.empty() && IsTemporaryList(name)) {  // otherwise, a client may be writing it
+        MR_RETURN_IF_ERROR(RemoveFiles({path}));
+      }
+    }
+    return {};
+  }
+
+  Status RemoveWork(const std::string& work, const std::set<std::string>& stages) {
+    MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, Names(work));
+    for (const std::string& name : names) {
+      const std::string stage = JoinPath(work, name);
+      const bool is_ours = stages.contains(name) || BaseName(work) == kWorkDirectory;
+      if (!is_ours || !IsDirectory(stage)) continue;
+      MR_RETURN_IF_ERROR(RemoveListed(stage));
+      MR_RETURN_IF_ERROR(RemoveStage(stage, {}));
+      MR_RETURN_IF_ERROR(RemoveOrName(stage));
+    }
+    return RemoveOrName(work);
+  }
+
+  LeftPaths TakeLeft() { return {left_.begin(), left_.end()}; }
+
+ private:
+  // A link is not followed: it may lead to the output of another pipeline.
+  bool IsDirectory(const std::string& path) const {
+    const Result<FileStat> stat = env_.Stat(path);
+    return stat && stat->is_directory && !stat->is_link;
+  }
+
+  Result<std::vector<std::string>> Names(const std::string& directory) const {
+    Result<std::vector<std::string>> names = env_.ListDirectory(directory);
+    if (!names && names.error().code == ErrorCode::kNotFound) return std::vector<std::string>();
+    return names;
+  }
+
+  // Names the path, unless it is missing or something below it is named already.
+  Status Leave(const std::string& path) {
+    const std::string prefix = JoinPath(path, "");
+    const auto below = left_.lower_bound(prefix);
+    const bool is_named = below != left_.end() && below->starts_with(prefix);
+    if (!is_named && env_.Exists(path)) left_.insert(path);
+    return {};
+  }
+
+  void RemoveIfEmpty(const std::string& directory) const {
+    if (store_ == nullptr) [[maybe_unused]]
+      const Status removed = env_.RemoveDirectory(directory);
+  }
+
+  Status RemoveOrName(const std::string& directory) {
+    MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, Names(directory));
+    for (const std::string& name : names) MR_RETURN_IF_ERROR(Leave(JoinPath(directory, name)));
+    if (names.empty()) RemoveIfEmpty(directory);
+    return {};
+  }
+
+  Status RemoveFiles(std::vector<std::string> paths) const {
+    if (store_ != nullptr) {
+      for (std::string& path : paths) path = KeyOf(path);
+      return DeleteObjects(*store_, paths);
+    }
+    for (const std::string& path : paths) {
+      Status removed = env_.RemoveFile(path);
+      if (!removed && removed.error().code != ErrorCode::kNotFound && !IsDirectory(path))
+        return removed;
+    }
+    return {};
+  }
+
+  // A power loss must not bring back parts without their receipt.
+  Status RemoveDurably(const std::string& directory,
+                       const std::vector<wire::OutputFile>& files) const {
+    std::vector<std::string> paths;
+    paths.reserve(files.size());
+    for (const wire::OutputFile& file : files) paths.push_back(JoinPath(directory, file.name));
+    MR_RETURN_IF_ERROR(RemoveFiles(std::move(paths)));
+    const Status synced = store_ == nullptr ? env_.SyncDirectory(directory) : Status();
+    return synced || synced.error().code == ErrorCode::kNotFound ? Status() : synced;
+  }
+
+  // A damaged list is ours if it still begins as one, as far as it has any bytes.
+  Status RemoveList(const std::string& path) {
+    std::string head(kBatchListMark.size(), '\0');
+    const auto file = env_.OpenForRead(path);
+    const Result<size_t> size = file ? (*file)->ReadAt(0, head) : Fail(file.error());
+    if (size && kBatchListMark.starts_with(head.substr(0, *size))) return RemoveFiles({path});
+    return Leave(path);
+  }
+
+  Env& env_;
+  ObjectStore* const store_;  // null in a file system
+  std::set<std::string> left_;
+};
+
+template <class Removal>
+Result<LeftPaths> RemoveAndNameTheRest(Env& env, const std::string& path, const Removal& removal) {
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
+  OutputRemover remover(env, store);
+  MR_RETURN_IF_ERROR(removal(remover));
+  return remover.TakeLeft();
+}
+
+}  // namespace
+
+Result<LeftPaths> RemoveStoredOutput(Env& env, const std::string& directory) {
+  return RemoveAndNameTheRest(
+      env, directory, [&](OutputRemover& remover) { return remover.RemoveOutput(directory); });
+}
+
+Result<LeftPaths> RemoveStageOutputs(Env& env, const std::string& directory,
+                                     const std::set<std::string>& keep) {
+  return RemoveAndNameTheRest(
+      env, directory, [&](OutputRemover& remover) { return remover.RemoveStage(directory, keep); });
+}
+
+Result<LeftPaths> RemoveWorkDirectory(Env& env, const std::string& work,
+                                      const std::set<std::string>& stages) {
+  return RemoveAndNameTheRest(
+      env, work, [&](OutputRemover& remover) { return remover.RemoveWork(work, stages); });
+}
+
+Status RemoveIfBroken(Env& env, const StoredOutput& output) {
+  if (output.state != StoredOutput::State::kBroken) return {};
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(output.directory));
+  return OutputRemover(env, store).RemoveListed(output.directory);
+}
+
+}  // namespace mr::submit

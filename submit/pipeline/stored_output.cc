@@ -1,0 +1,269 @@
+#include "submit/pipeline/stored_output.h"
+
+#include <algorithm>
+#include <map>
+#include <unordered_map>
+#include <utility>
+
+#include "common/base/logging.h"
+#include "common/base/parallel.h"
+#include "common/base/strings.h"
+#include "common/io/marked_directory.h"
+#include "common/output/checksum.h"
+#include "common/output/contents.h"
+#include "common/output/labels.h"
+#include "common/output/names.h"
+#include "common/output/store_output.h"
+
+namespace mr::submit {
+namespace {
+
+using StoredState = StoredOutput::State;
+
+// Looks up the files of one directory. In a store, one listing replaces a request for each file.
+class PartStats {
+ public:
+  static Result<PartStats> Of(Env& env, const std::string& directory) {
+    PartStats stats(env, directory);
+    MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(directory));
+    stats.in_store_ = store != nullptr;
+    if (store == nullptr) return stats;
+    const std::string prefix = KeyOf(JoinPath(directory, ""));
+    ObjectPage page;
+    do {
+      MR_ASSIGN_OR_RETURN(page, store->List(prefix, "/", page.next));
+      for (const ObjectInfo& object : page.objects) {
+        FileStat& stat = stats.objects_[object.key.substr(prefix.size())];
+        stat.size_bytes = object.size_bytes;
+        stat.mtime_ns = object.modified_unix_ms * 1'000'000;
+        stat.is_regular = true;
+        stat.etag = object.etag;
+      }
+    } while (!page.next.empty());
+    return stats;
+  }
+
+  // A file that is missing is not regular.
+  Result<FileStat> Find(const std::string& name) const {
+    if (in_store_) {
+      const auto object = objects_.find(name);
+      return object == objects_.end() ? FileStat() : object->second;
+    }
+    Result<FileStat> stat = env_.Stat(JoinPath(directory_, name));
+    if (!stat && stat.error().code == ErrorCode::kNotFound) return FileStat();
+    return stat;
+  }
+
+ private:
+  PartStats(Env& env, const std::string& directory) : env_(env), directory_(directory) {}
+
+  Env& env_;
+  const std::string& directory_;
+  bool in_store_ = false;
+  std::unordered_map<std::string, FileStat> objects_;
+};
+
+// Sets output.files, or output.flaw.
+Status CompareWithReceipt(Env& env, StoredOutput& output) {
+  MR_ASSIGN_OR_RETURN(const PartStats stats, PartStats::Of(env, output.directory));
+  MR_ASSIGN_OR_RETURN(const FileStat receipt, stats.Find(kSuccessFile));
+  const auto flawed = [&](const wire::OutputFile& part, const std::string& what) {
+    output.flaw = StrCat(Printable(part.name), what);
+    output.files.clear();
+    return Status();
+  };
+  output.files.reserve(output.receipt.files.size());
+  for (const wire::OutputFile& part : output.receipt.files) {
+    MR_ASSIGN_OR_RETURN(FileStat stat, stats.Find(part.name));
+    if (!stat.is_regular) return flawed(part, " is missing");
+    if (stat.size_bytes != part.size_bytes) {
+      return flawed(part, StrCat(" has ", FormatCounted(stat.size_bytes, "byte"), " instead of ",
+                                 FormatCount(part.size_bytes)));
+    }
+    std::string path = JoinPath(output.directory, part.name);
+    if (stat.mtime_ns > receipt.mtime_ns) {  // a copy of the part, or an edited one
+      const Result<wire::OutputFile> found = SumOf(env, path);
+      if (!found && found.error().code != ErrorCode::kNotFound) return Fail(found.error());
+      if (!found || found->checksum != part.checksum) return flawed(part, " has been changed");
+    }
+    RecipeFile& file = output.files.emplace_back();
+    file.file = {std::move(path),          "",
+                 stat.size_bytes,          stat.etag.empty() ? stat.mtime_ns : 0,
+                 wire::Compression::kAuto, std::move(stat.etag)};
+    file.checksum = part.checksum;
+  }
+  return {};
+}
+
+// Differs for each receipt that a directory has had. Empty if it has none.
+Result<std::string> ReceiptVersion(Env& env, const std::string& directory) {
+  const Result<FileStat> stat = env.Stat(JoinPath(directory, kSuccessFile));
+  if (stat) return StrCat(stat->inode, " ", stat->size_bytes, " ", stat->mtime_ns, " ", stat->etag);
+  const ErrorCode code = stat.error().code;
+  if (code == ErrorCode::kNotFound) return "";
+  const Result<FileStat> above = env.Stat(directory);
+  if (above && !above->is_directory) return "";
+  return Fail(stat.error());
+}
+
+// For a directory with _SUCCESS.
+Status ReadFinishedOutput(Env& env, StoredOutput& output) {
+  MR_ASSIGN_OR_RETURN(std::optional<Receipt> receipt,
+                      ReadReceipt(env, JoinPath(output.directory, kSuccessFile)));
+  if (receipt) output.receipt = std::move(*receipt);
+  if (output.Label(kRecipeLabel).empty()) {
+    output.state = StoredState::kNoRecipe;
+    output.flaw = receipt ? StrCat(ToString(output.receipt.job), " wrote it without a recipe")
+                          : StrCat("its ", kSuccessFile, " is not a receipt of this Millrace");
+    return {};
+  }
+  if (output.receipt.changed)
+    output.flaw = StrCat(kSuccessFile, " has been changed");
+  else
+    MR_RETURN_IF_ERROR(CompareWithReceipt(env, output));
+  output.state = output.flaw.empty() ? StoredState::kWhole : StoredState::kBroken;
+  return {};
+}
+
+// Whether a job has begun to replace an output with a recipe, and has moved its receipt aside.
+bool HasRecipeAside(Env& env, const std::string& directory) {
+  const std::string hidden = JoinPath(directory, kHiddenDirectory);
+  const std::vector<std::string> jobs =
+      env.ListDirectory(hidden).value_or(std::vector<std::string>());
+  return std::ranges::any_of(jobs, [&](const std::string& job) {
+    const std::optional<Receipt> old =
+        ReadReceipt(env, StrCat(hidden, "/", job, "/", kOldDirectory, "/", kSuccessFile))
+            .value_or(std::nullopt);
+    return old && old->labels.contains(kRecipeLabel);
+  });
+}
+
+// For a directory without _SUCCESS.
+Status ReadUnfinishedOutput(Env& env, StoredOutput& output) {
+  const Result<FileStat> stat = env.Stat(output.directory);
+  if (!stat) return stat.error().code == ErrorCode::kNotFound ? Status() : Fail(stat.error());
+  if (!stat->is_directory) {
+    output.state = StoredState::kNoRecipe;
+    output.flaw = "it is not a directory";
+    return {};
+  }
+  MR_ASSIGN_OR_RETURN(OutputContents contents, InspectOutput(env, output.directory));
+  for (const std::string& name : contents.own) {
+    if (name.starts_with("_stage")) contents.foreign.push_back(name);  // kept by a chain
+  }
+  if (contents.own.empty() && contents.foreign.empty()) return {};
+  const bool is_ours = contents.foreign.empty() || HasRecipeAside(env, output.directory);
+  output.state = is_ours ? StoredState::kBroken : StoredState::kNoRecipe;
+  output.flaw =
+      is_ours ? "its last job did not finish" : StrCat("it holds ", NameSome(contents.foreign));
+  return {};
+}
+
+// A job that replaces an output removes the old receipt first and writes its own last. So if the
+// receipt is the same before and after, all parts in between were those that it lists.
+Result<StoredOutput> ReadOutputConsistently(Env& env, const std::string& directory,
+                                            bool only_finished) {
+  constexpr int kTries = 3;
+  MR_ASSIGN_OR_RETURN(std::string before, ReceiptVersion(env, directory));
+  for (int i = 0; i < kTries; ++i) {
+    StoredOutput output{.directory = directory};
+    if (before.empty() && only_finished) return output;
+    const Status read =
+        before.empty() ? ReadUnfinishedOutput(env, output) : ReadFinishedOutput(env, output);
+    MR_ASSIGN_OR_RETURN(std::string after, ReceiptVersion(env, directory));
+    if (after == before && !read) return Fail(read.error());
+    if (after == before) return output;
+    before = std::move(after);
+  }
+  return Fail(ErrorCode::kUnavailable,
+              StrCat(directory,
+                     " is being replaced again and again; does another command write "
+                     "there? Wait until it ends"));
+}
+
+// The name of the output that a file belongs to: "part" for part-r-00003.gz. Otherwise empty.
+std::string_view OutputNameOfPart(std::string_view path) {
+  const std::string_view file = path.substr(path.rfind('/') + 1);
+  const std::string_view name = file.substr(0, file.find('-'));
+  const std::string_view rest = file.substr(name.size());
+  return rest.starts_with("-r-") || rest.starts_with("-m-") ? name : "";
+}
+
+// Gives those `files` their checksum that are still as `output` has found them.
+void TakeChecksums(const StoredOutput& output, const std::vector<RecipeFile*>& files) {
+  std::unordered_map<std::string_view, const RecipeFile*> parts;
+  for (const RecipeFile& part : output.files) parts.emplace(part.file.path, &part);
+  for (RecipeFile* const file : files) {
+    const auto part = parts.find(file->file.path);
+    if (part == parts.end()) continue;
+    const wire::InputFile& found = part->second->file;
+    if (found.size_bytes == file->file.size_bytes && found.mtime_ns == file->file.mtime_ns &&
+        found.etag == file->file.etag)
+      file->checksum = part->second->checksum;
+  }
+}
+
+}  // namespace
+
+std::string VersionOf(const RecipeFile& file) {
+  const wire::InputFile& input = file.file;
+  if (file.checksum) return StrCat(input.size_bytes, " checksum ", ToHex64(*file.checksum));
+  if (!input.etag.empty()) return StrCat(input.size_bytes, " etag ", input.etag);
+  return StrCat(input.size_bytes, " time ", input.mtime_ns);
+}
+
+std::vector<wire::InputFile> InputFilesOf(const std::vector<RecipeFile>& files) {
+  std::vector<wire::InputFile> inputs;
+  inputs.reserve(files.size());
+  for (const RecipeFile& file : files) inputs.push_back(file.file);
+  return inputs;
+}
+
+std::string StoredOutput::Label(std::string_view name) const {
+  return LabelOf(receipt.labels, std::string(name));
+}
+
+Result<StoredOutput> ReadStoredOutput(Env& env, const std::string& directory) {
+  return ReadOutputConsistently(env, directory, /*only_finished=*/false);
+}
+
+size_t ReadThreadsFor(Env& env, const std::string& path) {
+  const ObjectStore* const store = env.StoreOf(path).value_or(nullptr);
+  return store == nullptr ? 1 : store->connections();
+}
+
+std::vector<RecipeFile> PartsOf(const StoredOutput& output, std::string_view name,
+                                const std::string& tag) {
+  CHECK(output.state == StoredState::kWhole) << output.directory << ": " << output.flaw;
+  std::vector<RecipeFile> parts;
+  for (const RecipeFile& file : output.files) {
+    if (OutputNameOfPart(file.file.path) != (name.empty() ? "part" : name)) continue;
+    RecipeFile& part = parts.emplace_back(file);
+    part.file.tag = tag;
+    part.is_stage_part = true;
+  }
+  return parts;
+}
+
+std::vector<RecipeFile> IdentifyFiles(Env& env, std::vector<wire::InputFile> files) {
+  std::vector<RecipeFile> identified(files.size());
+  std::map<std::string, std::vector<RecipeFile*>> by_directory;
+  for (size_t i = 0; i < files.size(); ++i) {
+    identified[i].file = std::move(files[i]);
+    const std::string& path = identified[i].file.path;
+    if (!OutputNameOfPart(path).empty()) by_directory[ParentPath(path)].push_back(&identified[i]);
+  }
+  if (by_directory.empty()) return identified;
+  const std::vector<std::pair<std::string, std::vector<RecipeFile*>>> groups(by_directory.begin(),
+                                                                             by_directory.end());
+  // If a receipt cannot be read, the files count by their times. That can only cause another run.
+  [[maybe_unused]] const Status done =
+      RunInParallel(groups.size(), ReadThreadsFor(env, groups.back().first), [&](size_t i, size_t) {
+        const auto output = ReadOutputConsistently(env, groups[i].first, /*only_finished=*/true);
+        if (output) TakeChecksums(*output, groups[i].second);
+        return Status();
+      });
+  return identified;
+}
+
+}  // namespace mr::submit
