@@ -13,6 +13,7 @@ namespace {
 // Prefixes of composite types.
 constexpr std::string_view kListType = "list:";
 constexpr std::string_view kEnumType = "enum:";
+constexpr std::string_view kNeverType = "never:";  // before the reason why it must be empty
 constexpr double kMaxNumber = 9.2e18;  // of a size in bytes, or a duration in milliseconds
 
 // The number of bits in "int" or "uint16": 64 if none is given, 0 if `type` is not a `name` type.
@@ -89,6 +90,8 @@ std::string WantedItem(std::string_view type, std::string_view list) {
 
 std::string WantedForm(std::string_view type, std::string_view value) {
   if (type.starts_with(kListType)) return WantedItem(type.substr(kListType.size()), value);
+  if (type.starts_with(kNeverType))
+    return value.empty() ? "" : StrCat("possible: ", type.substr(kNeverType.size()));
   if (type.starts_with(kEnumType)) {
     const std::vector<std::string_view> split = Split(type.substr(kEnumType.size()), '|');
     const std::vector<std::string> names(split.begin(), split.end());
@@ -107,6 +110,7 @@ std::string WantedForm(std::string_view type, std::string_view value) {
 }
 
 std::string ShownType(std::string_view type) {
+  if (type.starts_with(kNeverType)) return "none";
   if (type.starts_with(kEnumType)) return std::string(type.substr(kEnumType.size()));
   if (type.starts_with(kListType)) {
     const std::string item = ShownType(type.substr(kListType.size()));

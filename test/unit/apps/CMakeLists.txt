@@ -28,6 +28,7 @@ add_dependencies(unit_apps plugin_wordcount plugin_indexer plugin_grep plugin_te
 
 # A program of its own, because it replaces operator new, and its plugin has jobs with rows.
 mr_test(unit_apps_rows SOURCES column_types_test.cc rows_test.cc DEPS mr::sdk)
+mr_test(unit_apps_joins SOURCES join_test.cc DEPS mr::sdk)
 
 # The scanners, with vector instructions and with the portable code. These are two programs, because
 # MR_PORTABLE_SCAN changes the SDK's inline functions.
@@ -75,6 +76,13 @@ foreach(SOURCE
     compile_fail/filter_keep.cc
     compile_fail/group_of_text.cc
     compile_fail/input_format.cc
+    compile_fail/join_key_kinds.cc
+    compile_fail/join_no_columns.cc
+    compile_fail/join_outer.cc
+    compile_fail/join_reduce.cc
+    compile_fail/join_signature.cc
+    compile_fail/lookup_find.cc
+    compile_fail/lookup_key.cc
     compile_fail/map_private.cc
     compile_fail/map_row.cc
     compile_fail/map_signature.cc
@@ -105,8 +113,8 @@ foreach(SOURCE
 endforeach()
 
 # The examples in the guide must compile as they stand.
-foreach(DOCUMENT apps/README docs/guide/chains docs/guide/debugging docs/guide/inputs docs/guide/json docs/guide/reduces
-    docs/guide/tables)
+foreach(DOCUMENT apps/README docs/guide/chains docs/guide/debugging docs/guide/inputs docs/guide/joins
+    docs/guide/json docs/guide/reduces docs/guide/tables)
   get_filename_component(NAME ${DOCUMENT} NAME)
   add_test(NAME guide_${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_blocks_test.sh ${CMAKE_CXX_COMPILER}
     ${CMAKE_SOURCE_DIR}/${DOCUMENT}.md ${CMAKE_SOURCE_DIR}/apps/sdk/include ${CMAKE_BINARY_DIR}/sdk)

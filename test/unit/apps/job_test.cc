@@ -371,9 +371,10 @@ TEST(Plugin, Entry_ListsTheJobsOfAllSourceFiles) {
 TEST(Plugin, Tag_DescribesTheBuild) {
   const mr_abi_tag& tag = mr::detail::kAbiTag;
   EXPECT_EQ(tag.magic, MR_ABI_MAGIC);
-  // A host of ABI 1.1 accepts only this version, and only with this size.
+  // A host of ABI 1.1 accepts only this version, and only with these sizes.
   EXPECT_EQ(tag.abi_minor, 1);
   EXPECT_EQ(tag.job_def_size, 208u);
+  EXPECT_EQ(tag.task_size, 176u);
   EXPECT_STREQ(tag.sdk_version, MR_PROJECT_VERSION);
   EXPECT_NE(View(tag.compiler), "");
   EXPECT_TRUE(View(tag.stdlib).starts_with("libstdc++ "));

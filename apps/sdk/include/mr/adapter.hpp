@@ -212,7 +212,7 @@ struct Adapter {
 
   static int Map(void* instance, const mr_records* records, mr_sink* sink) {
     return Guarded(instance, [&](Self& self) {
-      if constexpr (kReadsRows<T> || kWritesRows<T>) {
+      if constexpr (kReadsRows<T> || kReadsTags<T> || kWritesRows<T>) {
         // Hosts before ABI 1.2 look only at the plugin's tag, so they get this far.
         if (records->size <= offsetof(mr_records, batch)) RefuseHostWithoutRows();
       }
@@ -323,6 +323,8 @@ struct Adapter {
     } else if constexpr (kReadsRows<T>) {
       EachRow<InputStruct<T>>(
           in, task, [&](const InputStruct<T>& row, std::uint32_t) { self.job.map(row, emit); });
+    } else if constexpr (kReadsTags<T>) {
+      EachTaggedRow(Row<T>(), in, task, [&](const auto& row) { self.job.map(row, emit); });
     } else if constexpr (std::is_same_v<Row<T>, File>) {
       self.row.open(in.file, task.input_name, &where);
       self.job.map(self.row, emit);
@@ -423,25 +425,35 @@ class JobDef {
     SetRows();
     if constexpr (kHasFinish<T> || kWritesRows<T>) def_.finish = &Adapter<T>::Finish;
     if constexpr (!kMapOnly<T>) SetReduce();
+    if constexpr (kJoin<T>) T::Describe(def_, value_encoding_);
     def_.key_type = key_type_.c_str();
     def_.value_type = value_type_.c_str();
   }
   JobDef(const JobDef&) = delete;
   JobDef& operator=(const JobDef&) = delete;
   const mr_job_def& def() const { return def_; }
+  // The structs of the tables that the job reads.
+  const std::vector<const TableType*>& tables() const { return tables_; }
 
  private:
   void SetRows() {
-    if constexpr (kReadsRows<T>) {
-      input_columns_.template DeclareTable<InputStruct<T>>();
-      def_.input_schema = &input_columns_.schema();
+    if constexpr (kReadsRows<T>)
+      def_.input_schema = tables_.emplace_back(&TableTypeOf<InputStruct<T>>())->schema;
+    if constexpr (kReadsTags<T>) {
+      [this]<class... Tag>(std::tuple<Tag...>) {
+        (AddTable(0, Tag::tag(), &TableTypeOf<typename Tag::Row>()), ...);
+      }(Row<T>());
     }
-    if constexpr (kWritesRows<T>) {
-      output_columns_.template DeclareTable<OutputStruct<T>>();
-      def_.output_schema = &output_columns_.schema();
-    }
+    def_.tagged_schemas = tagged_.data();
+    def_.tagged_schema_count = static_cast<std::uint32_t>(tagged_.size());
+    if constexpr (kWritesRows<T>) def_.output_schema = TableTypeOf<OutputStruct<T>>().schema;
     if (kWritesRows<T> || kFilter<T>) def_.output_format = "rows";
     if (kFilter<T>) def_.flags |= MR_JOB_KEEPS_ROWS;
+  }
+
+  void AddTable(std::uint32_t flags, const char* name, const TableType* table) {
+    tagged_.push_back({sizeof(mr_tagged_schema), flags, name, table->schema});
+    tables_.push_back(table);
   }
 
   void SetReduce() {
@@ -546,6 +558,8 @@ class JobDef {
         side_files_.push_back({sizeof(mr_side_file_def), file->required ? 0 : MR_SIDE_FILE_OPTIONAL,
                                texts_.emplace_back(file->name).c_str(),
                                texts_.emplace_back(file->help).c_str()});
+        if (file->table != nullptr)
+          AddTable(MR_TAGGED_SIDE_FILE, side_files_.back().name, file->table);
       }
     } catch (...) {
       // The constructor will throw again in Create(), which can report the error.
@@ -561,8 +575,8 @@ class JobDef {
   std::deque<std::string> texts_;
   std::vector<mr_param_def> params_;
   std::vector<mr_side_file_def> side_files_;
-  std::conditional_t<kReadsRows<T>, ColumnBuilder, None> input_columns_;
-  std::conditional_t<kWritesRows<T>, ColumnBuilder, None> output_columns_;
+  std::vector<mr_tagged_schema> tagged_;
+  std::vector<const TableType*> tables_;
   mr_job_def def_{};
 };
 

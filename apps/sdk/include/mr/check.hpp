@@ -39,6 +39,10 @@ enum class Problem {
   kColumnType,
   kKeep,
   kFilterMap,
+  kJoinSignature,
+  kJoinExtra,
+  kJoinOuter,
+  kJoinKeep,
 };
 
 // Whether T has a member of that name, whatever its signature: if it has, the probe makes the name
@@ -57,19 +61,31 @@ MR_DETAIL_HAS(Combine, combine)
 MR_DETAIL_HAS(Setup, setup)
 MR_DETAIL_HAS(Finish, finish)
 MR_DETAIL_HAS(Partition, partition)
+MR_DETAIL_HAS(LeftOnly, left_only)
+MR_DETAIL_HAS(RightOnly, right_only)
+MR_DETAIL_HAS(KeepLeft, keep_left)
+MR_DETAIL_HAS(KeepRight, keep_right)
 #undef MR_DETAIL_HAS
 
 template <class T, class E>
 concept MapsView = requires(T& t, View v, E& e) { t.map(v, e); };
 template <class T, class E>
 concept MapsRecord = requires(T& t, const Record& r, E& e) { t.map(r, e); };
+template <class T, class E, class R>
+concept MapsStruct = requires(T& t, const R& r, E& e) { t.map(r, e); };
+template <class T, class E, class... Tag>
+consteval bool MapsTags(std::tuple<Tag...>) {
+  return (MapsStruct<T, E, typename Tag::Row> && ...);
+}
 // Input formats with their own row types.
 template <class T, class E>
 consteval bool MapsRow() {
   if constexpr (std::is_same_v<Row<T>, KeyValueLine>) {
     return requires(T& t, View v, E& e) { t.map(v, v, e); };
   } else if constexpr (kReadsRows<T>) {
-    return requires(T& t, const InputStruct<T>& r, E& e) { t.map(r, e); };
+    return MapsStruct<T, E, InputStruct<T>>;
+  } else if constexpr (kReadsTags<T>) {
+    return MapsTags<T, E>(Row<T>());
   } else if constexpr (std::is_same_v<Row<T>, File>) {
     return requires(T& t, File& f, E& e) { t.map(f, e); };
   } else {
@@ -191,6 +207,45 @@ consteval Problem CheckColumns() {
   }
 }
 
+template <class... R>
+consteval Problem CheckAllColumns() {
+  Problem worst = Problem::kNone;
+  ((worst = std::max(worst, CheckColumns<R>())), ...);
+  return worst;
+}
+template <class T>
+consteval Problem CheckTables() {
+  if constexpr (kJoin<T>) {
+    return CheckAllColumns<typename T::MrLeftKey::Row, typename T::MrRightKey::Row,
+                           OutputStruct<T>>();
+  } else if constexpr (kReadsTags<T>) {
+    return []<class... Tag>(std::tuple<Tag...>) consteval {
+      return CheckAllColumns<typename Tag::Row..., OutputStruct<T>>();
+    }(Row<T>());
+  } else {
+    return CheckAllColumns<InputStruct<T>, OutputStruct<T>>();
+  }
+}
+
+template <class T, class L = typename T::MrLeftKey::Row, class R = typename T::MrRightKey::Row>
+consteval Problem CheckJoin() {
+  constexpr bool kHasTypes = requires { typename T::Input; } || requires {
+    typename T::Reduce;
+  } || requires { typename T::Combine; } || requires { typename T::Partition; };
+  constexpr bool kLeftOnly = requires(T& t, const L& l, Out& o) { t.left_only(l, o); };
+  constexpr bool kRightOnly = requires(T& t, const R& r, Out& o) { t.right_only(r, o); };
+  constexpr bool kKeepLeft = requires(T& t, const L& l) { t.keep_left(l) ? 1 : 0; };
+  constexpr bool kKeepRight = requires(T& t, const R& r) { t.keep_right(r) ? 1 : 0; };
+  if (kHasTypes || kHasMap<T> || kHasReduce<T> || kHasCombine<T> || kHasPartition<T>)
+    return Problem::kJoinExtra;
+  if (!requires(T& t, const L& l, const R& r, Out& o) { t.join(l, r, o); })
+    return Problem::kJoinSignature;
+  if (kHasLeftOnly<T> != kLeftOnly || kHasRightOnly<T> != kRightOnly) return Problem::kJoinOuter;
+  if (kHasKeepLeft<T> != kKeepLeft || kHasKeepRight<T> != kKeepRight) return Problem::kJoinKeep;
+  if (kHasFinish<T> && !requires(T& t, Out& o) { t.finish(o); }) return Problem::kFinish;
+  return Problem::kNone;
+}
+
 template <class T>
 consteval Problem CheckFilter() {
   if constexpr (kHasMap<T> || kHasReduce<T> || !kReadsRows<T> || requires { typename T::Reduce; }) {
@@ -211,11 +266,9 @@ consteval Problem CheckJob() {
     return Problem::kFinal;
   } else if constexpr (!std::is_default_constructible_v<T>) {
     return Problem::kNotConstructible;
-  } else if constexpr (CheckColumns<InputStruct<T>>() != Problem::kNone) {
-    return CheckColumns<InputStruct<T>>();
-  } else if constexpr (CheckColumns<OutputStruct<T>>() != Problem::kNone) {
-    return CheckColumns<OutputStruct<T>>();
-  } else if constexpr (!kHasMap<T> && !kFilter<T>) {
+  } else if constexpr (CheckTables<T>() != Problem::kNone) {
+    return CheckTables<T>();
+  } else if constexpr (!kHasMap<T> && !kFilter<T> && !kJoin<T>) {
     return Problem::kNoMap;
   } else if constexpr (kHasSetup<T> && !requires(T& t, Task& k) { t.setup(k); }) {
     return Problem::kSetup;
@@ -226,6 +279,8 @@ consteval Problem CheckJob() {
   } else if constexpr (!kRawOutput<T> && kForm<T> == Form::kTsv &&
                        !std::is_same_v<typename OutputOf<T>::type, Tsv>) {
     return Problem::kOutput;
+  } else if constexpr (kJoin<T>) {
+    return CheckJoin<T>();
   } else if constexpr (!kMapOnly<T>) {
     return CheckMapReduce<T>();
   } else if constexpr (kHasReduce<T> || requires { typename T::Reduce; }) {
@@ -265,7 +320,7 @@ consteval Problem CheckJob() {
       "map() must be public and take what its Input reads: `const mr::CsvRow& row` of "            \
       "mr::Csv and mr::CsvHead, `const mr::JsonObject& row` of mr::JsonLines, `mr::View key, "     \
       "mr::View value` of mr::KeyValueFile, `mr::File& file` of mr::File and mr::FileParts, "      \
-      "`const T& row` of mr::Rows<T>; then "                                                       \
+      "`const T& row` of mr::Rows<T> and of each mr::TaggedRows; then "                            \
       "`Emit& emit`, or `Out& out` if mr::MapOnly");                                               \
   MR_DETAIL_REFUSE(T, kMapOnlyReduce,                                                              \
                    "an mr::MapOnly job has no reduce; derive from mr::Job<Key, Value>");           \
@@ -309,7 +364,8 @@ consteval Problem CheckJob() {
   MR_DETAIL_REFUSE(T, kInput,                                                                      \
                    "`using Input` is one of mr::Lines, mr::Blocks, mr::WholeFile, "                \
                    "mr::FixedRecords<N>, mr::Delimited<';'>, mr::Stanzas, mr::Csv, mr::CsvHead, "  \
-                   "mr::JsonLines, mr::KeyValueFile, mr::File, mr::FileParts, mr::Rows<T>");       \
+                   "mr::JsonLines, mr::KeyValueFile, mr::File, mr::FileParts, mr::Rows<T>, or "    \
+                   "a std::tuple of mr::TaggedRows<\"tag\", T>");                                  \
   MR_DETAIL_REFUSE(T, kOutput,                                                                     \
                    "`using Output` is one of mr::Tsv, mr::RawBytes, mr::JsonLines, "               \
                    "mr::KeyValueFile, mr::Rows<T>");                                               \
@@ -321,6 +377,20 @@ consteval Problem CheckJob() {
                    "std::string, mr::Binary, mr::Bytes<N>, mr::Timestamp, mr::Date, "              \
                    "mr::Decimal<P, S>, or an optional, vector, map or struct with MR_COLUMNS of "  \
                    "these; kColumnNames, if there is one, has a name for each member");            \
+  MR_DETAIL_REFUSE(T, kJoinSignature,                                                              \
+                   "an mr::Join<&L::key, &R::key> needs a public "                                 \
+                   "`void join(const L& left, const R& right, Out& out)`");                        \
+  MR_DETAIL_REFUSE(                                                                                \
+      T, kJoinExtra,                                                                               \
+      "an mr::Join has no map(), reduce, combiner, partition or Input of its own; "                \
+      "keep_left() and keep_right() drop rows, and a later job can group the result");             \
+  MR_DETAIL_REFUSE(                                                                                \
+      T, kJoinOuter,                                                                               \
+      "the functions of an outer join must be public and "                                         \
+      "`void left_only(const L& left, Out& out)`, `void right_only(const R& right, Out& out)`");   \
+  MR_DETAIL_REFUSE(T, kJoinKeep,                                                                   \
+                   "the filters of a join must be public and "                                     \
+                   "`bool keep_left(const L& left)`, `bool keep_right(const R& right)`");          \
   MR_DETAIL_REFUSE(T, kKeep, "an mr::Filter<T> needs a public `bool keep(const T& row)`");         \
   MR_DETAIL_REFUSE(T, kFilterMap,                                                                  \
                    "an mr::Filter<T> has only keep(), and no map(), reduce or Input of its own; "  \

@@ -88,6 +88,15 @@ template <class T>
 struct RowOf<Rows<T>> {
   using type = Rows<T>;
 };
+template <class Input>
+inline constexpr bool kIsTagged = false;
+template <TagName kName, class T>
+inline constexpr bool kIsTagged<TaggedRows<kName, T>> = true;
+template <class... Tag>
+  requires(sizeof...(Tag) > 0 && (kIsTagged<Tag> && ...))
+struct RowOf<std::tuple<Tag...>> {
+  using type = std::tuple<Tag...>;
+};
 template <>
 struct RowOf<File> {
   using type = File;

@@ -119,6 +119,10 @@ inline constexpr Form kForm =
 template <class T>
 using Row = typename RowOf<typename InputOf<T>::type>::type;
 
+// Whether the format is a std::tuple of mr::TaggedRows.
+template <class F>
+inline constexpr bool kHasTags = !std::is_void_v<Parts<typename RowOf<F>::type>>;
+
 template <class F>
 inline constexpr std::size_t kFixedSize = 0;
 template <std::size_t N>
@@ -151,7 +155,7 @@ inline constexpr std::uint32_t kRowFlag = std::is_same_v<Row<T>, CsvRow>        
 
 template <class I>
 std::string InputFormat() {
-  if constexpr (kIsRows<I>)
+  if constexpr (kIsRows<I> || kHasTags<I>)
     return "rows";
   else if constexpr (std::is_same_v<typename RowOf<I>::type, CsvRow>)
     return "csv";

@@ -20,11 +20,13 @@
 // file                          files that a job reads itself
 // formats                       rows of CSV, JSON lines and key-value files
 // rows                          tables: MR_COLUMNS, mr::Rows, mr::Filter, dates and decimals
+// join lookup                   two tables by a key; a small table in memory
 // json_object json_value        a line of JSON, and the values nested in it
 // value_text json               values as text, JSON and CSV
 // job folds                     the base classes of jobs, and the named reduces
 // text                          words, fields, to<T>
 // task param                    the attempt, parameters, counters, side files
+// real_counter                  counters of doubles
 // plugin                        MR_JOB
 #pragma once
 
@@ -32,4 +34,5 @@
 #error "Millrace plugins need -std=c++20"
 #else
 #include <mr/plugin.hpp>
+#include <mr/real_counter.hpp>
 #endif

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <mr/adapter.hpp>
+#include <mr/join.hpp>
+#include <mr/lookup.hpp>
 
 #define MR_SDK_VERSION "0.1.0"
 
@@ -47,7 +49,7 @@ class Registration final : public JobEntry {
 
  private:
   const char* name_;
-  std::optional<std::conditional_t<kGood, JobDef<T>, int>> def_;
+  std::optional<std::conditional_t<kGood, JobDef<Runnable<T>>, int>> def_;
 };
 
 [[gnu::visibility("hidden")]] inline const mr_plugin* PluginTable() {
@@ -57,7 +59,9 @@ class Registration final : public JobEntry {
     std::uint16_t minor = MR_ABI_MINOR_WITHOUT_ROWS;
     for (JobEntry* entry = first_entry; entry != nullptr; entry = entry->next) {
       jobs.push_back(entry->Make());
-      if (jobs.back()->input_schema != nullptr || jobs.back()->output_schema != nullptr)
+      const mr_job_def& job = *jobs.back();
+      if (job.input_schema != nullptr || job.output_schema != nullptr ||
+          job.tagged_schema_count > 0)
         minor = MR_ABI_MINOR;
     }
     plugin = {

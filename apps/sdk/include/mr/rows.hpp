@@ -18,6 +18,7 @@
 // binary dates fixed_point       mr::Binary, mr::Date, mr::Timestamp, mr::Decimal
 // column_reader                  batches to rows
 // column_builder row_outputs     rows to batches
+// join lookup keyed_rows         mr::Join, mr::Lookup
 #pragma once
 
 #include <cstddef>
@@ -30,6 +31,7 @@ namespace mr {
 
 namespace detail {
 struct KeptRows {};  // the Output of a Filter
+struct JoinBase : JobBase {};
 }  // namespace detail
 
 // A map-only job with `bool keep(const T& row)`. The rows that it keeps are written as the input
@@ -62,6 +64,29 @@ template <class J>
 inline constexpr bool kWritesRows = !std::is_void_v<OutputStruct<J>>;
 template <class J>
 inline constexpr bool kFilter = std::is_same_v<typename OutputOf<J>::type, KeptRows>;
+template <class J>
+inline constexpr bool kReadsTags = kHasTags<typename InputOf<J>::type>;
+template <class J>
+inline constexpr bool kJoin = std::is_base_of_v<JoinBase, J>;
+
+// The columns of a struct, for code that does not know the struct.
+struct TableType {
+  const ArrowSchema* schema;
+  void (*declare)(ColumnBuilder& table);
+};
+// Hidden, because another plugin in the process may have another struct of the same name.
+template <class Row>
+[[gnu::visibility("hidden")]] const TableType& TableTypeOf() {
+  static const struct Declared : TableType {
+    Declared() : TableType{} {
+      declare = [](ColumnBuilder& table) { table.DeclareTable<Row>(); };
+      declare(columns);
+      schema = &columns.schema();
+    }
+    ColumnBuilder columns;
+  } type;
+  return type;
+}
 
 // Calls visit(row, index) for each row of the batch. Small flat rows are decoded several at a time:
 // copying a View stalls the processor if its two halves have only just been stored.
@@ -86,6 +111,17 @@ void EachRow(const mr_records& in, Task& task, Visit visit) {
       visit(std::as_const(decoded[k]), i);
     }
   }
+}
+
+// Calls visit(row) for each row of the batch, with the struct of its tag.
+template <class... Tag, class Visit>
+void EachTaggedRow(std::tuple<Tag...>, const mr_records& in, Task& task, Visit visit) {
+  const auto read = [&]<class T>(T) {
+    if (task.input_tag != T::tag()) return false;
+    EachRow<typename T::Row>(in, task, [&](const auto& row, std::uint32_t) { visit(row); });
+    return true;
+  };
+  if (!(read(Tag()) || ...)) throw Fatal("the job reads no tag " + Quote(task.input_tag));
 }
 
 template <class J>

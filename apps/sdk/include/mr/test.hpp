@@ -27,10 +27,7 @@ inline Input file(const std::string& path, std::string tag = "") {
 
 template <class J>
 const mr_job_def& DefOf() {
-  static_assert(mr::detail::CheckJob<J>() == mr::detail::Problem::kNone,
-                "mr::test: this is not a job; write MR_JOB(...) after it to see why");
-  static const mr::detail::JobDef<J> def("Tested");
-  return def.def();
+  return detail::JobDefOf<J>().def();
 }
 
 namespace detail {
@@ -42,6 +39,23 @@ struct SendsValues : J {
 };
 template <class J>
 using Plain = std::conditional_t<mr::detail::kCounts<J>, SendsValues<J>, J>;
+
+// Lets a job read its side tables: those in `texts`, or else the files of options.side_files.
+inline Options WithSideTables(const mr_job_def& def, Options options,
+                              const std::map<std::string, Input>& texts = {}) {
+  if (def.size <= offsetof(mr_job_def, tagged_schema_count) || def.tagged_schema_count == 0)
+    return options;
+  // A new job, so that no Lookup has the table of an earlier run.
+  static thread_local std::uint64_t jobs = 0;
+  options.job_id = "j" + std::to_string(++jobs);
+  options.read_side = [&def, texts, paths = options.side_files, row_text = options.row_text](
+                          View name, std::uint32_t, const mr_side_callback& callback) {
+    const std::string key(name);
+    const Input input = texts.contains(key) ? texts.at(key) : file(paths.at(key));
+    return ReadSideText(row_text, *SchemaOf(def, name, true), input, callback);
+  };
+  return options;
+}
 }  // namespace detail
 
 // One run of a job. The setters can be chained.
@@ -61,11 +75,34 @@ class Run {
             std::string name = "rows.jsonl", std::string tag = "") {
     return input(std::move(name), json_lines(all), std::move(tag));
   }
+  // The same for a job with several tables: tagged<User>("users", {…}).
+  template <class Row>
+  Run& tagged(const std::string& tag, const std::vector<Row>& all) {
+    return input(tag + ".jsonl", json_lines(all), tag);
+  }
+  // The inputs of an mr::Join.
+  template <class T = J>
+  Run& left(const std::vector<typename std::type_identity_t<T>::MrLeftKey::Row>& all) {
+    return tagged("left", all);
+  }
+  template <class T = J>
+  Run& right(const std::vector<typename std::type_identity_t<T>::MrRightKey::Row>& all) {
+    return tagged("right", all);
+  }
+  // The table of an mr::Lookup: side_rows<Product>("products", {…}).
+  template <class Row>
+  Run& side_rows(const std::string& name, const std::vector<Row>& all) {
+    side(name, name + ".jsonl");
+    side_texts_[name] = {name + ".jsonl", json_lines(all), ""};
+    return *this;
+  }
   Run& param(std::string name, std::string value) {
     options_.params[std::move(name)] = std::move(value);
     return *this;
   }
+  // For an mr::Lookup, the file is JSON lines or CSV, as for input().
   Run& side(std::string name, std::string path) {
+    side_texts_.erase(name);
     options_.side_files[std::move(name)] = std::move(path);
     return *this;
   }
@@ -99,6 +136,11 @@ class Run {
     options_.window_bytes = bytes;
     return *this;
   }
+  // --memory, which limits lookups and the left rows of a join.
+  Run& memory(std::uint64_t bytes) {
+    options_.memory_limit = bytes;
+    return *this;
+  }
   Run& job_dir(std::string path) {
     options_.job_dir = std::move(path);
     return *this;
@@ -107,7 +149,7 @@ class Run {
     options_.worker_name = std::move(name);
     return *this;
   }
-  Result run() { return Driver(DefOf<J>(), options_).run(Inputs()); }
+  Result run() { return WithRealCounters(DriverOf<J>().run(Inputs())); }
 
   // The records that map() emits for the inputs, in order.
   auto emitted() {
@@ -115,7 +157,7 @@ class Run {
     using V = mr::detail::Owned<typename J::Value>;
     std::vector<std::pair<K, V>> all;
     Arena arena;
-    for (const Pair& pair : Driver(DefOf<detail::Plain<J>>(), options_).map(Inputs())) {
+    for (const Pair& pair : DriverOf<detail::Plain<J>>().map(Inputs())) {
       all.emplace_back(mr::detail::Own(decode<typename J::Key>(pair.key, arena)),
                        mr::detail::Own(decode<typename J::Value>(pair.value, arena)));
     }
@@ -131,10 +173,18 @@ class Run {
       pairs.push_back({mr::detail::EncodeAs<typename J::Key>(key),
                        mr::detail::EncodeAs<typename J::Value>(value)});
     }
-    return Driver(DefOf<detail::Plain<J>>(), options_).reduce(std::move(pairs));
+    return WithRealCounters(DriverOf<detail::Plain<J>>().reduce(std::move(pairs)));
   }
 
  private:
+  static Result WithRealCounters(Result result) {
+    result.real_counters = mr::detail::TakeRealCounters(result.counters);
+    return result;
+  }
+  template <class T>
+  Driver DriverOf() const {
+    return Driver(DefOf<T>(), detail::WithSideTables(DefOf<T>(), options_, side_texts_));
+  }
   const std::vector<Input>& Inputs() {
     for (Input& input : inputs_) {
       input.csv_separator = csv_separator_;
@@ -144,6 +194,7 @@ class Run {
   }
 
   std::vector<Input> inputs_;
+  std::map<std::string, Input> side_texts_;
   char csv_separator_ = 0;
   std::uint32_t skip_header_ = 0;
   Options options_;
@@ -191,7 +242,7 @@ inline Verdict laws(const mr_job_def& def, const std::vector<Input>& inputs,
   run.row_text = std::move(row_text);
   run.params = options.params;
   run.side_files = options.side_files;
-  Laws checker(def, run);
+  Laws checker(def, detail::WithSideTables(def, run));
   std::optional<Finding> found = checker.Check(inputs, options.seed, options.rounds);
   if (!found) return {};
   const auto fails = [&](const std::vector<Piece>& pieces) {

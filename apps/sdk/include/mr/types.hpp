@@ -95,6 +95,23 @@ struct KeyValueFile {};
 template <class T>
 struct Rows {};
 
+namespace detail {
+template <std::size_t N>
+struct TagName {
+  constexpr TagName(const char (&name)[N]) {  // NOLINT(google-explicit-constructor)
+    for (std::size_t i = 0; i < N; ++i) text[i] = name[i];
+  }
+  char text[N] = {};
+};
+}  // namespace detail
+// the table of the inputs -I NAME=PATH. A job's Input is a std::tuple of them, one for each tag:
+// std::tuple<mr::TaggedRows<"users", User>, mr::TaggedRows<"orders", Order>>
+template <detail::TagName kName, class T>
+struct TaggedRows {
+  using Row = T;
+  static constexpr const char* tag() { return kName.text; }
+};
+
 struct Tsv {};       // key TAB value NEWLINE (default)
 struct RawBytes {};  // bytes exactly as the job writes them
 

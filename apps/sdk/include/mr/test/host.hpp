@@ -56,6 +56,10 @@ struct Options {
   std::string job_dir, scratch_dir, worker_name = "test-worker";
   Observer observer = {};
   RowText row_text = {};  // for jobs that read or write rows
+  // As mr_task.read_side. A std::exception from it fails the attempt.
+  std::function<int(View name, std::uint32_t part, const mr_side_callback&)> read_side = {};
+  std::uint64_t memory_limit = std::uint64_t{1} << 30;
+  std::string job_id = "j1";  // runs with the same id may share the tables of their lookups
 };
 
 struct Result {
@@ -67,6 +71,7 @@ struct Result {
   std::uint64_t shuffled_records = 0;  // after combining
   bool ends_lines = true;              // each part and each group's output end with a newline
   mutable std::vector<std::shared_ptr<const void>> row_memory = {};
+  std::map<std::string, double> real_counters = {};  // filled by Run; named like `counters`
 
   bool ok() const { return !failure; }
   // The rows of the output, or of a named one; see rows.hpp. Their views are valid as long as this
@@ -97,25 +102,7 @@ struct Result {
   }
 };
 
-struct Pair {  // an encoded record
-  std::string key, value;
-};
-
 namespace detail {
-
-inline std::vector<Pair> Unframe(View frames) {
-  std::vector<Pair> pairs;
-  while (!frames.empty()) {
-    std::uint32_t sizes[2] = {};
-    if (frames.size() >= 8) std::memcpy(sizes, frames.data(), 8);
-    const std::size_t need = 8 + std::size_t{sizes[0]} + sizes[1];
-    if (frames.size() < need) throw std::runtime_error("the job wrote a torn frame");
-    pairs.push_back({std::string(frames.substr(8, sizes[0])),
-                     std::string(frames.substr(8 + sizes[0], sizes[1]))});
-    frames.remove_prefix(need);
-  }
-  return pairs;
-}
 
 // One attempt: the job's instance, and the functions that it can call.
 class Attempt {
@@ -133,7 +120,8 @@ class Attempt {
     task_.task_index = index;
     task_.partition_count = (def.flags & MR_JOB_MAP_ONLY) != 0 ? 0 : options.partitions;
     task_.seed = 1000 + index;
-    task_.job_id = ToBytes("j1");
+    task_.job_id = ToBytes(options.job_id);
+    task_.memory_limit = options.memory_limit;
     task_.job_name = ToBytes(def.name);
     task_.worker_name = ToBytes(options.worker_name);
     task_.job_dir = ToBytes(options.job_dir);
@@ -197,12 +185,24 @@ class Attempt {
     task_.log = [](void* h, int, mr_bytes text) {
       static_cast<Attempt*>(h)->log.emplace_back(ToView(text));
     };
+    task_.read_side = [](void* h, mr_bytes name, std::uint32_t part, const mr_side_callback* to) {
+      return static_cast<Attempt*>(h)->ReadSide(ToView(name), part, *to);
+    };
     task_.status = [](void*, mr_bytes) {};
     task_.fail = [](void* h, int kind, mr_bytes type, mr_bytes what) {
       Attempt& self = *static_cast<Attempt*>(h);
       self.Fail(kind, ToView(type), ToView(what));
       if (self.options_.observer.on_failure) self.options_.observer.on_failure();
     };
+  }
+  int ReadSide(View name, std::uint32_t part, const mr_side_callback& callback) {
+    try {
+      if (!options_.read_side) throw std::runtime_error("the test host has no side tables");
+      return options_.read_side(name, part, callback);
+    } catch (const std::exception& e) {
+      Fail(MR_FAIL_FATAL, "unusable input", e.what());
+      return MR_FAILED;
+    }
   }
   mr_bytes Param(const std::string& name) const {
     if (const auto found = options_.params.find(name); found != options_.params.end()) {
@@ -220,32 +220,6 @@ class Attempt {
   mr_where& where_;
   mr_task task_{};
   void* instance_ = nullptr;
-};
-
-// Provides records one by one. Each is valid only until the next one.
-class GroupSource : public mr_group {
- public:
-  GroupSource(const Pair* begin, const Pair* end_of_group)
-      : mr_group{}, next_(begin), end_(end_of_group) {
-    size = sizeof(mr_group);
-    host = this;
-    next = [](void* self, mr_bytes* key, mr_bytes* value) {
-      return static_cast<GroupSource*>(self)->Next(key, value);
-    };
-  }
-
- private:
-  int Next(mr_bytes* key, mr_bytes* value) {
-    if (next_ == end_) return 0;
-    auto copy = std::make_unique<Pair>(*next_++);
-    *key = ToBytes(copy->key);
-    *value = ToBytes(copy->value);
-    current_ = std::move(copy);
-    return 1;
-  }
-  const Pair* next_;
-  const Pair* end_;
-  std::unique_ptr<Pair> current_;
 };
 
 }  // namespace detail
@@ -334,8 +308,13 @@ class Driver {
   // Returns the records of the input that is mapped next.
   std::vector<detail::RecordAt> Open(const Input& input, Result& result) {
     layout_ = detail::LayoutOf(def_, input);
-    if (detail::ReadsRows(def_) && (def_.input_schema == nullptr || !options_.row_text.read))
-      layout_.problem = "the test host gives rows only to a job that declares its columns";
+    schema_ = detail::SchemaOf(def_, input.tag);
+    if (detail::ReadsRows(def_) && (schema_ == nullptr || !options_.row_text.read)) {
+      layout_.problem =
+          "the test host gives rows only to a job that declares its columns, and "
+          "there are none for the tag '" +
+          input.tag + "'";
+    }
     if (layout_.problem.empty()) {
       auto records = detail::RecordsOf(input.text, detail::FormatOf(def_, input), layout_);
       if (detail::ReadsRows(def_) && !layout_.head.empty())
@@ -410,7 +389,7 @@ class Driver {
     std::shared_ptr<const ArrowArray> columns;
     if (detail::ReadsRows(def_)) {
       columns = ReadRows(attempt, input, batch, begin);
-      in.schema = def_.input_schema;
+      in.schema = schema_;
       in.batch = columns.get();
       if ((def_.flags & MR_JOB_KEEPS_ROWS) != 0) sink.rows_to_keep = batch;
     }
@@ -425,9 +404,8 @@ class Driver {
                                              const std::vector<mr_bytes>& batch,
                                              std::uint64_t first_no) {
     try {
-      return options_.row_text.read(
-          *def_.input_schema,
-          {input, batch, input.has_csv(), layout_.head, layout_.separator, layout_.exact_width});
+      return options_.row_text.read(*schema_, {input, batch, input.has_csv(), layout_.head,
+                                               layout_.separator, layout_.exact_width});
     } catch (const BadRow& bad) {
       mr_where& where = attempt.where();
       where.phase = MR_PHASE_MAP;
@@ -585,7 +563,8 @@ class Driver {
 
   const mr_job_def& def_;
   Options options_;
-  rows::Layout layout_;  // of the current input
+  rows::Layout layout_;                  // of the current input
+  const ArrowSchema* schema_ = nullptr;  // of the current input, if it has rows
 };
 
 }  // namespace mr::test

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstddef>
 #include <cstdint>
 #include <stdexcept>
 #include <string>
@@ -145,6 +146,17 @@ inline std::vector<RecordAt> Split(View text, View format, char separator = ',')
 }
 
 inline bool ReadsRows(const mr_job_def& def) { return View(def.input_format) == "rows"; }
+
+// The columns of the inputs with this tag, or of the side table of this name. Null if there are none.
+inline const ArrowSchema* SchemaOf(const mr_job_def& def, View name, bool of_side = false) {
+  const bool has_tags = def.size > offsetof(mr_job_def, tagged_schema_count);
+  for (std::uint32_t i = 0; has_tags && i < def.tagged_schema_count; ++i) {
+    const mr_tagged_schema& entry = def.tagged_schemas[i];
+    if (entry.name == name && ((entry.flags & MR_TAGGED_SIDE_FILE) != 0) == of_side)
+      return entry.schema;
+  }
+  return of_side || !ReadsRows(def) ? nullptr : def.input_schema;
+}
 
 // The format in which this input is cut into records.
 inline View FormatOf(const mr_job_def& def, const Input& input) {

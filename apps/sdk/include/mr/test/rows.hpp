@@ -4,12 +4,14 @@
 // Tables in tests: converts between the text of the test host, batches, and structs.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
-#include <mr/rows.hpp>
+#include <mr/mr.hpp>
 #include <mr/test/host.hpp>
 
 namespace mr::test {
@@ -124,10 +126,17 @@ inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
   }
 }
 
-template <class Row>
-std::shared_ptr<const ArrowArray> ReadRows(const ArrowSchema&, const RowsAsText& text) {
+using TableTypes = std::vector<const mr::detail::TableType*>;
+
+// `declared` belongs to one of `types`.
+inline std::shared_ptr<const ArrowArray> ReadRows(const TableTypes& types,
+                                                  const ArrowSchema& declared,
+                                                  const RowsAsText& text) {
   const auto table = std::make_shared<ColumnBuilder>();
-  table->DeclareTable<Row>();
+  const auto type = std::find_if(types.begin(), types.end(),
+                                 [&](const auto* each) { return each->schema == &declared; });
+  if (type == types.end()) throw std::logic_error("the columns are those of another job");
+  (*type)->declare(*table);
   for (std::uint32_t i = 0; i < text.rows.size(); ++i) {
     try {
       if (text.is_csv) {
@@ -140,6 +149,35 @@ std::shared_ptr<const ArrowArray> ReadRows(const ArrowSchema&, const RowsAsText&
     }
   }
   return {table, &table->Export(text.rows.size())};
+}
+
+// Passes the rows of a side table's only file to `callback`, in small batches.
+inline int ReadSideText(const RowText& row_text, const ArrowSchema& declared, const Input& input,
+                        const mr_side_callback& callback) {
+  constexpr std::size_t kBatchRows = 50;
+  mr_job_def reader{};
+  reader.input_format = "rows";
+  const rows::Layout layout = LayoutOf(reader, input);
+  if (!layout.problem.empty()) throw std::runtime_error(input.name + ": " + layout.problem);
+  std::vector<mr_bytes> all;
+  for (const RecordAt& record : RecordsOf(input.text, FormatOf(reader, input), layout)) {
+    if (layout.head.empty() || record.offset != layout.head_offset)
+      all.push_back(ToBytes(record.text));
+  }
+  for (std::size_t first = 0; first < all.size(); first += kBatchRows) {
+    const std::vector<mr_bytes> some(all.data() + first,
+                                     all.data() + std::min(all.size(), first + kBatchRows));
+    try {
+      const auto batch = row_text.read(declared, {input, some, input.has_csv(), layout.head,
+                                                  layout.separator, layout.exact_width});
+      const mr_side_rows side{sizeof side, 0, ToBytes(input.name), first, &declared, batch.get()};
+      if (const int result = callback.take(callback.user, &side); result != MR_OK) return result;
+    } catch (const BadRow& bad) {
+      throw std::runtime_error(input.name + " row " + std::to_string(first + bad.index + 1) + ", " +
+                               bad.why);
+    }
+  }
+  return MR_OK;
 }
 
 // Writes the arrays of a ColumnBuilder, which have no offset, in the JSON form of the engine.
@@ -229,9 +267,25 @@ inline void WriteRows(const ArrowSchema& schema, const ArrowArray& batch, std::s
 }
 
 template <class J>
-RowText RowTextOf() {
+const auto& JobDefOf() {
+  static_assert(mr::detail::CheckJob<J>() == mr::detail::Problem::kNone,
+                "mr::test: this is not a job; write MR_JOB(...) after it to see why");
+  static const mr::detail::JobDef<mr::detail::Runnable<J>> def("Tested");
+  return def;
+}
+
+// Not inside RowTextOf(), so that all jobs share one function.
+inline RowText RowReaderOf(const TableTypes& types) {
   RowText row_text;
-  if constexpr (mr::detail::kReadsRows<J>) row_text.read = &ReadRows<mr::detail::InputStruct<J>>;
+  row_text.read = [&types](const ArrowSchema& declared, const RowsAsText& text) {
+    return ReadRows(types, declared, text);
+  };
+  return row_text;
+}
+
+template <class J>
+RowText RowTextOf() {
+  RowText row_text = RowReaderOf(JobDefOf<J>().tables());
   if constexpr (mr::detail::kWritesRows<J>) row_text.write = &WriteRows;
   return row_text;
 }

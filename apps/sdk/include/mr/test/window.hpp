@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// The sinks of the test host.
+// The sinks of the test host, and its source of groups.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +39,10 @@ struct RowText {
   std::function<std::shared_ptr<const ArrowArray>(const ArrowSchema& declared, const RowsAsText&)>
       read;
   std::function<void(const ArrowSchema&, const ArrowArray&, std::string& json_lines)> write;
+};
+
+struct Pair {  // an encoded record
+  std::string key, value;
 };
 
 namespace detail {
@@ -128,6 +133,46 @@ class Window : public mr_sink {
   bool has_rows_ = false, has_text_ = false;
   const RowText* row_text_ = nullptr;
   std::function<void(View)> refuse_;
+};
+
+inline std::vector<Pair> Unframe(View frames) {
+  std::vector<Pair> pairs;
+  while (!frames.empty()) {
+    std::uint32_t sizes[2] = {};
+    if (frames.size() >= 8) std::memcpy(sizes, frames.data(), 8);
+    const std::size_t need = 8 + std::size_t{sizes[0]} + sizes[1];
+    if (frames.size() < need) throw std::runtime_error("the job wrote a torn frame");
+    pairs.push_back({std::string(frames.substr(8, sizes[0])),
+                     std::string(frames.substr(8 + sizes[0], sizes[1]))});
+    frames.remove_prefix(need);
+  }
+  return pairs;
+}
+
+// Provides records one by one. Each is valid only until the next one.
+class GroupSource : public mr_group {
+ public:
+  GroupSource(const Pair* begin, const Pair* end_of_group)
+      : mr_group{}, next_(begin), end_(end_of_group) {
+    size = sizeof(mr_group);
+    host = this;
+    next = [](void* self, mr_bytes* key, mr_bytes* value) {
+      return static_cast<GroupSource*>(self)->Next(key, value);
+    };
+  }
+
+ private:
+  int Next(mr_bytes* key, mr_bytes* value) {
+    if (next_ == end_) return 0;
+    auto copy = std::make_unique<Pair>(*next_++);
+    *key = ToBytes(copy->key);
+    *value = ToBytes(copy->value);
+    current_ = std::move(copy);
+    return 1;
+  }
+  const Pair* next_;
+  const Pair* end_;
+  std::unique_ptr<Pair> current_;
 };
 
 }  // namespace detail

@@ -105,5 +105,11 @@ TEST(WantedForm, Bounds_AreNamed) {
   EXPECT_EQ(ShownType("list:int32"), "int,int,…");
 }
 
+TEST(WantedForm, Never_GivesItsReason) {
+  EXPECT_EQ(WantedForm("never:it has 2 keys", "7"), "possible: it has 2 keys");
+  EXPECT_EQ(WantedForm("never:it has 2 keys", ""), "");
+  EXPECT_EQ(ShownType("never:it has 2 keys"), "none");
+}
+
 }  // namespace
 }  // namespace mr::submit
