@@ -56,9 +56,10 @@ if(BUILD_TESTING)
   endforeach()
   mr_tree_plugin(bad-output testing/bad_output.cc)
   mr_tree_plugin(tpch_q1 examples/tpch_q1.cpp)
+  mr_tree_plugin(tpch_q3 examples/tpch_q3.cpp)
   # What `mrsubmit new` copies. The test system_new builds the tests of these plugins; a developer
   # can build one with the target template_NAME_test.
-  foreach(NAME wordcount join sort csv chain empty table)
+  foreach(NAME wordcount join sort csv chain empty table table-join pagerank)
     mr_tree_plugin(template_${NAME} templates/${NAME}/my_job.cpp)
     add_executable(template_${NAME}_test EXCLUDE_FROM_ALL templates/${NAME}/my_job_test.cpp)
     target_link_libraries(template_${NAME}_test PRIVATE mr::test GTest::gtest_main)

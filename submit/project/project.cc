@@ -14,7 +14,7 @@ constexpr std::string_view kName = "my_job", kType = "MyJob";
 
 constexpr ProjectTemplate kTemplates[] = {
     {"wordcount", "counts the words of a text", "prose", "build/my_job.so sample", "-o out"},
-    {"join", "joins two tables by a column", "shop",
+    {"join", "joins lines by a field; for tables, table-join is simpler", "shop",
      "build/my_job.so -I users=sample/users.tsv -I orders=sample/orders.tsv", "-o out"},
     {"sort", "sorts rows by a column; the parts together are in order", "shop",
      "build/my_job.so sample/orders.tsv", "-o out -r 2"},
@@ -26,6 +26,12 @@ constexpr ProjectTemplate kTemplates[] = {
     {"empty", "has a map and a reduce to fill in", "prose", "build/my_job.so sample", "-o out"},
     {"table", "reads rows of Parquet, JSON lines or CSV, and writes Parquet", "visits",
      "build/my_job.so sample", "-o out"},
+    {"table-join", "joins three tables with mr::Join and mr::Lookup", "store",
+     "build/my_job.so -I left=sample/users.csv -I right=sample/orders.csv -f "
+     "products=sample/products.csv",
+     "-o out"},
+    {"pagerank", "ranks the pages of a graph, in a pipeline with a loop", "links",
+     "my_job.toml sample", "-o out", "make"},
 };
 
 constexpr std::string_view kKeywords =
@@ -41,8 +47,8 @@ constexpr std::string_view kTargetsOfCMake =
     "all|clean|depend|edit_cache|help|install|package|package_source|rebuild_cache|test";
 // Members of mr::Job, which a struct of the same name would hide, and other types in the templates.
 constexpr std::string_view kTakenTypes =
-    "Combine|Emit|Group|GroupBy|Input|Key|Out|Output|Partition|Reduce|Table|Task|TotalRow|Value|"
-    "Values|View|VisitRow";
+    "Combine|Emit|Group|GroupBy|Input|Key|OrderRow|Out|Output|Partition|ProductRow|Reduce|Table|"
+    "Task|TotalRow|UserRow|Value|Values|View|VisitRow";
 
 bool IsWordCharacter(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
@@ -92,7 +98,7 @@ std::string WithProjectName(std::string_view text, std::string_view name) {
   return Replaced(Replaced(std::string(text), kType, TypeName(name)), kName, name);
 }
 
-// The arguments of `mrsubmit run --local` in the project's directory.
+// The arguments of `mrsubmit COMMAND --local` in the project's directory.
 std::string RunArguments(const ProjectTemplate& from) {
   return StrCat(from.input, " ", from.options);
 }
@@ -120,8 +126,10 @@ std::vector<ProjectFile> MakeProject(const ProjectTemplate& from, std::string_vi
       std::string text = Replaced(std::string(file.text), "my_summary", from.summary);
       text =
           Replaced(Replaced(std::move(text), "my_run", RunArguments(from)), "my_input", from.input);
-      files.push_back({WithProjectName(StrCat(target, file.path.substr(folder.size())), name),
-                       WithProjectName(text, name)});
+      std::string path = WithProjectName(StrCat(target, file.path.substr(folder.size())), name);
+      // A template's own file replaces the one that every template gets.
+      std::erase_if(files, [&](const ProjectFile& other) { return other.path == path; });
+      files.push_back({std::move(path), WithProjectName(text, name)});
     }
   }
   return files;
@@ -153,7 +161,8 @@ std::vector<std::string> NextCommands(const ProjectTemplate& from, std::string_v
   const bool usual = prefix == "/usr" || prefix == "/usr/local";
   return {StrCat("cmake -B build", usual ? "" : StrCat(" -DCMAKE_PREFIX_PATH=", ShellWord(prefix))),
           "cmake --build build", "ctest --test-dir build --output-on-failure",
-          StrCat(ShellWord(program), " run --local ", WithProjectName(RunArguments(from), name))};
+          StrCat(ShellWord(program), " ", from.command, " --local ",
+                 WithProjectName(RunArguments(from), name))};
 }
 
 }  // namespace mr::submit

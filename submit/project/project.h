@@ -19,10 +19,11 @@ struct ProjectTemplate {
   std::string_view name;  // of its folder
   std::string_view summary;
   std::string_view sample;  // the folder below "samples" with the input
-  // The arguments of `mrsubmit run --local` in the project's directory. `mrsubmit test` takes the
-  // first part, too.
+  // The arguments of `mrsubmit COMMAND --local` in the project's directory. After `run`, `mrsubmit
+  // test` takes the first part, too.
   std::string_view input;
   std::string_view options;
+  std::string_view command = "run";
 };
 // The first one is the default.
 std::span<const ProjectTemplate> ProjectTemplates();

@@ -15,15 +15,17 @@ install_build() {
 
 # try_template NAME: makes the project x_NAME and enters it after its commands have run.
 try_template() {
+  local project=x_${1//-/_}
   install_build
-  expect 0 mrsubmit new "x_$1" --template "$1"
+  expect 0 mrsubmit new "$project" --template "$1"
   sed -n '/^next:$/,$ s/^  //p' out.txt >next.sh
   [[ $(wc -l <next.sh) == 5 ]] || fail "not cd and four commands: $(cat out.txt)"
   # The README has one more.
-  sed -n 's/^.\(mrsubmit test .*\).$/\1/p' "x_$1/README.md" >>next.sh
+  sed -n 's/^.\(mrsubmit test .*\).$/\1/p' "$project/README.md" >>next.sh
   expect 0 bash -ex next.sh
   says '100% tests passed, 0 tests failed out of 1' out.txt
-  cd "x_$1"
+  cd "$project"
+  rm -rf out/_work  # of a pipeline
   clean_output out
 }
 # The tests need most of the time, so most cases compile them with little optimisation.
@@ -66,6 +68,20 @@ case_table() {
   same <(mrsubmit cat out | sort) <(mrsubmit run --local build/x_table.so sample -o - | sort)
   expect 0 mrsubmit describe out
   says 'MR_COLUMNS\(host, bytes\)' "$work/out.txt"
+}
+case_table_join() {
+  quickly
+  try_template table-join
+  same <(sorted_parts out) <(awk -F, -v OFS='\t' 'FNR == 1 { ++table; next }
+    table == 1 { name[$1] = $2 } table == 2 { title[$1] = $2 }
+    table == 3 && $2 in name && $3 in title { print name[$2], title[$3], $4 }' sample/{users,products,orders}.csv | sort)
+}
+case_pagerank() {
+  [[ -e $build_dir/lib/millrace/parquet/parquet.so ]] || skip 'this build has no Parquet module'
+  quickly
+  try_template pagerank
+  [[ $(mrsubmit cat out | wc -l) == $(grep -hv '^#' sample/* | tr -s ' \t' '\n' | sort -u | wc -l) ]] ||
+    fail "not one row for each page: $(mrsubmit cat out)"
 }
 
 case_without_cmake() {

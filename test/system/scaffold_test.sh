@@ -15,7 +15,7 @@ case_from_a_build_tree() {
   ! grep -rqiE 'my_?job|my_(run|summary)' spending || fail "a name was not replaced: $(grep -riE 'my_?job|my_' spending)"
   [[ $(ls -A) != *mrsubmit-* ]] || fail "a temporary directory is left: $(ls -A)"
   expect 0 mr new --list
-  [[ $(wc -l <out.txt) == 7 ]] || fail "not seven templates: $(cat out.txt)"
+  [[ $(wc -l <out.txt) == 9 ]] || fail "not nine templates: $(cat out.txt)"
 }
 
 case_names() {

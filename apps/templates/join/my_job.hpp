@@ -7,7 +7,8 @@ enum class Table : uint8_t { kUsers, kOrders };
 // Joins users with their orders: name TAB cents spent.
 //
 // Both tables are keyed by user. The second part of the key only sorts: in each group, the user's
-// name comes before the orders.
+// name comes before the orders. For Parquet, JSON lines, or CSV with a header row, the template
+// table-join is simpler.
 struct MyJob : mr::Job<std::tuple<mr::View, Table>, mr::View, mr::First<1>> {
   mr::Counter orphans{"orders", "without_user"};
 

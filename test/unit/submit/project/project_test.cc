@@ -42,7 +42,7 @@ TEST(MakeProject, EveryTemplateIsComplete) {
     std::map<std::string, std::string> files;
     uint64_t samples = 0;
     for (const ProjectFile& file : MakeProject(from, "spending_by_user")) {
-      files[file.path] = file.text;
+      EXPECT_TRUE(files.emplace(file.path, file.text).second) << file.path;
       const bool sample = file.path.starts_with("sample/");
       samples += sample && file.text.size() >= 1024 ? 1 : 0;
       for (const char* name : {"my_job", "my_run", "my_input", "my_summary", "MyJob"})
@@ -52,9 +52,9 @@ TEST(MakeProject, EveryTemplateIsComplete) {
                              "spending_by_user.hpp", "spending_by_user_test.cpp"})
       EXPECT_FALSE(files[name].empty()) << from.name << " has no " << name;
     EXPECT_GE(samples, 2u) << from.name;
-    for (const char* command : {"run --local", "test"})
-      EXPECT_THAT(files["README.md"],
-                  HasSubstr(StrCat("mrsubmit ", command, " build/spending_by_user.so")));
+    EXPECT_THAT(files["README.md"],
+                HasSubstr(NextCommands(from, "spending_by_user", "/usr", "mrsubmit").back()));
+    EXPECT_THAT(files["README.md"], HasSubstr("mrsubmit test build/spending_by_user.so"));
   }
 }
 

@@ -1,0 +1,4 @@
+#include "my_job.hpp"
+
+MR_JOB(Start);
+MR_JOB(Round);

@@ -1,0 +1,3 @@
+#include "my_job.hpp"
+
+MR_JOB(MyJob);
