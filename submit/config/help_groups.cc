@@ -17,15 +17,16 @@ struct Heading {
 
 constexpr Heading kCommandHeadings[] = {
     {"getting started", "run cat new test replay help"},
-    {"other jobs and data", "stream describe gen verify"},
+    {"other jobs and data", "make stream describe gen verify"},
     {"watching and controlling jobs", "ls status attach wait top set kill"},
     {"examining a job", "logs explain tasks counters events timeline report"},
     {"cluster and setup", "doctor workers drain gc config completion"},
 };
 
-// For `run` and `stream`. Each command shows the options that it has.
+// For `run`, `stream` and `make`. Each command shows the options that it has.
 constexpr Heading kJobHeadings[] = {
     {"common options", "map reduce local output param reducers overwrite dry-run"},
+    {"stages", "force until clean work"},
     {"streaming",
      "combine key-fields sort-fields partition-fields separator output-separator accept-exit "
      "reporter-prefix"},
@@ -84,7 +85,8 @@ std::vector<HelpGroup<CommandSpec>> CommandGroups(const std::vector<CommandSpec>
 
 std::vector<HelpGroup<Option>> OptionGroups(const CommandSpec& command) {
   std::span<const Heading> headings;
-  if (command.name == "run" || command.name == "stream") headings = kJobHeadings;
+  if (command.name == "run" || command.name == "stream" || command.name == "make")
+    headings = kJobHeadings;
   if (command.name == "test") headings = kTestHeadings;
   return Arrange(command.options, headings, headings.empty() ? "options" : "other options");
 }
