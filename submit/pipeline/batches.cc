@@ -270,14 +270,6 @@ Status WriteBatchList(Env& env, const Batch& batch) {
   return WriteFileAtomically(env, path, batch.missing_list);
 }
 
-Result<LeftPaths> FinishBatches(Env& env, const std::string& directory, const BatchPlan& plan) {
-  // A batch that has lost its list can be up to date, so that it has not run.
-  for (const Batch& batch : plan.batches) {
-    if (!batch.runs()) MR_RETURN_IF_ERROR(WriteBatchList(env, batch));
-  }
-  return RemoveStageOutputs(env, directory, plan.Names());
-}
-
 std::vector<RecipeFile> PartsOfBatches(const std::vector<Batch>& batches, bool per_file,
                                        std::string_view name, const std::string& tag) {
   std::vector<RecipeFile> parts;

@@ -18,7 +18,6 @@
 #include "common/io/env.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/pipeline/recipe.h"
-#include "submit/pipeline/removal.h"
 #include "submit/pipeline/stored_output.h"
 
 namespace mr::submit {
@@ -45,7 +44,8 @@ struct BatchPlan {
   size_t files_to_run = 0;
   std::string reason;  // "new: crawl/12-25/a.parquet and 11 more"; empty if nothing has changed
 
-  std::set<std::string> Names() const;  // "batch-ID" for each batch
+  // "batch-ID" for each batch: what RemoveStageOutputs() must keep.
+  std::set<std::string> Names() const;
 };
 
 // Called only if there are new files, because the default needs the size of the cluster.
@@ -57,12 +57,9 @@ using BatchBytes = std::function<Result<uint64_t>()>;
 Result<BatchPlan> PlanBatches(Env& env, const std::string& directory, Recipe recipe,
                               const BatchBytes& batch_bytes);
 
-// Stores the batch's list, unless it is there. Call it before the batch's job is submitted.
+// Stores the batch's list, unless it is there. Call it before the batch's job is submitted, and for
+// a batch that does not run: it may have lost its list.
 Status WriteBatchList(Env& env, const Batch& batch);
-
-// Call it when all batches of the plan are done, also if none had to run. Removes all other outputs
-// of the stage.
-Result<LeftPaths> FinishBatches(Env& env, const std::string& directory, const BatchPlan& plan);
 
 // PartsOf() for all batches, whose outputs must be whole. `per_file`: the job writes a part for each
 // input file, so that the parts can have exactly the order of the inputs.
