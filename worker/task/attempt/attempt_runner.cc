@@ -19,6 +19,7 @@
 #include "common/io/process_use.h"
 #include "common/options/input_format.h"
 #include "common/output/place_mark.h"
+#include "common/output/side_stamp.h"
 #include "common/wire/tables.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/input/record_reader.h"
@@ -370,6 +371,13 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
   const wire::Assignment& assignment = context.assignment;
   if (auto found = FindOutput(context); !found) return tl::unexpected(std::move(found).error());
   if (const auto* finish = std::get_if<wire::FinishWork>(&assignment.work)) {
+    const Status same = finish->success ? CheckSideStamp(context.env, assignment.config) : Status();
+    if (!same) {
+      wire::Failure failure = FailureOf(same.error());
+      if (same.error().code == ErrorCode::kInvalidArgument)
+        failure.cause = wire::FailureCause::kBadInput;
+      return tl::unexpected(std::move(failure));
+    }
     const Status done =
         FinishJob(context.outputs(), assignment.attempt.task.job, assignment.config, *finish);
     if (!done) return tl::unexpected(FailureOfOutput(done.error()));

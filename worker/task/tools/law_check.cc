@@ -22,7 +22,6 @@ namespace {
 
 constexpr uint64_t kSampleBytesMax = 8u << 20;
 constexpr uint64_t kWholeBytesMax = 64u << 20;
-constexpr uint64_t kMemoryBytes = 4ull << 30;
 constexpr Duration kReduceTime = std::chrono::seconds(20);
 // A smaller input should not take longer, and each one that hangs costs this time.
 constexpr Duration kReducePatience = std::chrono::seconds(2);
@@ -55,9 +54,10 @@ class LawCheck {
   Result<std::string> Output(const InputSample& everything, wire::LawReport& report) {
     const std::vector<test::Input>& inputs = everything.inputs;
     sample_ = &everything;
-    MR_ASSIGN_OR_RETURN(const ForkedProcess::End end,
-                        process_.Run([&](BlackBox& box) { return RunOnce(job_, inputs, box); },
-                                     std::chrono::milliseconds(order_.timeout_ms), kMemoryBytes));
+    MR_ASSIGN_OR_RETURN(
+        const ForkedProcess::End end,
+        process_.Run([&](BlackBox& box) { return RunOnce(job_, inputs, box); },
+                     std::chrono::milliseconds(order_.timeout_ms), kLawMemoryBytes));
     const std::string_view answer = end.answer;
     if (answer.starts_with('T')) return std::string(answer.substr(1));
     MR_ASSIGN_OR_RETURN(Outcome outcome, answer.empty()
@@ -95,7 +95,7 @@ class LawCheck {
     MR_ASSIGN_OR_RETURN(
         const ForkedProcess::End end,
         process_.Run([&](BlackBox& box) { return CheckLaws(job, inputs, first_seed, rounds, box); },
-                     patience, kMemoryBytes));
+                     patience, kLawMemoryBytes));
     if (!end.answer.empty()) return Reported(end.answer);
     return Died(end, first_seed + process_.black_box().records_done, explain);
   }
@@ -128,7 +128,7 @@ class LawCheck {
         work.splits.push_back({input, 0, input.size_bytes});
     }
     assignment.work = std::move(work);
-    return process_.Explain(end, place_.program, assignment, kMemoryBytes);
+    return process_.Explain(end, place_.program, assignment, kLawMemoryBytes);
   }
 
   // ---- the smallest input

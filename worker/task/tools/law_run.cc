@@ -10,6 +10,7 @@
 #include "common/wire/codec.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/input/input_buffer.h"
+#include "worker/input/side_reader.h"
 #include "worker/table/batch_check.h"
 #include "worker/table/json_rows.h"
 #include "worker/table/text/text_columns.h"
@@ -67,6 +68,18 @@ void WriteTestRows(const ArrowSchema& schema, const ArrowArray& batch, std::stri
   table::AppendJsonRows(columns, rows, 0, rows.length, lines);
 }
 
+// Side tables are read as in a task, in any format.
+int ReadTestSide(const LawJob& job, BlackBox& box, std::string_view name, uint32_t part,
+                 const mr_side_callback& callback) {
+  wire::Assignment assignment;
+  assignment.config = job.config;
+  AttemptContext context{assignment, PosixEnv(), box,     "test", job.scratch_dir,
+                         "",         {},         nullptr, nullptr};
+  const Attempted<int> answer = ReadSideTable(context, job.def, name, part, callback);
+  if (!answer) throw std::runtime_error(answer.error().message);
+  return *answer;
+}
+
 test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
   test::Options options;
   options.params = job.config.params;
@@ -75,6 +88,11 @@ test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
   options.scratch_dir = job.scratch_dir;
   options.worker_name = "test";
   options.row_text = {ParseTestRows, WriteTestRows};
+  options.read_side = [&job, &box](std::string_view name, uint32_t part,
+                                   const mr_side_callback& callback) {
+    return ReadTestSide(job, box, name, part, callback);
+  };
+  options.memory_limit = kLawMemoryBytes;
   options.observer.where = &box.where;
   options.observer.on_input = [&box](const test::Input& input) {
     RefuseForkedOff(box);

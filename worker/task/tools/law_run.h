@@ -12,6 +12,8 @@
 
 namespace mr::worker {
 
+inline constexpr uint64_t kLawMemoryBytes = 4ull << 30;  // of the process that runs the job
+
 struct LawJob {
   const mr_job_def& def;
   const wire::JobConfig& config;
