@@ -1,6 +1,8 @@
 // The table of all commands and their options. Parsing, help, completion and configuration are
 // based on it. The options of `run` are the options of a job.
+#include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "common/base/limits.h"
 #include "common/options/job_options.h"
@@ -31,6 +33,35 @@ std::vector<Option> OptionsOfStream() {
   return options;
 }
 
+std::vector<Option> OptionsOfMake() {
+  std::vector<Option> options = {
+      {"force", 0, kList, "NAME", "run this stage even if it is up to date"},
+      {"until", 0, kValue, "NAME", "run only this stage and those that it depends on"},
+      {"clean", 0, kFlag, "", "remove the outputs of all stages but the last after a success"},
+      {"work", 0, kValue, "DIR",
+       "keep the outputs of all stages but the last here (default: OUTPUT/_work)"}};
+  constexpr std::string_view kOnlyForRun[] = {"then", "then-param", "then-reducers", "keep-stages",
+                                              "spec", "like",       "reuse"};
+  constexpr std::pair<std::string_view, std::string_view> kOwnHelp[] = {
+      {"output", "write the result of the last stage to this directory"},
+      {"param", "set a value of the pipeline's [params]"},
+      {"param-file", "read values for the pipeline's [params] from a TOML file"},
+      {"input", "add an input; the pipeline refers to it as @input/TAG"},
+      {"name", "name under which the pipeline is listed (default: that of its file)"},
+      {"overwrite", "also replace an output that has no recipe, such as one of mrsubmit run"},
+      {"dry-run", "show which stages would run, and why"},
+      {"detach", "not possible, because this command starts the stages; use nohup or mr-slurm"},
+      {"resume",
+       "reuse the finished map tasks of a failed stage even though its plugin was built anew"}};
+  for (Option option : OptionsOfRun()) {
+    for (const auto& [name, help] : kOwnHelp) {
+      if (option.name == name) option.help = help;
+    }
+    if (std::ranges::count(kOnlyForRun, option.name) == 0) options.push_back(option);
+  }
+  return options;
+}
+
 std::vector<CommandSpec> JobCommands() {
   return {
       {"run",
@@ -45,6 +76,17 @@ std::vector<CommandSpec> JobCommands() {
        0,
        kAnyNumber,
        RunCommand},
+      {"make",
+       {},
+       "run the stages of a pipeline that are not up to date",
+       "PIPELINE [INPUT…] -o OUTPUT",
+       {"mrsubmit make --local pagerank.toml edges/ -o ranks",
+        "mrsubmit make pagerank.toml edges/ -o ranks -P damping=0.9 --dry-run",
+        "mrsubmit make sales.toml -I users=users/ -I orders=orders/ -o sales --clean"},
+       OptionsOfMake(),
+       1,
+       kAnyNumber,
+       MakeCommand},
       {"stream",
        {},
        "run any commands as map and reduce; also takes the options of Hadoop Streaming",
@@ -419,7 +461,7 @@ std::vector<CommandSpec> OtherCommands() {
        {"mrsubmit new wordcount", "mrsubmit new spending --template join",
         "mrsubmit new --list            all templates"},
        {{"template", 0, kValue, "NAME", "the template to create the project from", "wordcount",
-         "wordcount|join|sort|csv|chain|empty|table"},
+         "wordcount|join|sort|csv|chain|empty|table|pagerank"},
         {"dir", 0, kValue, "DIR", "create the project in this directory (default: NAME)"},
         {"list", 0, kFlag, "", "list the templates"}},
        0,

@@ -37,6 +37,7 @@ const std::vector<std::string>& HelpTopics();
 std::string TopicText(std::string_view topic);  // empty if there is no such topic
 
 int RunCommand(Invocation& invocation);
+int MakeCommand(Invocation& invocation);
 int StreamCommand(Invocation& invocation);
 int AttachCommand(Invocation& invocation);
 int WaitCommand(Invocation& invocation);

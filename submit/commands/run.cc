@@ -3,9 +3,12 @@
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
 #include "common/options/job_options.h"
+#include "submit/commands/job_end.h"
 #include "submit/commands/run_chain.h"
 #include "submit/commands/run_job.h"
+#include "submit/commands/run_reuse.h"
 #include "submit/request/leftovers.h"
+#include "submit/views/json_views.h"
 #include "submit/watch/outage.h"
 
 namespace mr::submit {
@@ -92,30 +95,18 @@ Step<RunOptions> ReadOptions(RunSite& site) {
     return tl::unexpected(UsageStop(in, outage.error().text));
   if (const std::string why = WhyNotTogether(*options, site.like); !why.empty())
     return tl::unexpected(UsageStop(in, why));
+  if (const std::string why = in.settings.Flag("reuse") ? WhyNotReusable(*options) : "";
+      !why.empty())
+    return tl::unexpected(UsageStop(in, why));
   if (options->resume) options->config.resume_from = site.like->id;
   return std::move(*options);
 }
 
 // ---- where it runs
 
-// Local runs only: on a cluster, a larger worker may still join.
-Status CheckLocalSlots(const RunOptions& options) {
-  if (!options.local_slots) return {};
-  const uint32_t slots = LocalSlots(*options.local_slots), wanted = options.config.slots_per_task;
-  if (wanted <= slots) return {};
-  return Fail(ErrorCode::kInvalidArgument,
-              StrCat("a task needs ", wanted, " slots and --local has ", slots,
-                     "; give --local=", wanted, " or --slots-per-task ", slots));
-}
-
 // Whether a job of this cluster has ended and left nothing in its output directory.
 bool IsOver(RunSite& site, JobId job) {
-  if (job.value == 0) return false;
-  if (!site.cluster) {
-    auto cluster = Cluster::Connect(site.in.settings);
-    if (!cluster) return false;
-    site.cluster = std::move(*cluster);
-  }
+  if (job.value == 0 || !ConnectSite(site)) return false;
   const Result<wire::JobView> view = site.cluster->Watch(job, 0, 0, site.events.descriptor());
   return view && wire::IsEnded(view->state) && view->left_behind.empty();
 }
@@ -135,18 +126,65 @@ Status CheckOutputIsFree(RunSite& site, const RunOptions& options) {
 
 // Starts the local cluster and claims its output directory. The cluster comes up while the claim
 // waits for the disk.
-Status StartLocalCluster(RunSite& site, const RunOptions& options, uint64_t nonce) {
+Status StartIfLocal(RunSite& site, const RunOptions& options, uint64_t nonce) {
   if (!options.local_slots) return {};
   const auto jobs = static_cast<uint32_t>(options.then.size() + 1);
   if (!options.dry_run) site.keeper = std::make_unique<RunKeeper>(site.in, jobs);
-  const JobId first = site.keeper ? site.keeper->first_job() : JobId{JobId::kNotKept};
-  MR_ASSIGN_OR_RETURN(site.local, LocalCluster::Start(site.in.env, *options.local_slots, first));
-  for (const int descriptor : site.local->ChildDescriptors()) site.events.WatchChild(descriptor);
+  MR_RETURN_IF_ERROR(StartLocalCluster(site, *options.local_slots));
   if (site.prints_output || options.dry_run) return {};
   // A chain holds the directory until its last stage writes there, as the job with this nonce.
   MR_ASSIGN_OR_RETURN(site.hold,
                       OutputHold::Acquire(site.in.env, options.config.output_dir, nonce));
   return {};
+}
+
+// ---- a single job
+
+struct JobParts {
+  CheckedPlugin plugin;
+  JobInputs inputs;
+};
+
+Step<JobParts> FindJobParts(const RunSite& site, const RunOptions& options) {
+  Step<CheckedPlugin> plugin = CheckPlugin(site, options);
+  if (!plugin) return tl::unexpected(plugin.error());
+  Result<JobInputs> inputs = CollectInputs(site, options);
+  if (!inputs) return StopBefore(site.in, inputs.error());
+  return JobParts{std::move(*plugin), std::move(*inputs)};
+}
+
+// Takes ownership of `parts`, because the plugin's private copy is not needed afterwards.
+Step<WatchedJob> StartJob(RunSite& site, const RunOptions& options, JobParts parts,
+                          uint64_t nonce) {
+  const CheckedPlugin& plugin = parts.plugin;
+  Step<ReadyJob> job = PrepareJob(site, options, plugin, plugin.job, std::move(parts.inputs));
+  if (!job) return tl::unexpected(job.error());
+  const Step<JobId> id = SubmitJob(site, options, plugin, *job, nonce);
+  if (!id) return tl::unexpected(id.error());
+  return WatchedJob{*id, std::move(job->spec.config), options.output};
+}
+
+int Detach(const Console& console, JobId job, const std::string& page) {
+  const std::string id = ToString(job);
+  if (console.json()) {
+    console.Out(SubmittedJson(job, page) + "\n");
+    return kExitDone;
+  }
+  console.Out(id + "\n");
+  console.Hint(StrCat("watch: mrsubmit attach ", id, "   result: mrsubmit wait ", id));
+  return kExitDone;
+}
+
+int RunJob(RunSite& site, const RunOptions& options, JobParts parts, uint64_t nonce) {
+  const Step<WatchedJob> job = StartJob(site, options, std::move(parts), nonce);
+  if (!job) return job.error();
+  const Console& console = site.in.console;
+  if (options.open_page) OpenPage(console, PageOf(site, job->id));
+  if (options.detach) return Detach(console, job->id, PageOf(site, job->id));
+  const WatchEnd end = WatchAlone(site, options, *job);
+  if (const std::string wrote = TidyUpAfter(site, *job, end, /*is_last=*/true); !wrote.empty())
+    console.Note(wrote);
+  return end.exit_code == kExitDone ? ReceiveOutput(site, *job) : end.exit_code;
 }
 
 }  // namespace
@@ -160,16 +198,30 @@ int RunCommand(Invocation& invocation) {
   site.prints_output = options->output == "-";
   if (options->local_slots) site.sanitized = Sanitized::kAccept;
 
+  // The recipe is that of exactly this plugin and these inputs.
+  std::optional<JobParts> parts;
+  if (invocation.settings.Flag("reuse")) {
+    Step<JobParts> found = FindJobParts(site, *options);
+    if (!found) return found.error();
+    if (const std::optional<int> exit_code =
+            ReuseOutput(invocation, *options, found->plugin.copy.sha256(), found->plugin.job,
+                        found->inputs.files))
+      return *exit_code;
+    parts = std::move(*found);
+  }
+
   const uint64_t nonce = RandomSeed();
   // Check the output before anything is started. The local cluster starts up while plugin and
   // inputs are checked.
   Status ready = CheckLocalSlots(*options);
   if (ready) ready = CheckOutputIsFree(site, *options);
-  if (ready) ready = StartLocalCluster(site, *options, nonce);
+  if (ready) ready = StartIfLocal(site, *options, nonce);
   if (!ready) return StopBefore(invocation, ready.error()).value();
   if (site.prints_output) options->config.output_dir = JoinPath(site.local->directory(), "out");
 
-  return options->then.empty() ? RunJob(site, *options, nonce).exit_code : RunChain(site, *options);
+  if (!options->then.empty()) return RunChain(site, *options);
+  Step<JobParts> found = parts ? std::move(*parts) : FindJobParts(site, *options);
+  return found ? RunJob(site, *options, std::move(*found), nonce) : found.error();
 }
 
 }  // namespace mr::submit

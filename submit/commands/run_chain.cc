@@ -5,48 +5,20 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/output/contents.h"
 #include "common/output/names.h"
+#include "submit/commands/run_stages.h"
 #include "submit/request/chain.h"
 #include "submit/request/output_hold.h"
 #include "submit/request/shell_text.h"
 #include "submit/request/table_job.h"
 #include "submit/views/json_views.h"
+#include "submit/views/output_reader.h"
 
 namespace mr::submit {
 namespace {
-
-std::string InputOf(const RunOptions& whole, uint32_t stage) {
-  return stage == 1 ? "" : StageDirectory(whole.config.output_dir, stage - 1);
-}
-
-// Checks and claims the directory that the stage writes to. `before`: the job of the previous
-// stage, which wrote this stage's input. Errors name the obstacle.
-Status HoldOutputOf(RunSite& site, const RunOptions& whole, const RunOptions& options,
-                    uint64_t nonce, JobId before) {
-  const uint32_t stage = options.config.stage;
-  const bool last = stage > whole.then.size();
-  if (site.hold != nullptr && !last) {
-    site.stage_hold.reset();
-    MR_ASSIGN_OR_RETURN(site.stage_hold,
-                        OutputHold::Acquire(site.in.env, options.config.output_dir, nonce));
-  }
-  if (stage == 1) return {};
-  site.events.SetDeparture(
-      {Duration::zero(),
-       StrCat("interrupted before stage ", stage, " was submitted",
-              site.prints_output
-                  ? ""
-                  : StrCat("; the output of earlier stages is kept in ", whole.output)),
-       std::nullopt});
-  MR_RETURN_IF_ERROR(CheckStageOutput(site.in.env, InputOf(whole, stage), before));
-  if (!last || site.prints_output) return {};
-  // Check again: another job may have used the directory while the earlier stages ran.
-  return CheckOutput(site.in.env, options.config.output_dir, options.config.overwrite, stage - 1);
-}
 
 void TellStage(const RunSite& site, const RunOptions& options) {
   const wire::JobConfig& config = options.config;
@@ -61,17 +33,82 @@ void TellStage(const RunSite& site, const RunOptions& options) {
     console.Out(line);
 }
 
-// Returns the options of all stages. Before anything runs, it checks that every stage has a plugin
-// that accepts its parameters and options, and can read what the previous one writes.
-Step<std::vector<RunOptions>> PlanStages(const RunSite& site, const RunOptions& whole) {
+// The outputs of a chain have no recipes: each stage runs, and reads the parts that the previous one
+// has published.
+class ChainOutputs final : public StageOutputs {
+ public:
+  ChainOutputs(const RunSite& site, const RunOptions& whole, std::vector<RunOptions> stages,
+               Time begin)
+      : site_(site), whole_(whole), stages_(std::move(stages)), begin_(begin) {}
+
+  Status Examine(size_t, StageProgress& progress) override {
+    progress.units[0] = {};
+    return {};
+  }
+
+  Result<PlannedJob> PlanJob(size_t stage, uint32_t) override {
+    RunOptions options = stages_[stage];
+    const std::string input = stage == 0 ? "" : stages_[stage - 1].config.output_dir;
+    if (stage > 0) MR_RETURN_IF_ERROR(CheckBeforeLaterStage(options.config, input));
+    if (whole_.wait_timeout_ms) {
+      const auto gone = ToMs(std::chrono::steady_clock::now() - begin_);
+      options.wait_timeout_ms = std::max<int64_t>(*whole_.wait_timeout_ms - gone, 0);
+    }
+    TellStage(site_, options);
+    if (stage > 0) {
+      MR_ASSIGN_OR_RETURN(auto parts, OutputParts(site_.in.env, input, std::nullopt));
+      for (std::string& path : parts) options.inputs.push_back({std::move(path), ""});
+    }
+    MR_ASSIGN_OR_RETURN(JobInputs inputs, CollectInputs(site_, options));
+    inputs.sized_like = input;
+    return PlannedJob{std::move(options), std::move(inputs)};
+  }
+
+  Status Accept(size_t, uint32_t unit, JobId job, bool, StageProgress& progress) override {
+    before_ = job;
+    progress.units[unit].output = UnitOutput::kCurrent;
+    return {};
+  }
+
+ private:
+  // Errors name the obstacle.
+  Status CheckBeforeLaterStage(const wire::JobConfig& config, const std::string& input) const {
+    site_.events.SetDeparture(
+        {Duration::zero(),
+         StrCat("interrupted before stage ", config.stage, " was submitted",
+                site_.prints_output
+                    ? ""
+                    : StrCat("; the output of earlier stages is kept in ", whole_.output)),
+         std::nullopt});
+    MR_RETURN_IF_ERROR(CheckStageOutput(site_.in.env, input, before_));
+    if (config.stage < config.stages || site_.prints_output) return {};
+    // Check again: another job may have used the directory while the earlier stages ran.
+    return CheckOutput(site_.in.env, config.output_dir, config.overwrite, config.stage - 1);
+  }
+
+  const RunSite& site_;
+  const RunOptions& whole_;
+  const std::vector<RunOptions> stages_;
+  const Time begin_;
+  JobId before_;  // the job of the previous stage
+};
+
+// Returns the options of all stages, and sets `graph`. Before anything runs, it checks that every
+// stage has a plugin that accepts its parameters and options, and can read what the previous one
+// writes.
+Step<std::vector<RunOptions>> PlanStages(const RunSite& site, const RunOptions& whole,
+                                         std::vector<RunnableStage>& graph) {
   const size_t count = whole.then.size() + 1;
   std::vector<RunOptions> stages(count);
   std::vector<PluginJob> jobs(count);
+  graph.resize(count);
   for (size_t i = count; i-- > 0;) {
     stages[i] = StageRunOptions(whole, static_cast<uint32_t>(i + 1));
     Step<CheckedPlugin> plugin = CheckPlugin(site, stages[i]);
     if (!plugin) return tl::unexpected(plugin.error());
-    jobs[i] = std::move(plugin->job);
+    graph[i].job = jobs[i] = plugin->job;
+    graph[i].plugin = std::make_shared<const CheckedPlugin>(std::move(*plugin));
+    if (i > 0) graph[i].node.after = {i - 1};
   }
   if (const Status connected = ConnectStages(jobs, stages); !connected)
     return StopBefore(site.in, connected.error());
@@ -83,21 +120,6 @@ Step<std::vector<RunOptions>> PlanStages(const RunSite& site, const RunOptions& 
                         {valid.error().code, StrCat("stage ", i + 1, ": ", valid.error().text)});
   }
   return stages;
-}
-
-RunEnd RunStage(RunSite& site, const RunOptions& whole, RunOptions options, JobId before,
-                Time begin) {
-  const uint32_t stage = options.config.stage;
-  const bool last = stage > whole.then.size();
-  const uint64_t nonce = site.hold != nullptr && last ? site.hold->nonce() : RandomSeed();
-  if (const Status taken = HoldOutputOf(site, whole, options, nonce, before); !taken)
-    return {StopBefore(site.in, taken.error()).value(), {}};
-  if (whole.wait_timeout_ms) {
-    const auto gone = ToMs(std::chrono::steady_clock::now() - begin);
-    options.wait_timeout_ms = std::max<int64_t>(*whole.wait_timeout_ms - gone, 0);
-  }
-  TellStage(site, options);
-  return RunJob(site, options, nonce, InputOf(whole, stage));
 }
 
 void RemoveStages(const RunSite& site, const RunOptions& whole) {
@@ -117,15 +139,16 @@ bool IsBare(Env& env, const std::string& directory) {
 
 // Tells the user which output is kept, and which command continues the chain.
 // `makes_output`: the output directory did not exist before this run.
-void ExplainEnd(const RunSite& site, const RunOptions& whole, uint32_t stage, const RunEnd& end,
+void ExplainEnd(const RunSite& site, const RunOptions& whole, const StagesEnd& end,
                 bool makes_output) {
   if (site.prints_output) return;  // everything is removed with the temporary directory
   if (whole.dry_run) return;
+  const auto stage = static_cast<uint32_t>(end.last_stage + 1);
   std::string text =
       StrCat("the chain stopped at stage ", stage, " of ", whole.then.size() + 1, ".");
-  const bool runs_on = end.exit_code == kExitStillRunning && end.job.value != 0;
+  const bool runs_on = end.exit_code == kExitStillRunning && end.last_job.value != 0;
   if (runs_on)
-    text += StrCat(" ", ToString(end.job), " is still running; later stages will not start.");
+    text += StrCat(" ", ToString(end.last_job), " is still running; later stages will not start.");
   if (stage > 1) {
     std::vector<std::string> kept;
     for (uint32_t i = 1; i < stage; ++i) kept.push_back(StageDirectory(whole.output, i));
@@ -158,25 +181,22 @@ int RunChain(RunSite& site, const RunOptions& whole) {
   const auto stages = static_cast<uint32_t>(whole.then.size() + 1);
   const Time begin = std::chrono::steady_clock::now();
   const bool makes_output = !site.in.env.Exists(whole.config.output_dir);
-  const Step<std::vector<RunOptions>> planned = PlanStages(site, whole);
+  std::vector<RunnableStage> graph;
+  Step<std::vector<RunOptions>> planned = PlanStages(site, whole, graph);
   if (!planned) return planned.error();
-  JobId before;
-  for (uint32_t stage = 1; stage <= stages; ++stage) {
-    const RunEnd end = RunStage(site, whole, (*planned)[stage - 1], before, begin);
-    before = end.job;
-    if (whole.dry_run && end.exit_code == kExitDone) {
-      site.in.console.Note(
-          StrCat("stages 2 to ", stages,
-                 ": plugins and parameters are valid; their input does not exist yet"));
-      return end.exit_code;
-    }
-    if (end.exit_code != kExitDone) {
-      ExplainEnd(site, whole, stage, end, makes_output);
-      return end.exit_code;
-    }
+  ChainOutputs outputs(site, whole, std::move(*planned), begin);
+  // In a dry run, the coordinator plans the first job.
+  const StagesEnd end = RunStages(site, whole, graph, outputs, RunMode::kRun, nullptr);
+  if (end.exit_code != kExitDone) {
+    ExplainEnd(site, whole, end, makes_output);
+  } else if (whole.dry_run) {
+    site.in.console.Note(
+        StrCat("stages 2 to ", stages,
+               ": plugins and parameters are valid; their input does not exist yet"));
+  } else {
+    RemoveStages(site, whole);
   }
-  RemoveStages(site, whole);
-  return kExitDone;
+  return end.exit_code;
 }
 
 }  // namespace mr::submit

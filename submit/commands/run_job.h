@@ -1,18 +1,23 @@
-// Runs one job of `run`, from its options to its end. Each step returns the input of the next one.
+// Takes a job from its options to its submission. Each step returns the input of the next one. `run`,
+// its chains and `make` share them; job_end.h has the steps that follow.
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
 
 #include "common/wire/job.h"
 #include "submit/client/cluster.h"
 #include "submit/commands/commands.h"
 #include "submit/commands/run_keeper.h"
 #include "submit/local/local_cluster.h"
+#include "submit/request/job_inputs.h"
 #include "submit/request/job_request.h"
 #include "submit/request/output_hold.h"
 #include "submit/watch/events.h"
@@ -31,7 +36,7 @@ struct EarlierJob {
   std::unique_ptr<Cluster> cluster;  // has its plugin
 };
 
-// The state that all jobs of one command share: a chain runs several.
+// The state that all jobs of one command share: chains and pipelines run several.
 struct RunSite {
   Invocation& in;
   EventSource& events;
@@ -39,11 +44,19 @@ struct RunSite {
   Sanitized sanitized = Sanitized::kRefuse;
   std::optional<EarlierJob> like = {};
   // These two must outlive the local cluster, which writes there.
-  std::unique_ptr<OutputHold> hold = {};        // of OUTPUT
-  std::unique_ptr<OutputHold> stage_hold = {};  // of OUTPUT/_stage1, …
-  std::unique_ptr<LocalCluster> local = {};     // --local
-  std::unique_ptr<RunKeeper> keeper = {};       // --local, but not --dry-run
-  std::unique_ptr<Cluster> cluster = {};        // connected on first use
+  std::unique_ptr<OutputHold> hold = {};  // of OUTPUT
+  // of the other directories that jobs are writing to, by the nonce of the job
+  std::map<uint64_t, std::unique_ptr<OutputHold>> stage_holds = {};
+  std::unique_ptr<LocalCluster> local = {};  // --local
+  std::unique_ptr<RunKeeper> keeper = {};    // --local, but not --dry-run
+  std::unique_ptr<Cluster> cluster = {};     // connected on first use
+  bool has_reached = false;                  // the coordinator has been asked for its size
+  std::string page = {};                     // its web page; empty: none
+  std::string context = {};  // precedes errors about the job that is prepared: "stage sign: "
+  // Other jobs are being watched. Their watch takes all events, which must not cancel requests.
+  bool is_watching = false;
+
+  int interrupt_fd() const { return is_watching ? -1 : events.descriptor(); }
 };
 
 // Prints an error that was found before the submission and returns the exit code: 2 for the command
@@ -52,20 +65,55 @@ struct RunSite {
 tl::unexpected<int> StopBefore(Invocation& invocation, const Error& error,
                                std::string_view looks_like = {});
 
-struct CheckedPlugin {
+// ---- the plugin
+
+struct LoadedPlugin {
   PluginCopy copy;
   PluginInfo info;
+  PluginReference reference;
+};
+PluginReference PluginReferenceOf(Env& env, const std::string& text);
+// Reads and describes the plugin of `options`, with the files that they ship.
+Result<LoadedPlugin> LoadPlugin(const RunSite& site, const RunOptions& options);
+
+struct CheckedPlugin : LoadedPlugin {
   PluginJob job;
 };
 // Finds the plugin of `options` and checks that it accepts their parameters.
 Step<CheckedPlugin> CheckPlugin(const RunSite& site, const RunOptions& options);
 
-struct RunEnd {
-  int exit_code = 0;
-  JobId job;  // none: it was not submitted
+// ---- the inputs
+
+// Prints the first few.
+void WarnOfInputs(const Console& console, const std::vector<std::string>& warnings);
+Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options);
+
+// ---- the cluster
+
+// Local runs only: on a cluster, a larger worker may still join.
+Status CheckLocalSlots(const RunOptions& options);
+// Returns at once: the cluster comes up while the job is prepared. Create site.keeper first.
+Status StartLocalCluster(RunSite& site, uint32_t slots);
+// Sets site.cluster, unless that is already done. Sends nothing.
+Status ConnectSite(RunSite& site);
+// The same, and asks how large the cluster is.
+Result<ClusterSize> ReachCluster(RunSite& site);
+
+// ---- the submission
+
+struct ReadyJob {
+  wire::JobSpec spec;
+  Sizing sizing;
 };
-// `nonce`: for the job's id. `stage_input`: the output directory of the previous stage, or empty.
-RunEnd RunJob(RunSite& site, const RunOptions& options, uint64_t nonce,
-              const std::string& stage_input = "");
+// Inspects the inputs, and sizes the job for the cluster.
+Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
+                          const PluginJob& job, JobInputs inputs);
+
+// Whether the caller deals with this refusal of the coordinator.
+using RefusalFilter = std::function<bool(const Error&)>;
+// `nonce`: for the job's id. Returns no job (0) after a refusal that the caller tolerates. A dry run
+// ends the command here, because there is no job to watch.
+Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
+                      ReadyJob& job, uint64_t nonce, const RefusalFilter& tolerates = {});
 
 }  // namespace mr::submit

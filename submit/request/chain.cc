@@ -115,6 +115,8 @@ Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stag
   for (size_t i = 0; i < jobs.size(); ++i) {
     const PluginJob& job = jobs[i];
     RunOptions& options = stages[i];
+    if (const Status tags = i > 0 ? CheckInputTags(job, {""}) : Status(); !tags)
+      return Fail(tags.error().code, StrCat("stage ", i + 1, ": ", tags.error().text));
     if (writer) {
       const std::string why = WhyColumnsDiffer(jobs[*writer].output_columns, job.input_columns);
       if (!why.empty()) {

@@ -1,0 +1,423 @@
+// make: runs those stages of a pipeline that are not up to date.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/base/random.h"
+#include "common/base/strings.h"
+#include "common/io/marked_directory.h"
+#include "common/io/paths.h"
+#include "common/json/json.h"
+#include "common/output/names.h"
+#include "submit/commands/job_end.h"
+#include "submit/commands/run_stages.h"
+#include "submit/local/child_process.h"
+#include "submit/pipeline/pipeline_check.h"
+#include "submit/pipeline/pipeline_file.h"
+#include "submit/pipeline/recipe_outputs.h"
+#include "submit/pipeline/removal.h"
+#include "submit/views/table.h"
+
+namespace mr::submit {
+namespace {
+
+struct MakePlan {
+  Pipeline pipeline;       // if its last stage is a loop, a stage that copies the result follows
+  size_t file_stages = 0;  // the number without that one
+  std::string work;        // absolute
+  std::vector<RunnableStage> stages;
+  std::vector<StageSetup> setups;
+  size_t goal = 0;  // the last stage that is wanted
+};
+
+// ---- the options
+
+Status RefuseOptionsOfRun(const Settings& settings) {
+  if (settings.Flag("detach")) {
+    return Fail(kUsage,
+                "--detach cannot be used with make: mrsubmit starts each stage when those before "
+                "it have succeeded. Run it in the background instead, with nohup, or in a batch "
+                "system with mr-slurm. If it is interrupted, the same command continues");
+  }
+  if (settings.Get("output") == "-") {
+    return Fail(kUsage,
+                "-o - cannot be used with make, because the output remembers what is up to date. "
+                "Use -o DIR, then: mrsubmit cat DIR");
+  }
+  if (settings.Flag("clean") && settings.Has("until"))
+    return Fail(kUsage, "--clean and --until cannot be combined: no result would remain");
+  return {};
+}
+
+Result<Pipeline> ReadPipelineOfCommand(Invocation& in) {
+  Settings& settings = in.settings;
+  MR_RETURN_IF_ERROR(RefuseOptionsOfRun(settings));
+  const bool resumes = settings.Flag("resume");
+  Status layers = ReadParamFiles(in.env, settings.layer());
+  if (layers) layers = AddWeakerLayers(in.env, in.places, in.variables, true, settings);
+  if (!layers) return Fail(kUsage, layers.error().text);
+  // The configuration files may have defaults that only `run` can follow.
+  for (const char* name : {"detach", "spec", "like", "resume", "reuse"}) settings.Remove(name);
+  MR_RETURN_IF_ERROR(RefuseOptionsOfRun(settings));
+  MR_RETURN_IF_ERROR(OutageTimeout(settings));
+  MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
+  MR_ASSIGN_OR_RETURN(Pipeline pipeline, ReadPipeline(in.env, settings, in.arguments, programs));
+  if (resumes && pipeline.whole.local_slots) {
+    return Fail(kUsage,
+                "--resume and --local cannot be combined: the map outputs to reuse are on the "
+                "cluster's workers. Finished stages are reused without it");
+  }
+  pipeline.whole.resume = resumes;
+  return pipeline;
+}
+
+Result<size_t> FindNamedStage(const MakePlan& plan, std::string_view option,
+                              const std::string& name) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < plan.file_stages; ++i) {
+    if (plan.pipeline.stages[i].name == name) return i;
+    names.push_back(plan.pipeline.stages[i].name);
+  }
+  return Fail(kUsage, StrCat("--", option, ": ", plan.pipeline.name, " has no stage '",
+                             Printable(name), "'; it has ", Join(names, ", ")));
+}
+
+// ---- the stages
+
+// Only those options of the loop apply to it that say how a job is run.
+Stage CopyOfLoop(const Stage& loop, size_t index) {
+  Stage copy{.name = loop.name, .origin = loop.origin, .after = {index}};
+  const RunOptions& rounds = loop.job.options;
+  RunOptions& options = copy.job.options;
+  options.input_compression = wire::Compression::kNone;
+  options.combiner = "auto";
+  options.expected_slots = rounds.expected_slots;
+  wire::JobConfig& config = options.config;
+  config.name = rounds.config.name;
+  config.per_file = true;
+  config.max_splits = kMaxMapTasks;
+  config.stores = rounds.config.stores;
+  config.labels = rounds.config.labels;
+  config.priority = rounds.config.priority;
+  config.max_running = rounds.config.max_running;
+  config.max_attempts = rounds.config.max_attempts;
+  config.sandbox = rounds.config.sandbox;
+  config.tie_ms = rounds.config.tie_ms;
+  return copy;
+}
+
+// A file called "copy" in the working directory must not take its place.
+Result<std::string> FindCopyPlugin(Env& env) {
+  MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
+  const std::vector<std::string> folders = PluginFolders(programs);
+  for (const std::string& folder : folders) {
+    if (std::string path = JoinPath(folder, "copy.so"); env.Exists(path)) return path;
+  }
+  return Fail(ErrorCode::kNotFound,
+              StrCat("the plugin copy.so, which copies the result of a loop, is not in ",
+                     Join(folders, " or "), ". Install Millrace again"));
+}
+
+// Stages with the same plugin and the same shipped files share one copy, and so one build.
+Result<RunnableStage> LoadStage(const RunSite& site, const MakePlan& plan, const Stage& stage) {
+  const RunOptions& options = stage.job.options;
+  const PluginReference reference = PluginReferenceOf(site.in.env, options.plugin);
+  RunnableStage loaded{.node = {.after = stage.after}, .name = stage.name};
+  for (size_t i = 0; i < plan.stages.size(); ++i) {
+    if (plan.stages[i].plugin->reference.plugin == reference.plugin &&
+        plan.pipeline.stages[i].job.options.files == options.files)
+      loaded.plugin = plan.stages[i].plugin;
+  }
+  if (!loaded.plugin) {
+    MR_ASSIGN_OR_RETURN(LoadedPlugin plugin, LoadPlugin(site, options));
+    loaded.plugin = std::make_shared<const LoadedPlugin>(std::move(plugin));
+  }
+  MR_ASSIGN_OR_RETURN(const PluginJob* const job, ChooseJob(loaded.plugin->info, reference));
+  loaded.job = *job;
+  if (stage.incremental) loaded.role.kind = JobRole::Kind::kBatch;
+  if (const std::optional<StageRepeat>& repeat = stage.repeat) {
+    loaded.node.rounds_max = repeat->at_most;
+    loaded.node.must_converge = !repeat->until_zero.empty();
+    loaded.role = {.kind = JobRole::Kind::kRound,
+                   .rounds_max = repeat->at_most,
+                   .until_zero = repeat->until_zero};
+  }
+  return loaded;
+}
+
+Status LoadStages(const RunSite& site, MakePlan& plan) {
+  Pipeline& pipeline = plan.pipeline;
+  std::vector<PluginJob> jobs;
+  for (const Stage& stage : pipeline.stages) {
+    Result<RunnableStage> loaded = LoadStage(site, plan, stage);
+    if (!loaded) return Fail(AtPluginOf(stage, loaded.error()));
+    RunOptions options = stage.job.options;
+    options.local_slots = pipeline.whole.local_slots;
+    if (const Status fits = CheckLocalSlots(options); !fits)
+      return Fail(fits.error().code, StrCat("stage ", stage.name, ": ", fits.error().text));
+    jobs.push_back(loaded->job);
+    plan.stages.push_back(std::move(*loaded));
+  }
+  MR_RETURN_IF_ERROR(ConnectPipeline(jobs, pipeline));
+  if (!pipeline.stages.back().repeat) return {};
+  Stage copy = CopyOfLoop(pipeline.stages.back(), pipeline.stages.size() - 1);
+  MR_ASSIGN_OR_RETURN(copy.job.options.plugin, FindCopyPlugin(site.in.env));
+  MR_ASSIGN_OR_RETURN(RunnableStage loaded, LoadStage(site, plan, copy));
+  loaded.role.kind = JobRole::Kind::kCopy;
+  plan.stages.push_back(std::move(loaded));
+  pipeline.stages.push_back(std::move(copy));
+  return {};
+}
+
+Status PlaceStages(const Settings& settings, MakePlan& plan) {
+  const RunOptions& whole = plan.pipeline.whole;
+  const std::string& output_dir = whole.config.output_dir;
+  const std::string shown = settings.Get("work", JoinPath(whole.output, kWorkDirectory));
+  const Result<std::string> work = OutputPath(shown);
+  if (!work) return Fail(kUsage, StrCat("--work: ", work.error().text));
+  plan.work = settings.Has("work") ? *work : JoinPath(output_dir, kWorkDirectory);
+  const std::string real_work = RealPath(plan.work), real_output = RealPath(output_dir);
+  if (IsWithin(real_work, real_output) &&
+      !IsWithin(real_work, JoinPath(real_output, kWorkDirectory))) {
+    return Fail(kUsage, StrCat("--work ", shown, " is in the output directory, where only ",
+                               kWorkDirectory, " may be. Leave the option out, or choose another"));
+  }
+  for (const RunnableStage& stage : plan.stages) {
+    const bool is_last = &stage == &plan.stages.back();
+    if (!is_last && IsWithin(real_output, JoinPath(real_work, stage.name))) {
+      return Fail(kUsage, StrCat("--work ", shown, ": the stage ", stage.name,
+                                 " would write where the output is. Choose another directory"));
+    }
+    plan.setups.push_back({.job = stage.job,
+                           .plugin_sha256 = stage.plugin->copy.sha256(),
+                           .directory = is_last ? output_dir : JoinPath(plan.work, stage.name),
+                           .shown = is_last ? whole.output : JoinPath(shown, stage.name),
+                           .is_copy = stage.role.kind == JobRole::Kind::kCopy});
+  }
+  return {};
+}
+
+// --force and --until
+Status SelectStages(const Settings& settings, MakePlan& plan) {
+  for (const std::string& name : settings.All("force")) {
+    MR_ASSIGN_OR_RETURN(const size_t forced, FindNamedStage(plan, "force", name));
+    plan.setups[forced].is_forced = plan.stages[forced].is_forced = true;
+  }
+  plan.goal = plan.stages.size() - 1;
+  if (!settings.Has("until")) return {};
+  MR_ASSIGN_OR_RETURN(const size_t last, FindNamedStage(plan, "until", settings.Get("until")));
+  if (last + 1 < plan.file_stages) plan.goal = last;  // otherwise it includes a copy
+  std::vector<StageNode> graph;
+  graph.reserve(plan.stages.size());
+  for (const RunnableStage& stage : plan.stages) graph.push_back(stage.node);
+  KeepOnlyUntil(plan.goal, graph);
+  for (size_t i = 0; i < graph.size(); ++i) {
+    plan.stages[i].node = graph[i];
+    if (graph[i].is_wanted || !plan.stages[i].is_forced) continue;
+    return Fail(kUsage, StrCat("--force ", plan.stages[i].name, ": --until ", settings.Get("until"),
+                               " does not need that stage, so it would not run"));
+  }
+  return {};
+}
+
+Result<MakePlan> PlanMake(RunSite& site) {
+  MakePlan plan;
+  MR_ASSIGN_OR_RETURN(plan.pipeline, ReadPipelineOfCommand(site.in));
+  plan.file_stages = plan.pipeline.stages.size();
+  if (plan.pipeline.whole.local_slots) site.sanitized = Sanitized::kAccept;
+  MR_RETURN_IF_ERROR(LoadStages(site, plan));
+  MR_RETURN_IF_ERROR(PlaceStages(site.in.settings, plan));
+  MR_RETURN_IF_ERROR(SelectStages(site.in.settings, plan));
+  return plan;
+}
+
+// ---- the cluster
+
+// A job that has failed or been killed is of no use, and soon out of the way. False if it has ended.
+bool StaysActive(Cluster& cluster, const wire::JobView& job) {
+  constexpr uint32_t kWaitMs = 1000;
+  constexpr int kWaitsMax = 10;
+  if (job.state != wire::JobState::kFinishing || job.reason.empty()) return true;
+  uint64_t version = job.version;
+  for (int i = 0; i < kWaitsMax; ++i) {
+    const Result<wire::JobView> now = cluster.Watch(job.id, version, kWaitMs);
+    if (!now) break;
+    if (wire::IsEnded(now->state)) return false;
+    version = now->version;
+  }
+  return true;
+}
+
+// The jobs that write in the pipeline's directories.
+Result<std::vector<wire::JobView>> ListActiveJobs(RunSite& site, const MakePlan& plan) {
+  using enum wire::JobState;
+  constexpr uint32_t kJobsPerAnswer = 1000;
+  if (!site.has_reached) MR_RETURN_IF_ERROR(ReachCluster(site));
+  const std::string work = RealPath(plan.work), output = RealPath(plan.setups.back().directory);
+  std::vector<wire::JobView> active;
+  // In the order in which a job passes through them, so that none slips through.
+  for (const wire::JobState state : {kQueued, kPaused, kRunning, kFinishing}) {
+    MR_ASSIGN_OR_RETURN(wire::ListJobsResponse listed,
+                        site.cluster->Ask<wire::ListJobsResponse>(
+                            wire::ListJobsRequest{"", state, kJobsPerAnswer}, site.interrupt_fd()));
+    for (wire::JobView& job : listed.jobs) {
+      const std::string written = RealPath(job.output_dir);
+      if ((written == output || IsWithin(written, work)) && StaysActive(*site.cluster, job))
+        active.push_back(std::move(job));
+    }
+  }
+  return active;
+}
+
+PipelineSurroundings SurroundingsOf(RunSite& site, const MakePlan& plan) {
+  const RunOptions& whole = plan.pipeline.whole;
+  PipelineSurroundings surroundings;
+  // A local run cannot share its jobs, so it keeps all other commands away until it ends.
+  surroundings.claim = [&]() -> Status {
+    if (!whole.local_slots) return {};
+    MR_ASSIGN_OR_RETURN(site.hold,
+                        OutputHold::Acquire(site.in.env, whole.config.output_dir, RandomSeed()));
+    return {};
+  };
+  surroundings.active_jobs = [&]() -> Result<std::vector<wire::JobView>> {
+    if (whole.local_slots) return std::vector<wire::JobView>();
+    return ListActiveJobs(site, plan);
+  };
+  // A job that the coordinator does not know is of a cluster that has been lost.
+  surroundings.is_over = [&](JobId job) {
+    if (whole.local_slots || job.value == 0 || !ConnectSite(site)) return false;
+    const Result<wire::JobView> view = site.cluster->Watch(job, 0, 0, site.interrupt_fd());
+    return view ? wire::IsEnded(view->state) : view.error().code == ErrorCode::kNotFound;
+  };
+  surroundings.slots = [&]() -> Result<uint32_t> {
+    if (whole.expected_slots) return *whole.expected_slots;
+    if (whole.local_slots) return LocalSlots(*whole.local_slots);
+    if (whole.dry_run) return kAssumedSlots;  // it counts files, not batches
+    MR_ASSIGN_OR_RETURN(const ClusterSize size, ReachCluster(site));
+    return size.slots > 0 ? size.slots : kAssumedSlots;
+  };
+  surroundings.warn = [&](const std::vector<std::string>& warnings) {
+    WarnOfInputs(site.in.console, warnings);
+  };
+  return surroundings;
+}
+
+// ---- --dry-run
+
+struct ForecastLine {
+  std::string stage;
+  bool runs = true;
+  std::string text;
+  StageForecast forecast;
+};
+
+// `stage` must be wanted.
+ForecastLine ForecastOfStage(const MakePlan& plan, const RecipeOutputs& outputs,
+                             const StagesEnd& end, size_t stage) {
+  const RunnableStage& runnable = plan.stages[stage];
+  ForecastLine line{runnable.name, true, "runs", {}};
+  if (end.progress[stage].phase == StagePhase::kDone) {
+    const size_t next = stage + 1;
+    if (next == plan.file_stages && next < plan.stages.size() &&
+        end.progress[next].phase != StagePhase::kDone)
+      return {runnable.name, true, "copies its last round", outputs.Forecast(next)};
+    return {runnable.name, false, "up to date", {}};
+  }
+  std::vector<std::string> earlier;
+  for (const size_t i : runnable.node.after) {
+    if (end.progress[i].phase != StagePhase::kDone) earlier.push_back(plan.stages[i].name);
+  }
+  if (!earlier.empty()) {
+    line.forecast.reason = runnable.is_forced ? "--force" : StrCat("after ", Join(earlier, ", "));
+    return line;
+  }
+  const StageForecast& forecast = line.forecast = outputs.Forecast(stage);
+  if (runnable.role.kind == JobRole::Kind::kBatch) {
+    line.text = StrCat("runs for ", FormatCount(forecast.files_to_run), " of ",
+                       FormatCounted(forecast.files, "file"));
+  } else if (forecast.round > 1) {
+    line.text = StrCat("runs from round ", forecast.round);
+  }
+  return line;
+}
+
+int ShowForecast(RunSite& site, const MakePlan& plan, RecipeOutputs& outputs) {
+  const StagesEnd end =
+      RunStages(site, plan.pipeline.whole, plan.stages, outputs, RunMode::kDryRun, nullptr);
+  if (end.exit_code != kExitDone) return end.exit_code;
+  if (end.progress.back().phase == StagePhase::kForecast) {
+    if (const Status free = outputs.CheckLastOutput(); !free)
+      return StopBefore(site.in, free.error()).value();
+  }
+  std::vector<ForecastLine> lines;
+  size_t name_width = 0, text_width = 0;
+  for (size_t i = 0; i < plan.file_stages; ++i) {
+    if (!plan.stages[i].node.is_wanted) continue;
+    const ForecastLine& line = lines.emplace_back(ForecastOfStage(plan, outputs, end, i));
+    name_width = std::max(name_width, DisplayWidth(line.stage));
+    text_width = std::max(text_width, DisplayWidth(line.text));
+  }
+  constexpr size_t kGap = 3;
+  const Console& console = site.in.console;
+  for (const auto& [stage, runs, text, forecast] : lines) {
+    if (!console.json()) {
+      const std::string rest =
+          forecast.reason.empty() ? text : Padded(text, text_width + kGap) + forecast.reason;
+      console.Out(StrCat(Padded(stage, name_width + kGap), rest, "\n"));
+      continue;
+    }
+    Json json = JsonLine("pipeline_plan");
+    json.update({{"stage", stage}, {"runs", runs}, {"reason", forecast.reason}});
+    if (forecast.files > 0)
+      json.update({{"files", forecast.files}, {"files_to_run", forecast.files_to_run}});
+    if (forecast.round > 0) json["first_round"] = forecast.round;
+    console.Out(DumpJson(json) + "\n");
+  }
+  return kExitDone;
+}
+
+// ---- the run
+
+void CleanWorkDirectory(const RunSite& site, const MakePlan& plan) {
+  std::set<std::string> names;
+  for (size_t i = 0; i + 1 < plan.stages.size(); ++i) names.insert(plan.stages[i].name);
+  const Result<LeftPaths> left = RemoveWorkDirectory(site.in.env, plan.work, names);
+  if (!left)
+    site.in.console.Warn(StrCat("the pipeline succeeded, but ", left.error().text));
+  else if (!left->empty())
+    site.in.console.Warn(StrCat("--clean keeps what no receipt lists: ", NameSome(*left)));
+}
+
+}  // namespace
+
+int MakeCommand(Invocation& invocation) {
+  EventSource events(invocation.console);
+  events.SetDeparture({Duration::zero(), "interrupted; nothing was submitted", std::nullopt});
+  RunSite site{.in = invocation, .events = events};
+  const Result<MakePlan> plan = PlanMake(site);
+  if (!plan) return StopBefore(invocation, plan.error()).value();
+  const Result<WatchDisplay::Options> display_options = DisplayOptionsOf(site);
+  if (!display_options) return UsageStop(invocation, display_options.error().text);
+  const Pipeline& pipeline = plan->pipeline;
+  RecipeOutputs outputs(invocation.env, pipeline, plan->setups, plan->stages.back().node.is_wanted,
+                        SurroundingsOf(site, *plan));
+  if (pipeline.whole.dry_run) return ShowForecast(site, *plan, outputs);
+
+  std::vector<std::string> names;
+  names.reserve(plan->file_stages);
+  for (size_t i = 0; i < plan->file_stages; ++i) names.push_back(plan->stages[i].name);
+  PipelineDisplay display(invocation.console, *display_options, pipeline.name, names);
+  const int exit_code =
+      RunStages(site, pipeline.whole, plan->stages, outputs, RunMode::kRun, &display).exit_code;
+  if (exit_code == kExitDone && invocation.settings.Flag("clean")) CleanWorkDirectory(site, *plan);
+  display.Finish(exit_code, plan->setups[plan->goal].shown,
+                 std::min(plan->goal, plan->file_stages - 1));
+  return exit_code;
+}
+
+}  // namespace mr::submit

@@ -1,0 +1,514 @@
+#include "submit/pipeline/recipe_outputs.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "common/base/hash.h"
+#include "common/base/location.h"
+#include "common/base/strings.h"
+#include "common/io/marked_directory.h"
+#include "common/io/paths.h"
+#include "common/output/labels.h"
+#include "common/output/names.h"
+#include "submit/errors/error_codes.h"
+#include "submit/pipeline/freshness.h"
+#include "submit/pipeline/removal.h"
+#include "submit/request/leftovers.h"
+#include "submit/request/output_hold.h"
+#include "submit/request/table_job.h"
+
+namespace mr::submit {
+namespace {
+
+constexpr std::string_view kRoundNamePrefix = "round-";
+
+std::string NameOfRound(uint32_t round) { return StrCat(kRoundNamePrefix, round); }
+
+// 0 for any other name.
+uint32_t RoundInDirectoryName(std::string_view name) {
+  if (!name.starts_with(kRoundNamePrefix)) return 0;
+  const uint32_t round = ParseAs<uint32_t>(name.substr(kRoundNamePrefix.size())).value_or(0);
+  return name == NameOfRound(round) ? round : 0;
+}
+
+Result<std::vector<std::string>> NamesInStageDirectory(Env& env, const std::string& directory) {
+  Result<std::vector<std::string>> names = env.ListDirectory(directory);
+  if (!names && names.error().code == ErrorCode::kNotFound) return std::vector<std::string>();
+  return names;
+}
+
+std::vector<std::string> DirectoriesOfSetups(const std::vector<StageSetup>& setups) {
+  std::vector<std::string> directories;
+  directories.reserve(setups.size());
+  for (const StageSetup& setup : setups) directories.push_back(setup.directory);
+  return directories;
+}
+
+// THE ENCODING BETWEEN STAGES, for an output in the work directory whose stage names no codec. It is
+// read once and at once, so time counts for more than size, except on the way to a store. It is
+// chosen after the recipe is made, and is no part of it.
+void ChooseEncodingBetweenStages(const PluginJob& job, RunOptions& options) {
+  if (options.compression_given || !WritesRows(job) || options.output_format == "jsonl") return;
+  const bool is_in_store = PlaceOf(options.config.output_dir) != Scheme::kFile;
+  options.config.output_compression =
+      is_in_store ? wire::Compression::kSnappy : wire::Compression::kNone;
+  options.compression_given = true;
+}
+
+}  // namespace
+
+RecipeOutputs::RecipeOutputs(Env& env, const Pipeline& pipeline, std::vector<StageSetup> setups,
+                             bool writes_output, PipelineSurroundings surroundings)
+    : env_(env),
+      pipeline_(pipeline),
+      setups_(std::move(setups)),
+      writes_output_(writes_output),
+      surroundings_(std::move(surroundings)),
+      sources_(env, setups_.back().directory, DirectoriesOfSetups(setups_), surroundings_.warn),
+      records_(setups_.size()) {}
+
+std::string RecipeOutputs::DirectoryOf(size_t stage, uint32_t unit) const {
+  return pipeline_.stages[stage].repeat ? JoinPath(setups_[stage].directory, NameOfRound(unit))
+                                        : records_[stage].plan.batches.at(unit).output.directory;
+}
+
+// ---- what the directories hold
+
+Result<StoredOutput> RecipeOutputs::Read(const std::string& directory) {
+  if (!pipeline_.whole.dry_run)
+    MR_RETURN_IF_ERROR(RecoverOutput(env_, directory, surroundings_.is_over));
+  return ReadStoredOutput(env_, directory);
+}
+
+bool RecipeOutputs::IsCurrent(size_t stage, const StoredOutput& output,
+                              const Recipe& recipe) const {
+  if (output.state != StoredOutput::State::kWhole) return false;
+  if (accepted_.contains(output.receipt.job.nonce)) return true;
+  return !setups_[stage].is_forced &&
+         JudgeFreshness(output, recipe).state == Freshness::State::kCurrent;
+}
+
+Result<Recipe> RecipeOutputs::RecipeOf(size_t stage, ResolvedJob job) const {
+  const StageSetup& setup = setups_[stage];
+  return MakeRecipe(env_, job.options, setup.plugin_sha256, setup.job, std::move(job.inputs));
+}
+
+// The job of a stage, or of its first round.
+Result<ResolvedJob> RecipeOutputs::Resolve(size_t stage) {
+  const StageJob& job = pipeline_.stages[stage].job;
+  if (!setups_[stage].is_copy) return sources_.Resolve(job);
+  ResolvedJob copy{job.options};
+  const StoredOutput& original = sources_.OutputOf(stage - 1);
+  for (size_t i = 0; i < original.files.size(); ++i) {
+    RecipeFile& part = copy.inputs.emplace_back(original.files[i]);
+    part.is_stage_part = true;
+    part.file.tag = StrCat(original.receipt.files.at(i).record_count);  // see wire::IsCopyJob
+  }
+  return copy;
+}
+
+Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
+  const Stage& described = pipeline_.stages[stage];
+  const StageSetup& setup = setups_[stage];
+  StageRecord& record = records_[stage];
+  if (described.repeat) MR_RETURN_IF_ERROR(sources_.ListOwnInputs(described.repeat->later));
+  MR_ASSIGN_OR_RETURN(ResolvedJob job, Resolve(stage));
+  record.options = job.options;
+  record.has_empty_reference = job.has_empty_reference;
+  MR_ASSIGN_OR_RETURN(Recipe recipe, RecipeOf(stage, std::move(job)));
+  MR_RETURN_IF_ERROR(sources_.CheckSideOutputs(described.job));
+  if (const std::optional<StageRepeat>& repeat = described.repeat) {
+    record.loop = LoopRecipe(std::move(recipe), repeat->replaces, repeat->until_zero);
+    return LookAtRounds(stage, progress);
+  }
+  if (described.incremental) {
+    recipe.always_runs |= setup.is_forced;
+    const BatchBytes batch_bytes = [&]() -> Result<uint64_t> {
+      if (described.batch_bytes) return *described.batch_bytes;
+      MR_ASSIGN_OR_RETURN(const uint32_t slots, surroundings_.slots());
+      return slots * kBatchBytesPerSlot;
+    };
+    MR_ASSIGN_OR_RETURN(record.plan,
+                        PlanBatches(env_, setup.directory, std::move(recipe), batch_bytes));
+    for (uint32_t unit = 0; unit < record.plan.batches.size(); ++unit) {
+      progress.units[unit].output =
+          record.plan.batches[unit].runs() ? UnitOutput::kMissing : UnitOutput::kCurrent;
+    }
+    return {};
+  }
+  Batch& whole = record.plan.batches.emplace_back();
+  whole.recipe = std::move(recipe);
+  whole.output.directory = setup.directory;
+  MR_RETURN_IF_ERROR(LookAtBatch(stage, 0, progress));
+  // A job may be about to replace an output that is current.
+  const bool is_claimed =
+      env_.Exists(JoinPath(JoinPath(setup.directory, kHiddenDirectory), kClaimDirectory));
+  return is_claimed && !pipeline_.whole.dry_run ? Refresh(stage, 0, progress) : Status();
+}
+
+Status RecipeOutputs::LookAtBatch(size_t stage, uint32_t unit, StageProgress& progress) {
+  Batch& batch = records_[stage].plan.batches.at(unit);
+  MR_ASSIGN_OR_RETURN(batch.output, Read(batch.output.directory));
+  progress.units[unit].output =
+      IsCurrent(stage, batch.output, batch.recipe) ? UnitOutput::kCurrent : UnitOutput::kMissing;
+  return {};
+}
+
+Status RecipeOutputs::LookAtRound(size_t stage, uint32_t round, StageProgress& progress) {
+  const Stage& described = pipeline_.stages[stage];
+  StageRecord& record = records_[stage];
+  MR_ASSIGN_OR_RETURN(StoredOutput output, Read(DirectoryOf(stage, round)));
+  StageUnit& unit = progress.units[round];
+  if (IsCurrent(stage, output, record.loop) && output.Label(kRoundLabel) == StrCat(round)) {
+    unit.output = UnitOutput::kCurrent;
+    if (described.repeat && !described.repeat->until_zero.empty()) {
+      record.counts[round] = ValueOfCounter(output.receipt.counters, described.repeat->until_zero);
+      unit.converged = IsZero(record.counts[round]);
+    }
+    record.rounds[round] = std::move(output);
+    return {};
+  }
+  const bool is_absent = output.state == StoredOutput::State::kAbsent;
+  const bool stays = is_absent || record.irremovable.contains(round);
+  unit.output = stays ? UnitOutput::kMissing : UnitOutput::kObsolete;
+  // Parameters from counters differ in each round, and explain nothing.
+  if (std::optional<ReceiptRun>& run = output.receipt.run) {
+    for (const CounterParam& param : described.job.counters)
+      run->config.params[param.name] = record.loop.params[param.name];
+  }
+  if (!is_absent) record.reason = JudgeFreshness(output, record.loop).reason;
+  return {};
+}
+
+Status RecipeOutputs::LookAtRounds(size_t stage, StageProgress& progress) {
+  StageRecord& record = records_[stage];
+  MR_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                      NamesInStageDirectory(env_, setups_[stage].directory));
+  std::set<uint32_t> rounds;
+  for (const std::string& name : names) rounds.insert(RoundInDirectoryName(name));
+  rounds.erase(0);
+  std::erase_if(record.rounds, [&](const auto& known) { return !rounds.contains(known.first); });
+  for (auto& [round, unit] : progress.units) {
+    if (!rounds.contains(round)) unit = {.job = unit.job};
+  }
+  for (const uint32_t round : rounds) {
+    if (!record.rounds.contains(round)) MR_RETURN_IF_ERROR(LookAtRound(stage, round, progress));
+  }
+  return {};
+}
+
+// ---- other commands
+
+Status RecipeOutputs::CheckLastOutput() {
+  if (!writes_output_) return {};
+  MR_ASSIGN_OR_RETURN(const StoredOutput output, Read(setups_.back().directory));
+  if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.overwrite)
+    return RefuseWithoutRecipe(output);
+  return CheckOutput(env_, output.directory, /*overwrite=*/true);
+}
+
+// The user should not learn after hours that the result has no place.
+Status RecipeOutputs::Claim() {
+  if (has_claimed_) return {};
+  const std::string& output_dir = setups_.back().directory;
+  MR_RETURN_IF_ERROR(RecoverOutput(env_, output_dir, surroundings_.is_over));
+  MR_RETURN_IF_ERROR(CheckNoOtherCommand(output_dir));
+  const bool is_being_written =
+      env_.Exists(JoinPath(JoinPath(output_dir, kHiddenDirectory), kClaimDirectory));
+  if (!is_being_written) MR_RETURN_IF_ERROR(CheckLastOutput());
+  MR_RETURN_IF_ERROR(surroundings_.claim());
+  has_claimed_ = true;
+  return {};
+}
+
+// A cluster keeps its own jobs apart, so on one, only the claim of a local run is an obstacle.
+Status RecipeOutputs::CheckNoOtherCommand(const std::string& directory) {
+  const bool is_own = is_local() && has_claimed_ && directory == setups_.back().directory;
+  return is_own ? Status() : CheckNotHeld(env_, directory, [&](JobId) { return !is_local(); });
+}
+
+Status RecipeOutputs::FindJobs(size_t stage, StageProgress& progress) {
+  MR_ASSIGN_OR_RETURN(const std::vector<wire::JobView> jobs, surroundings_.active_jobs());
+  const StageRecord& record = records_[stage];
+  const std::string directory = RealPath(setups_[stage].directory);
+  for (const wire::JobView& job : jobs) {
+    const std::string written = RealPath(job.output_dir);
+    const bool is_below = !IsLast(stage) && ParentPath(written) == directory;
+    if (written != directory && !is_below) continue;
+    std::optional<uint32_t> unit;
+    if (const uint32_t round = RoundInDirectoryName(BaseName(written));
+        pipeline_.stages[stage].repeat) {
+      if (is_below && round > 0 && LabelOf(job.labels, kLoopLabel) == record.loop.sha256)
+        unit = round;
+    }
+    const std::string recipe = LabelOf(job.labels, kRecipeLabel);
+    for (uint32_t i = 0; i < record.plan.batches.size(); ++i) {
+      const Batch& batch = record.plan.batches[i];
+      if (batch.recipe.sha256 == recipe && RealPath(batch.output.directory) == written) unit = i;
+    }
+    if (!unit) {
+      const std::string id = ToString(job.id);
+      return Refuse(
+          kCodeOutputExists, ErrorCode::kAlreadyExists,
+          StrCat("job ", id, " of ", Printable(job.user), " is writing to ", job.output_dir,
+                 " with another recipe. Wait until it ends (mrsubmit "
+                 "wait ",
+                 id, ") or stop it (mrsubmit kill ", id, "), and run this command again"));
+    }
+    StageUnit& found = progress.units[*unit];
+    if (found.job != UnitJob::kNone) continue;
+    found.job = UnitJob::kFound;
+    found.found = job.id;
+  }
+  return {};
+}
+
+// Jobs come first: one that ends in between has written its receipt by then.
+Status RecipeOutputs::Refresh(size_t stage, uint32_t unit, StageProgress& progress) {
+  MR_RETURN_IF_ERROR(Claim());
+  MR_RETURN_IF_ERROR(FindJobs(stage, progress));
+  MR_RETURN_IF_ERROR(pipeline_.stages[stage].repeat ? LookAtRounds(stage, progress)
+                                                    : LookAtBatch(stage, unit, progress));
+  return CheckNoOtherCommand(DirectoryOf(stage, unit));
+}
+
+// ---- jobs
+
+bool RecipeOutputs::ColumnsAreDeclared(const StageJob& job) const {
+  return std::ranges::all_of(job.inputs, [&](const StageInput& input) {
+    if (!input.output || !input.output->named.empty()) return false;
+    const PluginJob& writer = setups_[input.output->stage].job;
+    return !writer.keeps_rows && !writer.output_columns.empty();
+  });
+}
+
+Status RecipeOutputs::MakeWay(size_t stage, const std::string& directory, wire::JobConfig& config) {
+  MR_ASSIGN_OR_RETURN(const StoredOutput output, ReadStoredOutput(env_, directory));
+  if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.overwrite)
+    return RefuseWithoutRecipe(output);
+  if (!IsLast(stage)) MR_RETURN_IF_ERROR(RemoveIfBroken(env_, output));
+  config.output_dir = directory;
+  config.overwrite = output.state != StoredOutput::State::kAbsent;
+  return config.overwrite ? CheckOutput(env_, directory, /*overwrite=*/true) : Status();
+}
+
+// Every round has the loop's recipe, because the rounds that have led to it will be gone.
+Result<PlannedJob> RecipeOutputs::PlanRound(size_t stage, uint32_t round) {
+  const Stage& described = pipeline_.stages[stage];
+  StageRecord& record = records_[stage];
+  PlannedJob planned;
+  Recipe recipe = record.loop;
+  if (round > 1) {
+    const StoredOutput& previous = record.rounds.at(round - 1);
+    sources_.SetResult(stage, previous);
+    planned.inputs.sized_like = previous.directory;
+    // What follows from a round with failed tasks must not be current for later commands either.
+    if (JudgeFreshness(previous, record.loop).state != Freshness::State::kCurrent)
+      recipe.sha256 = Sha256Hex(StrCat("after a flawed round of ", recipe.sha256));
+  } else {
+    record.counts.clear();
+  }
+  const StageJob& job = JobOfRound(described, round);
+  MR_ASSIGN_OR_RETURN(ResolvedJob resolved, sources_.Resolve(job));
+  planned.options = resolved.options;
+  planned.inputs.files = InputFilesOf(resolved.inputs);
+  planned.inputs.is_repetition = round > 1 && std::exchange(record.has_planned_round, true);
+  record.has_planned_round = true;
+  planned.inputs.need_column_check =
+      !planned.inputs.is_repetition && !resolved.has_empty_reference && !ColumnsAreDeclared(job);
+  if (!planned.options.config.side_files.empty()) {
+    // Tasks notice only changes to a side file during their own job.
+    MR_ASSIGN_OR_RETURN(const Recipe own, RecipeOf(stage, std::move(resolved)));
+    recipe.side_stamp = own.side_stamp;
+    MR_ASSIGN_OR_RETURN(Recipe first, RecipeOf(stage, {record.options, record.loop.inputs}));
+    const StageRepeat repeat = described.repeat.value_or(StageRepeat());
+    if (LoopRecipe(std::move(first), repeat.replaces, repeat.until_zero).sha256 !=
+        record.loop.sha256) {
+      return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                    "a side file has changed while the loop ran. Run this command again; it will "
+                    "begin with the first round");
+    }
+    MR_RETURN_IF_ERROR(sources_.CheckSideOutputs(job));
+  }
+  wire::JobConfig& config = planned.options.config;
+  MR_RETURN_IF_ERROR(MakeWay(stage, DirectoryOf(stage, round), config));
+  AttachRecipe(recipe, config);
+  config.labels[kLoopLabel] = record.loop.sha256;
+  config.labels[kRoundLabel] = StrCat(round);
+  return planned;
+}
+
+Result<PlannedJob> RecipeOutputs::PlanBatch(size_t stage, uint32_t unit) {
+  const Stage& described = pipeline_.stages[stage];
+  const StageRecord& record = records_[stage];
+  const Batch& batch = record.plan.batches.at(unit);
+  PlannedJob planned{record.options, {InputFilesOf(batch.recipe.inputs)}};
+  planned.inputs.need_column_check =
+      !record.has_empty_reference && !ColumnsAreDeclared(described.job);
+  wire::JobConfig& config = planned.options.config;
+  if (described.incremental) {
+    MR_RETURN_IF_ERROR(WriteBatchList(env_, batch));
+    config.labels[kBatchLabel] = batch.id;
+  } else if (!IsLast(stage)) {
+    MR_RETURN_IF_ERROR(RemoveOthers(stage, {kPlainOutput}));  // it may have had rounds or batches
+  }
+  MR_RETURN_IF_ERROR(MakeWay(stage, batch.output.directory, config));
+  AttachRecipe(batch.recipe, config);
+  return planned;
+}
+
+Result<PlannedJob> RecipeOutputs::PlanJob(size_t stage, uint32_t unit) {
+  const Stage& described = pipeline_.stages[stage];
+  const StageSetup& setup = setups_[stage];
+  MR_ASSIGN_OR_RETURN(PlannedJob planned,
+                      described.repeat ? PlanRound(stage, unit) : PlanBatch(stage, unit));
+  RunOptions& options = planned.options;
+  options.output = setup.shown + options.config.output_dir.substr(setup.directory.size());
+  if (!IsLast(stage)) ChooseEncodingBetweenStages(setup.job, options);
+  std::vector<std::string> after;
+  after.reserve(described.after.size());
+  for (const size_t earlier : pipeline_.stages[setup.is_copy ? stage - 1 : stage].after)
+    after.push_back(pipeline_.stages[earlier].name);
+  Labels& labels = options.config.labels;
+  labels[kPipelineLabel] = LabelValue(setups_.back().directory);
+  labels[kPipelineNameLabel] = LabelValue(pipeline_.name);
+  labels[kStageLabel] = LabelValue(described.name);
+  if (!after.empty()) labels[kAfterLabel] = LabelValue(Join(after, ","));
+  return planned;
+}
+
+Status RecipeOutputs::Accept(size_t stage, uint32_t unit, JobId job, bool attached,
+                             StageProgress& progress) {
+  // That job has started before the user asked for a new run.
+  const bool is_too_old = attached && setups_[stage].is_forced;
+  if (!is_too_old) accepted_.insert(job.nonce);
+  const bool is_loop = pipeline_.stages[stage].repeat.has_value();
+  const StageRecord& record = records_[stage];
+  records_[stage].irremovable.erase(unit);
+  records_[stage].rounds.erase(unit);
+  MR_RETURN_IF_ERROR(is_loop ? LookAtRound(stage, unit, progress)
+                             : LookAtBatch(stage, unit, progress));
+  if (is_too_old || progress.units[unit].output == UnitOutput::kCurrent) return {};
+  // A command that shares the loop may be so far ahead that it has removed the round.
+  if (is_loop) MR_RETURN_IF_ERROR(LookAtRounds(stage, progress));
+  if (record.rounds.upper_bound(unit) != record.rounds.end()) return {};
+  return Refuse(
+      kCodeOutputExists, ErrorCode::kAlreadyExists,
+      StrCat(ToString(job), " has succeeded, but its output is not in ", DirectoryOf(stage, unit),
+             ": another command has changed it, or this machine does not share the "
+             "directory with the workers"));
+}
+
+// ---- removal
+
+void RecipeOutputs::WarnOfLeft(const std::vector<std::string>& paths) const {
+  if (paths.empty()) return;
+  surroundings_.warn({StrCat("not removed, because no receipt lists it or a job has claimed it: ",
+                             NameSome(paths))});
+}
+
+Status RecipeOutputs::Remove(size_t stage, uint32_t unit) {
+  StageRecord& record = records_[stage];
+  const std::string directory = DirectoryOf(stage, unit);
+  record.rounds.erase(unit);
+  record.irremovable.insert(unit);  // so that what stays is not tried again
+  const Result<LeftPaths> left = RemoveStoredOutput(env_, directory);
+  if (left && left->empty()) return {};
+  // What stays does no harm, unless a later command could take it for a round of this run.
+  MR_ASSIGN_OR_RETURN(const StoredOutput rest, ReadStoredOutput(env_, directory));
+  if (rest.state != StoredOutput::State::kWhole) {
+    if (left && rest.state != StoredOutput::State::kAbsent) WarnOfLeft(*left);
+    return {};
+  }
+  if (!left) return Fail(left.error());
+  return Refuse(kCodeOutputExists, ErrorCode::kAlreadyExists,
+                StrCat("another job has claimed ", directory,
+                       ". Run this command again when that job has ended"));
+}
+
+// Removes all outputs of the stage but `keep`, unless another command is at work there.
+Status RecipeOutputs::RemoveOthers(size_t stage, const std::set<std::string>& keep) {
+  const std::string& directory = setups_[stage].directory;
+  MR_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesInStageDirectory(env_, directory));
+  std::erase_if(names, [&](const std::string& name) {
+    const bool is_unit = RoundInDirectoryName(name) > 0 || name.starts_with("batch-");
+    if (is_unit) return keep.contains(name.substr(0, name.find('.')));
+    return name != kSuccessFile || keep.contains(kPlainOutput);
+  });
+  if (names.empty()) return {};
+  MR_RETURN_IF_ERROR(Claim());
+  StageProgress others;
+  MR_RETURN_IF_ERROR(FindJobs(stage, others));
+  if (!others.units.empty()) return {};
+  for (const std::string& name : names) {
+    if (name.find('.') != std::string::npos) continue;  // the list of a batch
+    const std::string output = name == kSuccessFile ? directory : JoinPath(directory, name);
+    MR_RETURN_IF_ERROR(RecoverOutput(env_, output, surroundings_.is_over));
+  }
+  MR_ASSIGN_OR_RETURN(const LeftPaths left, RemoveStageOutputs(env_, directory, keep));
+  WarnOfLeft(left);
+  return {};
+}
+
+Status RecipeOutputs::Complete(size_t stage, uint32_t unit) {
+  const Stage& described = pipeline_.stages[stage];
+  StageRecord& record = records_[stage];
+  std::set<std::string> keep = {kPlainOutput};
+  if (described.repeat) {
+    keep = {NameOfRound(unit), NameOfRound(unit - 1)};
+    sources_.SetResult(stage, record.rounds.at(unit));
+  } else if (described.incremental) {
+    keep = record.plan.Names();
+    // A batch that has lost its list can be up to date, so that it has not run.
+    for (const Batch& batch : record.plan.batches) {
+      if (!batch.runs() && !pipeline_.whole.dry_run)
+        MR_RETURN_IF_ERROR(WriteBatchList(env_, batch));
+    }
+    const bool per_file = record.options.config.per_file || setups_[stage].job.keeps_rows;
+    sources_.SetResult(stage, record.plan.batches, per_file);
+  } else {
+    sources_.SetResult(stage, record.plan.batches.front().output);
+  }
+  return IsLast(stage) || pipeline_.whole.dry_run ? Status() : RemoveOthers(stage, keep);
+}
+
+// ---- reports
+
+std::string RecipeOutputs::WhyGivenUp(size_t stage) const {
+  const StageRepeat repeat = pipeline_.stages[stage].repeat.value_or(StageRepeat());
+  const std::map<uint32_t, CounterValue>& counts = records_[stage].counts;
+  std::string text =
+      StrCat("the counter ", Printable(repeat.until_zero), " is not zero after ",
+             FormatCounted(repeat.at_most, "round"), " (at-most). Raise at-most to continue.");
+  if (!counts.empty() && counts.begin()->first > 1)
+    text += StrCat("\n  before round ", counts.begin()->first, ": run by an earlier command");
+  for (const auto& [round, value] : counts) {
+    if (round <= repeat.at_most)
+      text +=
+          StrCat("\n  round ", round, ": ", Printable(repeat.until_zero), " ", CounterText(value));
+  }
+  return text;
+}
+
+StageForecast RecipeOutputs::Forecast(size_t stage) const {
+  const Stage& described = pipeline_.stages[stage];
+  const StageRecord& record = records_[stage];
+  StageForecast forecast{record.plan.reason, record.plan.files, record.plan.files_to_run};
+  if (described.repeat) {
+    const auto beyond = record.rounds.upper_bound(described.repeat->at_most);
+    forecast.round = beyond == record.rounds.begin() ? 1 : std::prev(beyond)->first + 1;
+    forecast.reason = !record.reason.empty()  ? record.reason
+                      : forecast.round > 1    ? "the loop has not ended"
+                      : record.rounds.empty() ? JudgeFreshness({}, record.loop).reason
+                                              : "at-most is lower";
+  } else if (!described.incremental) {
+    const Batch& whole = record.plan.batches.front();
+    forecast.reason = JudgeFreshness(whole.output, whole.recipe).reason;
+  }
+  if (setups_[stage].is_forced) forecast.reason = "--force";
+  return forecast;
+}
+
+}  // namespace mr::submit

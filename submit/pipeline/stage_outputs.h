@@ -1,0 +1,47 @@
+// What the actions of next_step.h mean for the outputs of stages. `make` keeps outputs for as long
+// as their recipes hold (recipe_outputs.h); a chain of `run --then` writes them all anew.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "common/base/ids.h"
+#include "common/base/result.h"
+#include "submit/pipeline/next_step.h"
+#include "submit/request/job_inputs.h"
+#include "submit/request/job_request.h"
+
+namespace mr::submit {
+
+struct PlannedJob {
+  RunOptions options = {};  // complete, but for its inputs
+  JobInputs inputs = {};
+};
+
+// An error ends the stage.
+class StageOutputs {
+ public:
+  virtual ~StageOutputs() = default;
+
+  // Finds the units of a stage, once the stages that it refers to are complete.
+  virtual Status Examine(size_t stage, StageProgress& progress) = 0;
+  // Called before a unit is written or removed. Updates `progress` with the jobs that run, and with
+  // what other commands have done since the last look.
+  virtual Status Refresh(size_t /*stage*/, uint32_t /*unit*/, StageProgress& /*progress*/) {
+    return {};
+  }
+  // Makes way for the job of a unit, and describes that job.
+  virtual Result<PlannedJob> PlanJob(size_t stage, uint32_t unit) = 0;
+  // The job of a unit has succeeded. `attached`: another command has submitted it. May be called
+  // again after an error.
+  virtual Status Accept(size_t stage, uint32_t unit, JobId job, bool attached,
+                        StageProgress& progress) = 0;
+  virtual Status Remove(size_t /*stage*/, uint32_t /*unit*/) { return {}; }
+  // The stage has its result, which is in `unit` if it is a loop.
+  virtual Status Complete(size_t /*stage*/, uint32_t /*unit*/) { return {}; }
+  // The report on a loop that has not converged.
+  virtual std::string WhyGivenUp(size_t /*stage*/) const { return ""; }
+};
+
+}  // namespace mr::submit

@@ -1,0 +1,176 @@
+#include "submit/pipeline/stage_sources.h"
+
+#include <algorithm>
+
+#include "common/base/counter_values.h"
+#include "common/base/strings.h"
+#include "common/io/paths.h"
+#include "common/output/labels.h"
+#include "common/output/names.h"
+#include "common/output/receipt.h"
+#include "submit/errors/error_codes.h"
+#include "submit/request/inputs/input_receipts.h"
+
+namespace mr::submit {
+namespace {
+
+constexpr size_t kSideTablePathBytesMax = 100'000;  // tasks get it in a variable
+
+// The inputs from `at` up to the next reference or the next tag. They are expanded together, because
+// a marker such as _SUCCESS is skipped only beside its parts. Advances `at`.
+std::vector<InputPattern> TakeOwnInputs(const std::vector<StageInput>& inputs, size_t& at) {
+  std::vector<InputPattern> patterns;
+  const std::string& tag = inputs[at].pattern.tag;
+  for (; at < inputs.size() && !inputs[at].output && inputs[at].pattern.tag == tag; ++at)
+    patterns.push_back(inputs[at].pattern);
+  return patterns;
+}
+
+}  // namespace
+
+StageSources::StageSources(Env& env, std::string output_dir, std::vector<std::string> stage_dirs,
+                           WarningSink warn)
+    : env_(env), output_dir_(std::move(output_dir)), warn_(std::move(warn)) {
+  for (std::string& directory : stage_dirs) {
+    if (IsWithin(directory, output_dir_)) continue;
+    if (std::string real = RealPath(directory); real != directory)
+      skipped_dirs_.push_back(std::move(real));
+    skipped_dirs_.push_back(std::move(directory));
+  }
+}
+
+void StageSources::SetResult(size_t stage, StoredOutput output) {
+  StageResult& result = results_[stage];
+  result.batches.resize(1);
+  result.batches.front().output = std::move(output);
+}
+
+void StageSources::SetResult(size_t stage, std::vector<Batch> batches, bool per_file) {
+  results_[stage] = {std::move(batches), /*is_incremental=*/true, per_file};
+}
+
+const StoredOutput& StageSources::OutputOf(size_t stage) const {
+  return results_.at(stage).batches.front().output;
+}
+
+Result<const std::vector<RecipeFile>*> StageSources::List(
+    const std::vector<InputPattern>& patterns) {
+  for (const auto& [listed, files] : lists_) {
+    if (listed == patterns) return &files;
+  }
+  std::vector<std::string> warnings;
+  MR_ASSIGN_OR_RETURN(std::vector<wire::InputFile> files,
+                      ExpandInputs(env_, patterns, output_dir_, &warnings));
+  std::erase_if(files, [&](const wire::InputFile& file) {
+    return std::ranges::any_of(skipped_dirs_, [&](const std::string& directory) {
+      return IsWithin(file.path, directory);
+    });
+  });
+  if (files.empty()) {
+    return Refuse(kCodeOutputExists, ErrorCode::kInvalidArgument,
+                  StrCat("input ", patterns.front().text,
+                         " is the output of one of the pipeline's own stages. Refer to it as "
+                         "@STAGE, or choose another --work"));
+  }
+  warn_(warnings);
+  warn_(CheckInputReceipts(env_, files));
+  return &lists_.emplace_back(patterns, IdentifyFiles(env_, std::move(files))).second;
+}
+
+Status StageSources::ListOwnInputs(const StageJob& job) {
+  for (size_t at = 0; at < job.inputs.size();) {
+    if (job.inputs[at].output)
+      ++at;
+    else
+      MR_RETURN_IF_ERROR(List(TakeOwnInputs(job.inputs, at)));
+  }
+  return {};
+}
+
+std::vector<RecipeFile> StageSources::Parts(const OutputReference& output,
+                                            const std::string& tag) const {
+  const StageResult& result = results_.at(output.stage);
+  return result.is_incremental ? PartsOfBatches(result.batches, result.per_file, output.named, tag)
+                               : PartsOf(OutputOf(output.stage), output.named, tag);
+}
+
+ReferencedFiles StageSources::AsSideFile(const OutputReference& output) const {
+  ReferencedFiles files;
+  for (RecipeFile& part : Parts(output, "")) files.parts.push_back(std::move(part.file.path));
+  const std::vector<Batch>& batches = results_.at(output.stage).batches;
+  if (batches.empty()) return files;
+  files.as_side_file = batches.front().output.directory;
+  if (batches.size() > 1) {
+    // Naming each batch leaves out whatever else is in the stage's directory.
+    std::vector<std::string> ids;
+    ids.reserve(batches.size());
+    for (const Batch& batch : batches) ids.push_back(batch.id);
+    files.as_side_file =
+        JoinPath(ParentPath(files.as_side_file), StrCat("batch-{", Join(ids, ","), "}"));
+  }
+  if (!output.named.empty()) files.as_side_file = JoinPath(files.as_side_file, output.named + "-*");
+  return files;
+}
+
+Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
+  ResolvedJob resolved;
+  for (size_t at = 0; at < job.inputs.size();) {
+    const StageInput& input = job.inputs[at];
+    if (input.output) {
+      const std::vector<RecipeFile> parts = Parts(*input.output, input.pattern.tag);
+      resolved.inputs.insert(resolved.inputs.end(), parts.begin(), parts.end());
+      resolved.has_empty_reference |= parts.empty();
+      ++at;
+      continue;
+    }
+    MR_ASSIGN_OR_RETURN(const auto* const files, List(TakeOwnInputs(job.inputs, at)));
+    resolved.inputs.insert(resolved.inputs.end(), files->begin(), files->end());
+  }
+  const ReferenceValues values{
+      [this](const OutputReference& output) -> Result<ReferencedFiles> {
+        return AsSideFile(output);
+      },
+      [this](size_t stage, const std::string& counter) -> Result<std::string> {
+        StoredCounters sums;
+        for (const Batch& batch : results_.at(stage).batches) {
+          for (const auto& [name, value] : batch.output.receipt.counters) {
+            // Unsigned, because the sum may wrap around.
+            sums[name] = static_cast<int64_t>(static_cast<uint64_t>(sums[name]) +
+                                              static_cast<uint64_t>(value));
+          }
+        }
+        return CounterText(ValueOfCounter(sums, counter));
+      }};
+  MR_ASSIGN_OR_RETURN(resolved.options,
+                      OptionsOfStage({job.options, {}, job.side_files, job.counters}, values));
+  for (const StageSideFile& side : job.side_files) {
+    const auto path = resolved.options.config.side_files.find(side.name);
+    if (path == resolved.options.config.side_files.end() ||
+        path->second.size() <= kSideTablePathBytesMax)
+      continue;
+    return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                  StrCat(side.origin, ": the side table ", side.name, " consists of ",
+                         FormatCount(results_.at(side.output.stage).batches.size()),
+                         " batches, which is too many to name. Let a stage that is not "
+                         "incremental collect them, and refer to that stage"));
+  }
+  return resolved;
+}
+
+Status StageSources::CheckSideOutputs(const StageJob& job) const {
+  for (const StageSideFile& side : job.side_files) {
+    for (const Batch& batch : results_.at(side.output.stage).batches) {
+      const StoredOutput& known = batch.output;
+      MR_ASSIGN_OR_RETURN(const std::optional<Receipt> now,
+                          ReadReceipt(env_, JoinPath(known.directory, kSuccessFile)));
+      if (now && now->files == known.receipt.files) continue;
+      return Refuse(
+          kCodeOutputExists, ErrorCode::kAlreadyExists,
+          StrCat("another command has replaced ", known.directory, ", which is the side file ",
+                 side.name, ". Run this command again when the other one has ended"));
+    }
+  }
+  return {};
+}
+
+}  // namespace mr::submit

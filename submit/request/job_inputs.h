@@ -1,0 +1,23 @@
+// The input files of a job, and what is already known about them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/wire/job.h"
+
+namespace mr::submit {
+
+struct JobInputs {
+  std::vector<wire::InputFile> files = {};
+  // The output of an earlier job from which this one may be sized: the previous stage or round.
+  std::string sized_like = {};
+  // Comparing their columns with the job's starts a process, and the tasks do it again. False if
+  // the declarations of the jobs have shown that they fit.
+  bool need_column_check = true;
+  // The job repeats one of this command, as a later round does. So its side tables have been
+  // checked, and the user has had all warnings.
+  bool is_repetition = false;
+};
+
+}  // namespace mr::submit
