@@ -30,6 +30,7 @@ makes the others wait for its task.
 - Keys such as "", "-" or "null" often stand for missing values: leave them out in map().
 - A combiner merges the records in the map tasks, before they are sent.
 - Or spread the key: emit "KEY#0" to "KEY#9", and merge these ten in a second job.
+- For an mr::Join, the finding prints an option such as -P hot=7,42, which spreads these keys.
 )"},
     {"MR2003", "A task takes much longer than the others.",
      R"(It takes more than three times the median of its phase, and more than 5 seconds. Neither a

@@ -91,6 +91,24 @@ std::string CombinerAdvice(const JobFacts& facts) {
   return facts.combiner_off ? "leave out --combiner off, " : "add a combiner, ";
 }
 
+// Whether the text of a key reads back as that key in a list of parameter values: it has no comma,
+// and is neither escaped nor cut.
+bool CanListKey(const std::string& key) {
+  const auto has = [&key](std::string_view text) { return key.find(text) != std::string::npos; };
+  return !key.empty() && Trim(key) == key && !has(",") && !has("\\") && !has("␉") && !has("␊") &&
+         !key.ends_with("…");
+}
+
+// A join has no combiner and no map() of its own, so the usual remedies do not apply.
+std::string JoinAdvice(const JoinFacts& join, const std::vector<wire::FoundKey>& keys) {
+  std::string hot = join.hot_keys;
+  for (const wire::FoundKey& key : keys) {
+    if (join.takes_hot_keys && CanListKey(key.key)) hot += StrCat(hot.empty() ? "" : ",", key.key);
+  }
+  if (hot == join.hot_keys) return "drop the key in keep_left() or keep_right()";
+  return StrCat("-P ", ShellWord(StrCat("hot=", hot)));
+}
+
 bool IsSkewed(const PartitionFacts& partitions) {
   return partitions.largest_bytes > 64 * kMiB &&
          partitions.largest_bytes / 3 > partitions.median_bytes;
@@ -112,6 +130,8 @@ Found Skew(const JobFacts& facts) {
   // More partitions do not divide a single key.
   if (found.keys.empty() && facts.reducers < kMaxReducers) {
     found.fix = StrCat("--reducers ", std::min(facts.reducers * 4, kMaxReducers));
+  } else if (facts.join) {
+    found.fix = JoinAdvice(*facts.join, found.keys);
   } else {
     found.fix = StrCat(CombinerAdvice(facts), facts.has_combiner ? "" : "or ",
                        "make the key finer (a composite key)");
@@ -135,7 +155,9 @@ Found HotKeys(const JobFacts& facts) {
   if (hottest == nullptr) return {};
   found.text = StrCat((PermilleOf(facts, *hottest) + 5) / 10, " % of the map output has the key \"",
                       hottest->key, "\" (", FormatCounted(hottest->records, "record"), ")");
-  found.fix = CombinerAdvice(facts) + "drop the key in map(), or spread it over several keys";
+  found.fix = facts.join
+                  ? JoinAdvice(*facts.join, found.keys)
+                  : CombinerAdvice(facts) + "drop the key in map(), or spread it over several keys";
   found.tasks = {{facts.job, Phase::kReduce, hottest->partition}};
   found.saves_ms = ExcessOf(facts, hottest->partition);
   return found;
@@ -351,7 +373,7 @@ Found UselessCombiner(const JobFacts& facts) {
 Found MissingCombiner(const JobFacts& facts) {
   const double reduced =
       Ratio(CounterOf(facts, "mr.reduce_input_records"), CounterOf(facts, "mr.output_records"));
-  if (facts.reducers == 0 || facts.has_combiner ||
+  if (facts.reducers == 0 || facts.has_combiner || facts.join ||
       CounterOf(facts, "mr.combine_input_records") > 0 || facts.records_per_group < 5 ||
       !(facts.combiner_off || reduced > 5))
     return {};

@@ -55,6 +55,12 @@ struct HotKey {
   uint64_t bytes = 0;
 };
 
+// A job of the SDK's mr::Join.
+struct JoinFacts {
+  bool takes_hot_keys = false;
+  std::string hot_keys;  // its parameter `hot`
+};
+
 struct FailureFacts {
   uint32_t attempts = 0;  // that have started
   uint32_t failed = 0;    // through the job's fault
@@ -112,6 +118,7 @@ struct JobFacts {
   uint32_t reduce_idle_percent = 0;  // of the slots, during that time
   int64_t cpu_ms = 0;
   bool unoptimized = false;  // the plugin was built without optimisation
+  std::optional<JoinFacts> join;
 };
 
 // The key with its share of the job's map output.

@@ -213,6 +213,23 @@ uint64_t CounterOf(const JobRun& run, const std::string& name) {
                                      : static_cast<uint64_t>(std::max<int64_t>(found->second, 0));
 }
 
+// <mr/join.hpp> names its partitioning in these ways.
+std::optional<JoinFacts> JoinFactsOf(const wire::JobConfig& config) {
+  const std::string partitions = wire::TermOf(config.plugin_build, wire::term::kPartitions);
+  if (partitions != "join" && partitions != "join without hot keys") return std::nullopt;
+  const auto hot = config.params.find("hot");
+  return JoinFacts{partitions == "join", hot == config.params.end() ? "" : hot->second};
+}
+
+// A join spreads the rows of its hot keys, and those with a null key, over all partitions.
+bool JoinSpreads(const wire::JobConfig& config, const JoinFacts& join, std::string_view group,
+                 std::string_view text) {
+  const bool is_null =
+      wire::KeyTypeOf(config).starts_with("tuple<optional<") && group.starts_with('\0');
+  const std::vector<std::string_view> hot = Split(join.hot_keys, ',');
+  return is_null || (!join.hot_keys.empty() && std::ranges::find(hot, text) != hot.end());
+}
+
 void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   const wire::JobConfig& config = job.spec.config;
   const wire::InputFormat format = config.input_format;
@@ -278,6 +295,7 @@ void FillWait(const CoreContext& core, const JobEntry& job, int64_t last_end_uni
 }  // namespace
 
 void FillHotKeys(const JobEntry& job, const JobRun& run, JobFacts& facts) {
+  facts.join = JoinFactsOf(job.spec.config);
   const uint64_t emitted = CounterOf(run, "mr.map_output_records");
   const uint64_t combined = CounterOf(run, "mr.combine_input_records");
   const uint64_t left = CounterOf(run, "mr.combine_output_records");
@@ -289,8 +307,9 @@ void FillHotKeys(const JobEntry& job, const JobRun& run, JobFacts& facts) {
       static_cast<uint64_t>(kept * static_cast<double>(CounterOf(run, "mr.map_output_bytes")));
   for (const wire::HeavyGroup& group : run.hot_groups.Heaviest(kMaxHotKeys)) {
     const bool is_cut = group.head.size() == wire::kMaxGroupHead;
-    facts.hot_keys.push_back({KeyText(wire::GroupTypeOf(job.spec.config), group.head, is_cut),
-                              group.partition, group.records, group.bytes});
+    std::string text = KeyText(wire::GroupTypeOf(job.spec.config), group.head, is_cut);
+    if (facts.join && JoinSpreads(job.spec.config, *facts.join, group.head, text)) continue;
+    facts.hot_keys.push_back({std::move(text), group.partition, group.records, group.bytes});
   }
 }
 

@@ -12,7 +12,7 @@ namespace mr::coordinator {
 // a large job does not hold up the core. Looks at all tasks once they are done.
 JobFacts MakeJobFacts(const CoreContext& core, const JobEntry& job);
 
-// Sets hot_keys, shuffled_records and shuffled_bytes.
+// Sets join, hot_keys, shuffled_records and shuffled_bytes.
 void FillHotKeys(const JobEntry& job, const JobRun& run, JobFacts& facts);
 
 // The job's findings, computed at most once a second while it runs, and a last time at its end.
