@@ -141,6 +141,12 @@ paths:
           description: only jobs that were submitted at this time or later
           schema: {type: string, format: date-time}
           example: '2025-11-23T09:14:10Z'
+        - name: group
+          in: query
+          description: leaves out each job of a pipeline that has succeeded and is followed by a
+            newer job of the same stage; see `earlier_jobs`
+          schema: {type: string, enum: [pipeline]}
+          example: pipeline
         - name: limit
           in: query
           description: at most this many, 1 to 500
@@ -694,6 +700,7 @@ components:
         warnings: {type: array, items: {type: string}}
         kept_maps: {type: integer, description: completed maps that `run --resume` can take over}
         left_behind: {type: string, description: 'what was not cleaned up, and why'}
+        earlier_jobs: {type: integer, description: jobs of its stage that `group` has left out}
         job: {deprecated: true, type: string}
         submitted: {deprecated: true, type: string, format: date-time, nullable: true}
         started: {deprecated: true, type: string, format: date-time, nullable: true}
@@ -744,11 +751,17 @@ components:
         bytes: {deprecated: true, type: integer}
     Counters:
       type: object
-      additionalProperties: {deprecated: true, type: integer, description: a counter by its full name}
+      additionalProperties:
+        deprecated: true
+        description: a counter by its full name
+        allOf: [{$ref: '#/components/schemas/CounterValue'}]
       required: [user, engine]
       properties:
-        user: {type: object, additionalProperties: {type: integer}}
+        user: {type: object, additionalProperties: {$ref: '#/components/schemas/CounterValue'}}
         engine: {type: object, additionalProperties: {type: integer}}
+    CounterValue:
+      description: an integer, unless it is a counter of doubles
+      oneOf: [{type: number}, {type: string, enum: [inf, -inf, nan]}]
     FoundKey:
       type: object
       additionalProperties: false

@@ -279,7 +279,7 @@ const ApiRoute kApiRoutes[] = {
      SendCluster},
     {"/api/v1/jobs",
      "jobs, newest first",
-     {"state", "user", "name", "label", "since", "limit", "cursor"},
+     {"state", "user", "name", "label", "since", "group", "limit", "cursor"},
      SendJobs},
     {"/api/v1/jobs/{job}", "one job; can wait for a change", {"since", "wait"}, SendJob},
     {"/api/v1/jobs/{job}/tasks",

@@ -2,10 +2,13 @@
 #include <algorithm>
 #include <cctype>
 #include <functional>
+#include <map>
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
+#include "common/output/labels.h"
+#include "common/web/api/answers.h"
 #include "submit/commands/commands.h"
 #include "submit/views/json_views.h"
 #include "submit/views/table.h"
@@ -101,17 +104,71 @@ Result<std::vector<const JobColumn*>> ChooseColumns(const Settings& settings) {
   return chosen;
 }
 
-std::string Render(const std::vector<wire::JobView>& jobs,
-                   const std::vector<const JobColumn*>& columns, int64_t now) {
+std::vector<Table::Column> JobTitles(const std::vector<const JobColumn*>& columns) {
   std::vector<Table::Column> titles;
   for (const JobColumn* column : columns) titles.push_back({Upper(column->name), column->right});
-  Table table(std::move(titles));
-  for (const wire::JobView& job : jobs) {
-    std::vector<std::string> cells;
-    for (const JobColumn* column : columns) cells.push_back(column->text(job, now));
-    table.Add(std::move(cells));
-  }
+  return titles;
+}
+
+std::vector<std::string> JobCells(const wire::JobView& job,
+                                  const std::vector<const JobColumn*>& columns, int64_t now) {
+  std::vector<std::string> cells;
+  for (const JobColumn* column : columns) cells.push_back(column->text(job, now));
+  return cells;
+}
+
+std::string Render(const std::vector<wire::JobView>& jobs,
+                   const std::vector<const JobColumn*>& columns, int64_t now) {
+  Table table(JobTitles(columns));
+  for (const wire::JobView& job : jobs) table.Add(JobCells(job, columns, now));
   return table.Render();
+}
+
+bool HasPipelineJob(const std::vector<wire::JobView>& jobs) {
+  return std::ranges::any_of(
+      jobs, [](const wire::JobView& job) { return job.labels.contains(kPipelineLabel); });
+}
+
+// The usual table of at most `limit` jobs. Those of a pipeline follow a heading, at the place of
+// its newest job, and are folded (api::FoldStages).
+std::string RenderGrouped(const std::vector<wire::JobView>& jobs, size_t limit,
+                          const std::vector<const JobColumn*>& columns, int64_t now) {
+  std::vector<const wire::JobView*> all;
+  for (const wire::JobView& job : jobs) all.push_back(&job);
+  std::vector<api::ListedJob> listed = api::FoldStages(all);
+  listed.resize(std::min(listed.size(), limit));
+  std::vector<std::vector<api::ListedJob>> groups;
+  std::map<std::string, size_t> places;  // of pipelines, in `groups`
+  for (const api::ListedJob& each : listed) {
+    const std::string pipeline = LabelOf(each.job->labels, kPipelineLabel);
+    const size_t place = pipeline.empty()
+                             ? groups.size()
+                             : places.try_emplace(pipeline, groups.size()).first->second;
+    if (place == groups.size()) groups.emplace_back();
+    groups[place].push_back(each);
+  }
+  Table table(JobTitles(columns));
+  std::vector<std::string> headings{""};  // before each line of the table
+  for (const std::vector<api::ListedJob>& group : groups) {
+    const Labels& labels = group.front().job->labels;
+    const std::string pipeline = LabelOf(labels, kPipelineLabel);
+    headings.push_back(pipeline.empty()
+                           ? ""
+                           : StrCat("pipeline ", Printable(LabelOf(labels, kPipelineNameLabel)),
+                                    ": ", Printable(pipeline), "\n"));
+    headings.resize(headings.size() + group.size() - 1);
+    for (const api::ListedJob& each : group) {
+      std::vector<std::string> cells = JobCells(*each.job, columns, now);
+      if (!pipeline.empty()) cells[0].insert(0, "  ");
+      if (each.earlier > 0) cells[1] += StrCat(" (+", each.earlier, " earlier)");
+      table.Add(std::move(cells));
+    }
+  }
+  const std::string text = table.Render();
+  const std::vector<std::string_view> lines = Split(text, '\n');
+  std::string grouped;
+  for (size_t i = 0; i < headings.size(); ++i) grouped += StrCat(headings[i], lines[i], "\n");
+  return grouped;
 }
 
 // The request, and how to process the answer.
@@ -122,6 +179,7 @@ struct ListPlan {
   bool descending = false;
   std::vector<const JobColumn*> columns;
   size_t limit = 0;
+  bool groups = false;  // the jobs of pipelines
 };
 
 Result<ListPlan> ReadListPlan(const Settings& settings) {
@@ -140,6 +198,7 @@ Result<ListPlan> ReadListPlan(const Settings& settings) {
     if (plan.descending) key.erase(0, 1);
     MR_ASSIGN_OR_RETURN(plan.sort, FindColumn("sort", key));
   }
+  plan.groups = !settings.Flag("all") && !settings.Has("columns") && plan.sort == nullptr;
   plan.request.mine = settings.Flag("mine");
   plan.request.user = plan.request.mine ? UserName() : settings.Get("user");
   // Filtering and sorting happen here, so they need as many jobs as possible.
@@ -158,7 +217,6 @@ void Choose(const ListPlan& plan, int64_t now, std::vector<wire::JobView>& jobs)
       return plan.descending ? plan.sort->less(b, a, now) : plan.sort->less(a, b, now);
     });
   }
-  if (jobs.size() > plan.limit) jobs.resize(plan.limit);
 }
 
 }  // namespace
@@ -195,6 +253,15 @@ int ListCommand(Invocation& invocation) {
   if (!plan) return UsageStop(invocation, plan.error().text);
   const bool local = invocation.settings.Flag("local");
   Result<wire::ListJobsResponse> answer = FetchJobs(invocation, local, plan->request);
+  const bool groups =
+      answer && plan->groups && !invocation.console.json() && HasPipelineJob(answer->jobs);
+  // The limit applies to the rows that remain.
+  if (groups && answer->jobs.size() == plan->request.limit &&
+      plan->request.limit < kJobsPerAnswer) {
+    wire::ListJobsRequest more = plan->request;
+    more.limit = kJobsPerAnswer;
+    answer = FetchJobs(invocation, local, more);
+  }
   if (!answer) {
     const int exit_code = StopWith(invocation, answer.error());
     if (!local) MentionLocalRuns(invocation);
@@ -202,11 +269,13 @@ int ListCommand(Invocation& invocation) {
   }
   const int64_t now = SystemClock().Read().unix_ms;
   Choose(*plan, now, answer->jobs);
+  if (!groups && answer->jobs.size() > plan->limit) answer->jobs.resize(plan->limit);
   if (invocation.console.json()) {
     invocation.console.Out(JobsJson(answer->jobs, now) + "\n");
     return kExitDone;
   }
-  invocation.console.Out(Render(answer->jobs, plan->columns, now));
+  invocation.console.Out(groups ? RenderGrouped(answer->jobs, plan->limit, plan->columns, now)
+                                : Render(answer->jobs, plan->columns, now));
   if (answer->jobs.empty())
     invocation.console.Hint("no jobs. Start one: mrsubmit run PLUGIN INPUT… -o OUTPUT");
   if (!local) MentionLocalRuns(invocation);

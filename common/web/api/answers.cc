@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <map>
+#include <utility>
 
 #include "common/base/strings.h"
 #include "common/json/deprecated.h"
@@ -10,6 +12,7 @@
 #include "common/json/views.h"
 #include "common/options/job_command.h"
 #include "common/options/option.h"
+#include "common/output/labels.h"
 #include "common/web/charts/histogram.h"
 
 namespace mr::api {
@@ -75,10 +78,30 @@ Json LinksJson(JobId job) {
 
 }  // namespace
 
+std::vector<ListedJob> FoldStages(const std::vector<const wire::JobView*>& jobs) {
+  std::vector<ListedJob> listed;
+  std::map<std::pair<std::string, std::string>, size_t> newest;  // of each stage, in `listed`
+  for (const wire::JobView* job : jobs) {
+    const auto pipeline = job->labels.find(kPipelineLabel), stage = job->labels.find(kStageLabel);
+    if (pipeline != job->labels.end() && stage != job->labels.end()) {
+      const auto [first, is_new] =
+          newest.try_emplace({pipeline->second, stage->second}, listed.size());
+      if (!is_new && job->state == wire::JobState::kSucceeded) {
+        ++listed[first->second].earlier;
+        continue;
+      }
+    }
+    listed.push_back({job, 0});
+  }
+  return listed;
+}
+
 Result<Json> JobsPage(const std::vector<wire::JobView>& jobs, const Query& query,
                       int64_t now_unix_ms) {
   MR_RETURN_IF_ERROR(
-      CheckNames(query, {"state", "user", "name", "label", "since", "limit", "cursor"}));
+      CheckNames(query, {"state", "user", "name", "label", "since", "group", "limit", "cursor"}));
+  constexpr std::string_view kGroups[] = {"pipeline"};
+  MR_ASSIGN_OR_RETURN(const std::string group, WordIn(query, "group", kGroups));
   MR_ASSIGN_OR_RETURN(const std::string state, WordIn(query, "state", wire::kJobStateNames));
   const std::string user = TextIn(query, "user"), name = TextIn(query, "name");
   const std::string label = TextIn(query, "label"), list = ListOf("jobs", query);
@@ -90,30 +113,37 @@ Result<Json> JobsPage(const std::vector<wire::JobView>& jobs, const Query& query
     MR_ASSIGN_OR_RETURN(below, ParseNumber({Unit::kCount}, cursor.id));
   }
 
-  size_t matching = 0;
-  std::vector<const wire::JobView*> rest;  // of the matching ones, from this page on
+  std::vector<const wire::JobView*> found;
   for (const wire::JobView& job : jobs) {
     if ((!state.empty() && StateName(job.state) != state) || (!user.empty() && job.user != user) ||
         job.name.find(name) == std::string::npos || (!label.empty() && !HasLabel(job, label)) ||
         job.submitted_unix_ms < since)
       continue;
-    ++matching;
-    if (job.id.value < below) rest.push_back(&job);
+    found.push_back(&job);
   }
-  std::sort(rest.begin(), rest.end(), [](const auto* a, const auto* b) { return a->id > b->id; });
+  std::sort(found.begin(), found.end(), [](const auto* a, const auto* b) { return a->id > b->id; });
+  std::vector<ListedJob> rest;  // from this page on
+  if (group.empty()) {
+    for (const wire::JobView* job : found) rest.push_back({job, 0});
+  } else {
+    rest = FoldStages(found);
+  }
+  const size_t matching = rest.size();
+  std::erase_if(rest, [below](const ListedJob& each) { return each.job->id.value >= below; });
 
   Json shown = Json::array(), next;
   size_t bytes = 0;
   for (size_t i = 0; i < std::min(limit, rest.size()); ++i) {
-    Json job = ToJson(*rest[i], now_unix_ms);
+    Json job = ToJson(*rest[i].job, now_unix_ms);
     job.erase("files");
-    job["links"] = {{"tasks", StrCat(AddressOf(rest[i]->id), "/tasks")}};
+    if (rest[i].earlier > 0) job["earlier_jobs"] = rest[i].earlier;
+    job["links"] = {{"tasks", StrCat(AddressOf(rest[i].job->id), "/tasks")}};
     AddDeprecatedFields(JsonKind::kApiJob, job);
     if (bytes <= kDetailedPageBytes) bytes += DumpJson(job).size();
     if (bytes > kDetailedPageBytes) Shorten(job);
     shown.push_back(std::move(job));
   }
-  if (rest.size() > limit) next = EncodeCursor({list, "", StrCat(rest[limit - 1]->id.value)});
+  if (rest.size() > limit) next = EncodeCursor({list, "", StrCat(rest[limit - 1].job->id.value)});
   return Json{{"jobs", std::move(shown)},
               {"next_cursor", next},
               {"total", jobs.size()},

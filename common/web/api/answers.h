@@ -21,8 +21,18 @@ namespace mr::api {
 // page is not too large to send.
 inline constexpr size_t kDetailedPageBytes = 1u << 20;
 
+// A job in a list, and how many earlier jobs of its stage it stands for.
+struct ListedJob {
+  const wire::JobView* job = nullptr;
+  size_t earlier = 0;
+};
+// Leaves out each job of a pipeline that has succeeded and is followed by a newer job of the same
+// stage: earlier rounds, batches and runs. Running and failed jobs always stay. `jobs` are newest
+// first, and so is the result.
+std::vector<ListedJob> FoldStages(const std::vector<const wire::JobView*>& jobs);
+
 // /jobs: the jobs that match, newest first, without their files. Parameters: state, user, name,
-// label, since, limit, cursor.
+// label, since, group, limit, cursor.
 Result<Json> JobsPage(const std::vector<wire::JobView>& jobs, const Query& query,
                       int64_t now_unix_ms);
 // Completes a page of /jobs/ID/tasks. `tasks`: the same tasks in the same order, with counters.

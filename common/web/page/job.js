@@ -4,11 +4,12 @@
 async function LoadJob({id}) {
   const width = TimelineWidth();
   const job = await api.job(id);
-  const [timeline, map, reduce, partitions, failures] = await Promise.all([
+  const [timeline, map, reduce, partitions, failures, stages] = await Promise.all([
     api.timeline(id, width), api.histogram(id, 'map_seconds'), api.histogram(id, 'reduce_seconds'),
     api.histogram(id, 'partition_bytes'), api.failures(id),
+    PipelineOf(job) && api.stages(PipelineOf(job)),
   ]);
-  return {job, width, timeline, map, reduce, partitions, failures};
+  return {job, width, timeline, map, reduce, partitions, failures, stages};
 }
 
 function JobTitle({job}) {
@@ -73,7 +74,7 @@ function Findings(job) {
     const tasks = (finding.tasks || []).map(task =>
         [Link(TaskHref(job.id, ShortTask(task)), task), ' ']);
     // A fix is a command, an option or an instruction. Instructions are not worth copying.
-    const fix = /^(mrsubmit |--)/.test(finding.fix || '') ? Command(finding.fix) : finding.fix;
+    const fix = /^(mrsubmit |--|-P )/.test(finding.fix || '') ? Command(finding.fix) : finding.fix;
     return h('li', {key: finding.code + i, class: finding.severity, 'data-testid': 'finding'},
              h('strong', null, `${sign} ${finding.title || finding.code}`), ' ',
              h('span', {class: 'dim'}, finding.code), h('p', null, finding.text),
@@ -165,9 +166,12 @@ function FailureGroups(job, answer) {
                       ['record', 'number'], ['replay']], rows));
 }
 
-function JobView({job, width, timeline, map, reduce, partitions, failures}) {
+function JobView({job, width, timeline, map, reduce, partitions, failures, stages}) {
   return [
     JobHeader(job), FailureBlock(job), Findings(job), Phases(job), Flow(job),
+    stages && Panel('pipeline', 'Pipeline', null,
+                    h('p', null, 'output ', h('code', null, PipelineOf(job))),
+                    JobsTable(stages.jobs)),
     timeline?.lanes.length > 0 && Panel(
         'timeline', 'Timeline', JsonLink(JobPath(job.id, '/timeline'), 'the timeline', {width}),
         Timeline(job.id, timeline, width)),

@@ -2,19 +2,40 @@
 // to show, and `title`.
 'use strict';
 
+function PipelineOf(job) { return job.labels?.['mr.pipeline']; }
+
+// Leads to all jobs of the job's pipeline. A report has no list of jobs.
+function PipelineLink(job, text) {
+  return saved ? text : Link(RouteHref('/jobs', {label: 'mr.pipeline=' + PipelineOf(job)}), text,
+                             {title: PipelineOf(job)});
+}
+
+function JobRow(job) {
+  const earlier = job.earlier_jobs > 0 && PipelineLink(job, `+${Count(job.earlier_jobs)} earlier`);
+  return [
+    [Link(JobHref(job.id), `${job.id} ${job.name}`), earlier && [' ', earlier]], State(job.state),
+    [Bar(JobShare(job), 'progress of ' + job.id), ' ', Percent(JobShare(job))],
+    job.user, When(job.submitted_at),
+    IsEnded(job.state) ? Seconds(job.elapsed_s) : Clock(job.elapsed_s),
+  ];
+}
+
+// The jobs of a pipeline stand together, at the place of its newest one.
 function JobsTable(jobs) {
-  const rows = jobs.map(job => ({
-    key: job.id,
-    cells: [
-      Link(JobHref(job.id), `${job.id} ${job.name}`), State(job.state),
-      [Bar(JobShare(job), 'progress of ' + job.id), ' ', Percent(JobShare(job))],
-      job.user, When(job.submitted_at),
-      IsEnded(job.state) ? Seconds(job.elapsed_s) : Clock(job.elapsed_s),
-    ],
+  if (!jobs.length) return h('p', {class: 'dim'}, 'none');
+  const groups = new Map();
+  for (const job of jobs) {
+    const key = PipelineOf(job) ?? job;
+    groups.set(key, [...groups.get(key) || [], job]);
+  }
+  const columns = [['job', 'main'], ['state'], ['progress'], ['user'], ['submitted'],
+                   ['time', 'number']];
+  const hasPipelines = jobs.some(PipelineOf);
+  if (hasPipelines) columns.push(['pipeline']);
+  return Table(columns, [...groups.values()].flat().map(job => {
+    const pipeline = PipelineOf(job) ? PipelineLink(job, job.labels['mr.pipeline-name']) : '';
+    return {key: job.id, cells: hasPipelines ? [...JobRow(job), pipeline] : JobRow(job)};
   }));
-  if (!rows.length) return h('p', {class: 'dim'}, 'none');
-  return Table([['job', 'main'], ['state'], ['progress'], ['user'], ['submitted'],
-                ['time', 'number']], rows);
 }
 
 function Sparkline(values) {
@@ -32,7 +53,8 @@ const kHomePage = {
   title: () => 'overview',
   load: async () => {
     const [running, latest, cluster] = await Promise.all(
-        [api.jobs({state: 'running', limit: 25}), api.jobs({limit: 20}), api.cluster()]);
+        [api.jobs({state: 'running', limit: 25}), api.jobs({group: 'pipeline', limit: 20}),
+         api.cluster()]);
     return {running, latest, cluster};
   },
   view: ({running, latest, cluster}) => [
@@ -54,7 +76,8 @@ const kJobsPage = {
   title: () => 'jobs',
   load: ({query}) => {
     const {state, user, name, label, since, cursor} = query;
-    return api.jobs({state, user, name, label, since, cursor, limit: 25});
+    const group = label ? '' : 'pipeline';  // the link to a pipeline shows all of its jobs
+    return api.jobs({state, user, name, label, since, group, cursor, limit: 25});
   },
   view: (list, route) => [
     h('h1', null, 'Jobs ', JsonLink('/jobs', 'the jobs')),

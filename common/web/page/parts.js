@@ -105,10 +105,15 @@ function Tree(value) {
 
 const kCounterRows = 200;
 
+// A counter of doubles keeps all its digits. Infinities and NaN arrive as text.
+function CounterText(value) {
+  return Number.isInteger(value) && Math.abs(value) <= 2 ** 63 ? Count(value) : String(value);
+}
+
 function Counters(counters) {
   const rows = ['user', 'engine'].flatMap(kind =>
       Object.entries(counters?.[kind] || {}).map(([name, value]) =>
-          ({key: kind + ' ' + name, cells: [name, kind, Count(value)]})));
+          ({key: kind + ' ' + name, cells: [name, kind, CounterText(value)]})));
   if (!rows.length) return h('p', {class: 'dim'}, 'none');
   const more = rows.length - kCounterRows;
   return [

@@ -80,5 +80,28 @@ TEST_F(ListCommandTest, WrongOptions_NameTheChoices) {
   EXPECT_TRUE(Asked<wire::ListJobsRequest>().empty());
 }
 
+TEST_F(ListCommandTest, Pipeline_HasAHeadingAndOneRowForEachStage) {
+  std::vector<wire::JobView> jobs;
+  for (uint64_t number = 103; number > 0; --number) {
+    jobs.push_back(EndedJob(number, 1));
+    if (number == 1 || number == 60) continue;
+    jobs.back().name = number == 2 ? "start" : "ranks";
+    jobs.back().labels = {{"mr.pipeline", "/data/out"},
+                          {"mr.pipeline-name", "pagerank"},
+                          {"mr.stage", jobs.back().name}};
+  }
+  Answer<wire::ListJobsRequest>(
+      {wire::ListJobsResponse{{jobs.begin(), jobs.begin() + 50}}, wire::ListJobsResponse{jobs}});
+  EXPECT_EQ(
+      Run({"ls"}),
+      Printed("JOB     NAME                 STATE      MAP  REDUCE  ELAPSED  USER  OUTPUT\n"
+              "pipeline pagerank: /data/out\n"
+              "  j103  ranks (+99 earlier)  succeeded  0/0     0/0     0:01  ann   /data/out\n"
+              "  j2    start                succeeded  0/0     0/0     0:01  ann   /data/out\n"
+              "j60     totals               succeeded  0/0     0/0     0:01  ann   /data/out\n"
+              "j1      totals               succeeded  0/0     0/0     0:01  ann   /data/out\n"));
+  EXPECT_EQ(Run({"ls", "--limit", "2", "--columns", "job"}), Printed("JOB\nj103\nj102\n"));
+}
+
 }  // namespace
 }  // namespace mr::submit

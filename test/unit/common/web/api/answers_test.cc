@@ -220,5 +220,27 @@ TEST(ErrorAnswer, CodeAndMessage) {
             R"({"error":{"code":"not_found","message":"there is no job j99"}})");
 }
 
+TEST(JobsPage, Group_FoldsTheRoundsOfAStageButNoFailure) {
+  std::vector<wire::JobView> jobs(102);
+  for (uint64_t i = 0; i < jobs.size(); ++i) {
+    jobs[i].id = {i + 1, 1};
+    jobs[i].state = i == 50 ? wire::JobState::kFailed : wire::JobState::kSucceeded;
+    jobs[i].labels = {{"mr.pipeline", i == 7 ? "/b" : "/a"}, {"mr.stage", i == 0 ? "in" : "loop"}};
+  }
+  const Json first = JobsPage(jobs, {{"group", "pipeline"}, {"limit", "2"}}, kBegin).value();
+  EXPECT_EQ(first["matching"], 4);
+  EXPECT_EQ(first["jobs"][0]["id"], "j102");
+  EXPECT_EQ(first["jobs"][0]["earlier_jobs"], 98);
+  EXPECT_EQ(first["jobs"][1]["id"], "j51");
+  const Query next{{"group", "pipeline"}, {"cursor", first["next_cursor"].get<std::string>()}};
+  const Json second = JobsPage(jobs, next, kBegin).value();
+  ASSERT_EQ(second["jobs"].size(), 2u);
+  EXPECT_EQ(second["jobs"][0]["id"], "j8");
+  EXPECT_EQ(second["jobs"][1]["id"], "j1");
+  const Json plain = JobsPage(jobs, {}, kBegin).value();
+  EXPECT_EQ(plain["matching"], 102);
+  EXPECT_FALSE(plain["jobs"][0].contains("earlier_jobs"));
+}
+
 }  // namespace
 }  // namespace mr::api
