@@ -7,6 +7,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/output/labels.h"
 #include "common/wire/codec.h"
 #include "common/wire/failure_codes.h"
 #include "worker/agent/core/attempts.h"
@@ -60,14 +61,14 @@ std::optional<uint64_t> Tasks::TakeSpare() {
 }
 
 // Starting a process takes longer than a small task. So free slots get a process before there is
-// work, but there are never more processes than slots.
+// work. There are more processes than slots only while a job of a pipeline ends.
 void Tasks::AddSpares() {
   spares_due_ = Time::max();
   size_t spares = 0;
   size_t working = CountStuckSlots();
   for (const auto& [id, task] : tasks_) {
     spares += task.spare ? 1 : 0;
-    working += task.slot ? 1 : 0;
+    working += task.slot && !(task.first && task.first->task.job == ending_job_) ? 1 : 0;
   }
   for (; spares < kSparesMax && spares + working < settings_.core.slots; ++spares) {
     const uint64_t id = next_task_id_++;
@@ -92,6 +93,13 @@ void Tasks::SendTo(Task& task, const wire::ToTask& message, int descriptor) {
 }
 
 void Tasks::Perform(StartAttempt action) {
+  // The next job of a pipeline follows at once. Its processes start while this one waits for the
+  // disk.
+  const TaskId& starting = action.assignment.attempt.task;
+  if (starting.phase == Phase::kFinish && action.config->labels.contains(kPipelineLabel)) {
+    ending_job_ = starting.job;
+    spares_due_ = clock_.Read().mono;
+  }
   if (action.reuse) {
     if (Task* task = TaskOf(action.slot)) {
       if (task->assignment) return SendAhead(*task, std::move(action.assignment));

@@ -131,6 +131,7 @@ class Tasks {
   std::map<uint64_t, uint32_t> stuck_;
   uint64_t next_task_id_ = 1;
   Time spares_due_ = Time::max();  // when slots without a process get one
+  JobId ending_job_;               // its processes are about to leave their slots
   WorkerTotals totals_;
   const TaskTrail trail_;
   TaskMemory memory_;
