@@ -354,7 +354,8 @@ std::vector<JsonExample> FileExamples() {
     bad.push_back(CurrentFields(JsonKind::kBadRecord, file.text));
   return {
       {"`_SUCCESS`",
-       "The receipt: it exists only if the output is complete.",
+       "The receipt: it exists only if the output is complete. If the job has counters of doubles, "
+       "`exact_counters` has their sums before rounding, as hexadecimal floating-point numbers.",
        {CurrentFields(JsonKind::kReceipt,
                       coordinator::MakeManifest(job, view.counters, "0.1.0", view.ended_unix_ms))},
        {{"nonce", "tells apart jobs of the same number on different clusters"},

@@ -140,5 +140,25 @@ TEST(Announcement, Parse_ReadsWhatFormatWrote_AndSkipsWhatIsTorn) {
   EXPECT_TRUE(ParseAnnouncement("one two\n1 2 x 4 5 name\n").empty());
 }
 
+TEST(RemoveOutput, WithAWorkDirectory_SparesIt) {
+  MemoryEnv env;
+  WriteOutput(env, "/out");
+  WriteOutput(env, "/out/_work/start");
+  const auto contents = InspectOutput(env, "/out");
+  EXPECT_THAT(contents->own, ElementsAre("_SUCCESS", "_bad", "part-r-00000"));
+  EXPECT_THAT(contents->foreign, IsEmpty());
+  ASSERT_TRUE(RemoveOutput(env, "/out").has_value());
+  EXPECT_FALSE(env.Exists("/out/part-r-00000"));
+  EXPECT_TRUE(env.Exists("/out/_work/start/part-r-00000"));
+}
+
+TEST(InspectOutput, WithAWorkThatIsAFileOrInAStageOfAChain_CallsItForeign) {
+  MemoryEnv env;
+  env.Write("/out/_work", "mine");
+  WriteOutput(env, "/out/_stage1");
+  WriteOutput(env, "/out/_stage1/_work/start");
+  EXPECT_THAT(InspectOutput(env, "/out")->foreign, ElementsAre("_stage1/_work", "_work"));
+}
+
 }  // namespace
 }  // namespace mr::test

@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/user_name.h"
 #include "common/output/announcement.h"
 #include "common/output/store_output.h"
+#include "submit/request/output_hold.h"
 #include "test/support/memory_store.h"
 #include "test/unit/submit/temporary_tree.h"
 
@@ -111,6 +113,99 @@ TEST(CleanUpAfterKilledRun, RemovesWhatItLeft_ButNeverWhatARunningOneHas) {
   ASSERT_TRUE(CleanUpAfterKilledRun(env, out).has_value());
   EXPECT_FALSE(env.Exists(out + "/.millrace/j1-00000000000000ab"));
   EXPECT_EQ(*HolderOf(env, out), std::nullopt);
+}
+
+// Job j1 has died while it replaced the two parts in "out": one of its own is already there.
+class RecoverOutputTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    tree_.Write(job_ + "/old/_SUCCESS", "old receipt");
+    tree_.Write(job_ + "/old/part-r-00000", "old 0");
+    tree_.Write(job_ + "/old/part-r-00001", "old 1");
+    tree_.Write("out/_work/a/part-r-00000", "a stage");
+    const FileStat stat = *env_.Stat(tree_.Write("out/part-r-00000", "new 0"));
+    tree_.Write(job_ + "/j1-r0.0@1/announced",
+                FormatAnnouncement({{{"part-r-00000", 5, 1, 1}, stat.inode, stat.mtime_ns}}));
+    Claimant claimant;
+    claimant.nonce = 0xab;
+    claimant.job = "j1";
+    ASSERT_TRUE(ClaimOutput(env_, out_, claimant, tree_.Path(job_)).has_value());
+  }
+  void Recover(bool is_over) {
+    const Status done = RecoverOutput(env_, out_, [is_over](JobId) { return is_over; });
+    ASSERT_TRUE(done.has_value()) << done.error().text;
+  }
+  std::string Text(const std::string& name) {
+    return ReadWholeFile(env_, JoinPath(out_, name)).value_or("missing");
+  }
+
+  Env& env_ = PosixEnv();
+  TemporaryTree tree_;
+  const std::string out_ = tree_.Path("out");
+  const std::string job_ = "out/.millrace/j1-00000000000000ab";
+};
+
+TEST_F(RecoverOutputTest, JobThatIsOver_GivesBackTheOldOutput) {
+  Recover(false);
+  EXPECT_EQ(Text("part-r-00000"), "new 0") << "the job may still run";
+  Recover(true);
+  EXPECT_EQ(Text("part-r-00000"), "old 0");
+  EXPECT_EQ(Text("part-r-00001"), "old 1");
+  EXPECT_EQ(Text("_SUCCESS"), "old receipt");
+  EXPECT_EQ(Text("_work/a/part-r-00000"), "a stage");
+  EXPECT_FALSE(env_.Exists(out_ + "/.millrace"));
+}
+
+TEST_F(RecoverOutputTest, JobThatHasCommitted_KeepsItsOutput) {
+  tree_.Write("out/_SUCCESS", R"({"v": 2, "job": "j1", "nonce": "ab", "millrace": "1",
+                                  "bad_records": [], "files": []})");
+  Recover(true);
+  EXPECT_EQ(Text("part-r-00000"), "new 0");
+  EXPECT_EQ(Text("part-r-00001"), "missing");
+  EXPECT_FALSE(env_.Exists(out_ + "/.millrace"));
+}
+
+TEST_F(RecoverOutputTest, FileOfTheUserInTheWay_IsNotReplaced) {
+  tree_.Write("out/part-r-00001", "mine");
+  EXPECT_FALSE(RecoverOutput(env_, out_, [](JobId) { return true; }).has_value());
+  EXPECT_EQ(Text("part-r-00001"), "mine");
+  EXPECT_EQ(Text(".millrace/j1-00000000000000ab/old/part-r-00001"), "old 1");
+  EXPECT_EQ(Text("_SUCCESS"), "missing");
+}
+
+TEST(RecoverOutput, LocalRunInAStore_IsOverWhenItsProcessIsGone) {
+  const std::string running = CurrentProcess(), out = "s3://bucket/out";
+  // The same PID with another start time, and a process in another PID namespace.
+  const std::string killed = running + "1", elsewhere = "1" + killed;
+  for (const std::string& process : {running, killed, elsewhere}) {
+    test::MemoryStore store;
+    const auto env = test::MakeBucketEnv(store);
+    const Claimant run{0xab, "", UserName(), "", 0, true, CurrentBootId(), 0, process};
+    ASSERT_TRUE(ClaimOutput(*env, out, run, "").has_value());
+    ASSERT_TRUE(RecoverOutput(*env, out, [](JobId) { return true; }).has_value());
+    EXPECT_EQ(store.objects().empty(), process == killed) << process;
+  }
+}
+
+TEST(ProtectWorkDirectory, KeepsOldWorkersFromPipelinesAndTheirOutputs) {
+  TemporaryTree tree;
+  tree.Write("made/_work/a/part-r-00000", "x");
+  const auto minor = [&tree](const char* output, std::map<std::string, std::string> labels) {
+    wire::JobConfig config;
+    config.output_dir = tree.Path(output);
+    config.labels = std::move(labels);
+    ProtectWorkDirectory(PosixEnv(), config);
+    return config.needs_minor;
+  };
+  EXPECT_EQ(minor("new", {}), 0u);
+  EXPECT_EQ(minor("made", {}), 1u);
+  EXPECT_EQ(minor("new", {{"mr.pipeline", "/new"}}), 1u);
+}
+
+TEST(JobInTheWay, IsTheWriterThatTheCoordinatorNames) {
+  EXPECT_EQ(JobInTheWay({ErrorCode::kAlreadyExists, "job j2 is writing to /out; choose"}),
+            JobId{2});
+  EXPECT_EQ(JobInTheWay({ErrorCode::kAlreadyExists, "a chain is writing to /out"}), std::nullopt);
 }
 
 }  // namespace
