@@ -32,7 +32,7 @@ case_in_a_file_system() {
   expect 0 mr gc out
   same before.txt <(contents out/_work)
   expect 0 words out/* -o again
-  same again/part-r-00000 out/part-r-00000
+  same <(sorted_parts again) <(sorted_parts out)
   ln -s ../part-r-00000 out/_work/link
   expect 6 words out/_work/link -o out --overwrite
 }
