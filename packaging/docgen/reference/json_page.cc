@@ -18,6 +18,7 @@
 #include "submit/verify/check_report.h"
 #include "submit/views/json_views.h"
 #include "submit/views/law_report.h"
+#include "submit/views/pipeline_view.h"
 #include "worker/plugin/describe.h"
 
 namespace mr {
@@ -104,6 +105,25 @@ std::vector<std::string> ConsoleLines() {
           submit::NoteJson("note", "mrsubmit: the coordinator is back")};
 }
 
+// A pipeline with an incremental stage and a loop.
+std::vector<std::string> PipelineLines() {
+  using State = submit::StageView::State;
+  const wire::JobView job = sample::SucceededJob();
+  const submit::JobRole round{.kind = submit::JobRole::Kind::kRound, .round = 7};
+  submit::PipelineView pipeline{
+      "pagerank",
+      {{.name = "links", .state = State::kUpToDate, .batches_reused = 12},
+       {.name = "ranks", .state = State::kRunning, .role = round, .job = job.id}},
+      job.submitted_unix_ms - 60'000};
+  submit::StageView& ranks = pipeline.stages.back();
+  const std::string running = submit::PipelineStageJson(ranks, job.submitted_unix_ms);
+  submit::AddEndedJob(ranks, round, job);
+  ranks.state = State::kDone;
+  ranks.elapsed_ms = job.ended_unix_ms - pipeline.started_unix_ms;
+  return {running,
+          submit::PipelineResultJson(pipeline, {.output = "ranks", .unix_ms = job.ended_unix_ms})};
+}
+
 std::string JoinedEventNames() {
   std::vector<std::string> names;
   for (const std::string_view name : wire::kEventNames) names.push_back(StrCat("`", name, "`"));
@@ -175,6 +195,16 @@ std::vector<JsonExample> JobExamples() {
         {"eta_s", "seconds until the end; `null` if that cannot be estimated"},
         {"message", "a new entry of the job's `warnings`"},
         {"exit_code", "of `mrsubmit`; see [exit codes](exit-codes.md)"}}},
+      {"`mrsubmit make`",
+       "The lines of each job, as from `mrsubmit run`. A `pipeline_stage` precedes each job, and "
+       "follows the end of each stage. The last line is `pipeline_result`.",
+       PipelineLines(),
+       {{"state", "`waiting`, `up_to_date`, `running`, `done`, `failed` or `stopped`"},
+        {"job", "the stage's newest job, or the one that failed; `null` if there is none"},
+        {"round", "of a loop, from 1"},
+        {"attached", "an earlier command has submitted the job"},
+        {"batches", "of an incremental stage"},
+        {"output_bytes", "of the last round of a loop, or of the batches that ran"}}},
       {"`mrsubmit run --detach`", "The job's id.", {submit::SubmittedJson(running.id, page)}, {}},
       {"`mrsubmit wait JOB`",
        "The result of each job, as at the end of `mrsubmit run`.",
