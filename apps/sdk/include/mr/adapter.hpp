@@ -432,28 +432,24 @@ class JobDef {
   JobDef(const JobDef&) = delete;
   JobDef& operator=(const JobDef&) = delete;
   const mr_job_def& def() const { return def_; }
-  // The structs of the tables that the job reads.
-  const std::vector<const TableType*>& tables() const { return tables_; }
 
  private:
   void SetRows() {
-    if constexpr (kReadsRows<T>)
-      def_.input_schema = tables_.emplace_back(&TableTypeOf<InputStruct<T>>())->schema;
+    if constexpr (kReadsRows<T>) def_.input_schema = SchemaOfRows<InputStruct<T>>();
     if constexpr (kReadsTags<T>) {
       [this]<class... Tag>(std::tuple<Tag...>) {
-        (AddTable(0, Tag::tag(), &TableTypeOf<typename Tag::Row>()), ...);
+        (AddTable(0, Tag::tag(), SchemaOfRows<typename Tag::Row>()), ...);
       }(Row<T>());
     }
     def_.tagged_schemas = tagged_.data();
     def_.tagged_schema_count = static_cast<std::uint32_t>(tagged_.size());
-    if constexpr (kWritesRows<T>) def_.output_schema = TableTypeOf<OutputStruct<T>>().schema;
+    if constexpr (kWritesRows<T>) def_.output_schema = SchemaOfRows<OutputStruct<T>>();
     if (kWritesRows<T> || kFilter<T>) def_.output_format = "rows";
     if (kFilter<T>) def_.flags |= MR_JOB_KEEPS_ROWS;
   }
 
-  void AddTable(std::uint32_t flags, const char* name, const TableType* table) {
-    tagged_.push_back({sizeof(mr_tagged_schema), flags, name, table->schema});
-    tables_.push_back(table);
+  void AddTable(std::uint32_t flags, const char* name, const ArrowSchema* columns) {
+    tagged_.push_back({sizeof(mr_tagged_schema), flags, name, columns});
   }
 
   void SetReduce() {
@@ -558,8 +554,8 @@ class JobDef {
         side_files_.push_back({sizeof(mr_side_file_def), file->required ? 0 : MR_SIDE_FILE_OPTIONAL,
                                texts_.emplace_back(file->name).c_str(),
                                texts_.emplace_back(file->help).c_str()});
-        if (file->table != nullptr)
-          AddTable(MR_TAGGED_SIDE_FILE, side_files_.back().name, file->table);
+        if (file->columns != nullptr)
+          AddTable(MR_TAGGED_SIDE_FILE, side_files_.back().name, file->columns);
       }
     } catch (...) {
       // The constructor will throw again in Create(), which can report the error.
@@ -576,7 +572,6 @@ class JobDef {
   std::vector<mr_param_def> params_;
   std::vector<mr_side_file_def> side_files_;
   std::vector<mr_tagged_schema> tagged_;
-  std::vector<const TableType*> tables_;
   mr_job_def def_{};
 };
 

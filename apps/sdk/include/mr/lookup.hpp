@@ -310,22 +310,22 @@ class LookupTable<KeyColumns<kMembers...>> {
   std::uint64_t bytes_ = 0;
 };
 
-// The tables that this process has loaded for its current job. Each attempt has a new instance of
-// the job, but finds them here.
+// A table that this process has loaded for its current job. Each attempt has a new instance of the
+// job, but finds the table again. These are templates so that other plugins need not compile them.
+template <class Any = void>
 struct LoadedLookup {
   std::string job_id, name;
   const std::type_info* type;
   std::uint64_t bytes;
-  std::shared_ptr<const void> table;
+  std::shared_ptr<const Any> table;
 };
-// A template, so that only plugins with a Lookup compile it.
-template <class Entry = LoadedLookup>
+template <class Entry>
 [[gnu::visibility("hidden")]] std::vector<Entry>& LoadedLookups() {
   static thread_local std::vector<Entry> loaded;
   return loaded;
 }
 
-template <class Table, class Entry = LoadedLookup>
+template <class Table, class Entry = LoadedLookup<>>
 std::shared_ptr<const Table> LoadOnce(const Task& task, View name) {
   std::vector<Entry>& loaded = LoadedLookups<Entry>();
   if (!loaded.empty() && loaded.front().job_id != task.job_id) loaded.clear();
@@ -364,7 +364,7 @@ class Lookup {
   using Row = typename Keys::Row;
 
   Lookup(const char* name, const char* help) : file_(name, help) {
-    file_.table = &detail::TableTypeOf<Row>();
+    file_.columns = detail::SchemaOfRows<Row>();
     if (detail::current_scope != nullptr) task_ = detail::current_scope->task;
   }
   // With mr::optional, the table is empty if the file was not given.

@@ -19,7 +19,6 @@ namespace detail {
 
 class ParamBase;
 class CounterBase;
-struct TableType;
 
 // Collects what a job's constructor declares.
 struct Scope {
@@ -290,7 +289,7 @@ class SideFile {
   const char* name;
   const char* help;
   bool required = true;
-  const detail::TableType* table = nullptr;  // its columns, if it belongs to an mr::Lookup
+  const ArrowSchema* columns = nullptr;  // if it belongs to an mr::Lookup
 
  private:
   std::string path_;

@@ -69,23 +69,20 @@ inline constexpr bool kReadsTags = kHasTags<typename InputOf<J>::type>;
 template <class J>
 inline constexpr bool kJoin = std::is_base_of_v<JoinBase, J>;
 
-// The columns of a struct, for code that does not know the struct.
-struct TableType {
-  const ArrowSchema* schema;
-  void (*declare)(ColumnBuilder& table);
+// The columns of a struct. Each schema that a job declares is one of these.
+struct TableType : ArrowSchema {
+  void (*declare)(ColumnBuilder& table);  // for code that does not know the struct
 };
 // Hidden, because another plugin in the process may have another struct of the same name.
 template <class Row>
-[[gnu::visibility("hidden")]] const TableType& TableTypeOf() {
-  static const struct Declared : TableType {
-    Declared() : TableType{} {
-      declare = [](ColumnBuilder& table) { table.DeclareTable<Row>(); };
-      declare(columns);
-      schema = &columns.schema();
-    }
-    ColumnBuilder columns;
-  } type;
-  return type;
+[[gnu::visibility("hidden")]] const ArrowSchema* SchemaOfRows() {
+  static ColumnBuilder columns;
+  static const TableType type = [] {
+    const auto declare = [](ColumnBuilder& table) { table.DeclareTable<Row>(); };
+    declare(columns);
+    return TableType{columns.schema(), declare};
+  }();
+  return &type;
 }
 
 // Calls visit(row, index) for each row of the batch. Small flat rows are decoded several at a time:

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include <mr/mr.hpp>
+#include <mr/rows.hpp>
 #include <mr/test/host.hpp>
 
 namespace mr::test {
@@ -126,17 +126,11 @@ inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
   }
 }
 
-using TableTypes = std::vector<const mr::detail::TableType*>;
-
-// `declared` belongs to one of `types`.
-inline std::shared_ptr<const ArrowArray> ReadRows(const TableTypes& types,
-                                                  const ArrowSchema& declared,
+// `declared` comes from SchemaOfRows().
+inline std::shared_ptr<const ArrowArray> ReadRows(const ArrowSchema& declared,
                                                   const RowsAsText& text) {
   const auto table = std::make_shared<ColumnBuilder>();
-  const auto type = std::find_if(types.begin(), types.end(),
-                                 [&](const auto* each) { return each->schema == &declared; });
-  if (type == types.end()) throw std::logic_error("the columns are those of another job");
-  (*type)->declare(*table);
+  static_cast<const mr::detail::TableType&>(declared).declare(*table);
   for (std::uint32_t i = 0; i < text.rows.size(); ++i) {
     try {
       if (text.is_csv) {
@@ -267,25 +261,9 @@ inline void WriteRows(const ArrowSchema& schema, const ArrowArray& batch, std::s
 }
 
 template <class J>
-const auto& JobDefOf() {
-  static_assert(mr::detail::CheckJob<J>() == mr::detail::Problem::kNone,
-                "mr::test: this is not a job; write MR_JOB(...) after it to see why");
-  static const mr::detail::JobDef<mr::detail::Runnable<J>> def("Tested");
-  return def;
-}
-
-// Not inside RowTextOf(), so that all jobs share one function.
-inline RowText RowReaderOf(const TableTypes& types) {
-  RowText row_text;
-  row_text.read = [&types](const ArrowSchema& declared, const RowsAsText& text) {
-    return ReadRows(types, declared, text);
-  };
-  return row_text;
-}
-
-template <class J>
 RowText RowTextOf() {
-  RowText row_text = RowReaderOf(JobDefOf<J>().tables());
+  RowText row_text;
+  row_text.read = &ReadRows;
   if constexpr (mr::detail::kWritesRows<J>) row_text.write = &WriteRows;
   return row_text;
 }
