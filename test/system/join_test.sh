@@ -79,9 +79,9 @@ case_generated_tables_on_a_cluster() {
   start_worker b
   local tables=(-I left=users.jsonl -I right=orders.parquet -f products=products)
   expect 0 mr run "$plugins/joins.so:Sales" "${tables[@]}" -r 3 -P hot=u3 -o out
-  same <(duck "FROM 'out/part-*'") <(duck "SELECT name, id, title FROM 'users.jsonl' JOIN 'orders.parquet' USING (user)
+  same <(duck "FROM 'out/*.parquet'") <(duck "SELECT name, id, title FROM 'users.jsonl' JOIN 'orders.parquet' USING (user)
     LEFT JOIN (FROM 'products/a.parquet' UNION ALL FROM 'products/b.csv') USING (product)")
-  (($(duck "SELECT count(title) FROM 'out/part-*'") > 1000)) || fail 'too few rows have a product'
+  (($(duck "SELECT count(title) FROM 'out/*.parquet'") > 1000)) || fail 'too few rows have a product'
   stop_cluster
 }
 
@@ -109,20 +109,18 @@ case_hot_keys_are_refused_with_left_only() {
   [[ ! -e out ]] || fail 'a job has run'
 }
 
-# Prints a CSV table whose 30,000 rows take 120 MB. The arguments are its header and a key, in awk.
-large_table() { awk -v head="$1" "BEGIN { print head; for (i = 0; i < 30000; ++i) printf \"%s,%4000s\\n\", $2, \"x\" }" | gzip -1; }
-
 case_limits() {
-  [[ -z $(ldd "$bin/mrtask" | grep -E 'lib[at]san' || true) ]] || skip 'a sanitizer takes memory of its own'
-  local small=(--local=1 --memory 200Mi --task-memory 32Mi --input-format csv -o out)
-  large_table c_custkey,c_name 7 >left.csv.gz
+  [[ $(ldd "$bin/mrtask") != *lib[at]san* ]] || skip 'a sanitizer takes memory of its own'
+  local text small=(--local=1 --memory 128Mi --task-memory 16Mi)
+  text=$(printf '%040000d' 0)
+  { echo c_custkey,c_name && seq -f "7,%g$text" 900; } >left.csv
   printf 'o_orderkey,o_custkey\n1,7\n' >right.csv
-  expect 1 mr run "$plugins/joins.so:Inner" -I left=left.csv.gz -I right=right.csv "${small[@]}"
-  says 'the key 7 has too many left rows.* 50 MiB'
+  expect 1 mr run "$plugins/joins.so:Inner" -I left=left.csv -I right=right.csv "${small[@]}" -o out
+  says 'the key 7 has too many left rows.* 32 MiB'
   says 'Swap the sides'
-  large_table product,title i >products.csv.gz
+  { echo product,title && seq -f "%g,$text" 1800; } >products.csv
   echo tea >lines
-  expect 1 mr run "$plugins/joins.so:Titles" lines -f products=products.csv.gz --local=1 --memory 200Mi --task-memory 32Mi -o titles
+  expect 1 mr run "$plugins/joins.so:Titles" lines -f products=products.csv "${small[@]}" -o titles
   says "'products' is too large for an mr::Lookup"
   printf 'product,title\ntea,Tea\ntea,Chai\n' >twice.csv
   expect 1 mr run --local=1 "$plugins/joins.so:Titles" lines -f products=twice.csv -o twice
