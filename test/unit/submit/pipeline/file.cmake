@@ -1,0 +1,1 @@
+list(APPEND PIPELINE_TESTS pipeline/pipeline_file_test.cc)
