@@ -89,6 +89,7 @@ inline constexpr ErrorCodeRow kErrorCodeRows[] = {
 
 - mrsubmit describe PLUGIN lists the side files that a job declares.
 - Give each with -f NAME=PATH. On a cluster, every worker must see this path.
+- A side table (mr::Lookup) may also be a directory, or the output of a job.
 )"},
     {"MR0313", "An input has a format that Millrace does not read.",
      R"(mrsubmit checks what the inputs contain, so that no job reads binary data as lines of text.
@@ -110,6 +111,7 @@ those that the previous stage writes. Tasks check the other files.
 - mrsubmit describe FILE lists the columns and their types, and prints a struct to paste.
 - Names must match exactly. Declare a column as std::optional if some files lack it.
 - Integers of any width match, and integers and float match double. Other types must be equal.
+- A join needs a tag on each input: -I left=PATH -I right=PATH. mrsubmit describe lists the tags.
 - A truncated Parquet file has lost the index at its end. Copy or write it again.
 )"},
     {"MR0315", "The job reads or writes Parquet, but the module for it is not installed.",

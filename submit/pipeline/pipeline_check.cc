@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/base/logging.h"
+#include "common/base/shown_name.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "submit/errors/error_codes.h"
@@ -124,6 +125,9 @@ Status CheckStageSpec(const Stage& stage, const PluginJob& plugin, const StageJo
   options.params = ParamsBeforeRun(job);
   const Result<wire::JobSpec> spec = BuildSpec(options, plugin, "", "", {}, {});
   if (!spec) return RefuseOption(stage, spec.error());
+  Status shown = CheckShownName("--name", spec->config.name);
+  if (shown) shown = CheckLabels("--labels", spec->config.labels);
+  if (!shown) return RefuseOption(stage, shown.error());
   if (const Status parquet = CheckHasParquet(spec->config); !parquet)
     return RefuseOption(stage, parquet.error());
   if (!stage.incremental || spec->config.reducers == 0) return {};
@@ -295,7 +299,10 @@ Status ConnectPipeline(std::span<const PluginJob> jobs, Pipeline& pipeline) {
 }
 
 Error AtPluginOf(const Stage& stage, Error error) {
-  error.text = StrCat(OriginOfKey(stage, "plugin"), ": stage ", stage.name, ": ", error.text);
+  const char* const key = error.text.starts_with("--ship-archive") ? "ship-archive"
+                          : error.text.starts_with("--ship")       ? "ship"
+                                                                   : "plugin";
+  error.text = StrCat(OriginOfKey(stage, key), ": stage ", stage.name, ": ", error.text);
   return error;
 }
 

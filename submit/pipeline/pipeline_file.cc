@@ -235,16 +235,24 @@ Status MatchCommandInputs(const std::vector<ListedStage>& stages, const std::str
   return {};
 }
 
-// A stage that waits for others would otherwise miss its files only after these have run.
-Status CheckStageInputsExist(Env& env, const Stage& stage) {
+// A stage would otherwise miss its files only after others have started.
+Status CheckStageInputsExist(const PipelineScope& scope, const Stage& stage) {
   std::vector<InputPattern> patterns;
   std::string origin;
   for (const StageInput& input : stage.job.inputs) {
     if (input.output) continue;
     patterns.push_back(input.pattern);
     origin = input.origin;
+    const std::string name = BaseName(input.pattern.text);
+    if (std::ranges::count(scope.stages, name) > 0 &&
+        input.pattern.text == JoinPath(scope.directory, name) &&
+        !scope.env.Exists(input.pattern.text)) {
+      return RefuseAt(
+          origin, stage.name,
+          StrCat("there is no file '", name, "'. For the stage, write \"@", name, "\""));
+    }
   }
-  const auto files = ExpandInputs(env, patterns);
+  const auto files = ExpandInputs(scope.env, patterns);
   if (files) return {};
   return Fail(files.error().code, StrCat(origin, ": stage ", stage.name, ": ", files.error().text));
 }
@@ -334,6 +342,10 @@ Result<Pipeline> ReadPipeline(Env& env, const Settings& settings,
   MR_ASSIGN_OR_RETURN(pipeline.whole, ReadCommandOptions(env, command, arguments));
   MR_ASSIGN_OR_RETURN(const std::string path,
                       FindPipeline(env, arguments.front(), program_directory));
+  if (path.ends_with(".so")) {
+    return RefuseAt(arguments.front(), "",
+                    "this is a plugin. Give it to mrsubmit run, or name it in a pipeline file");
+  }
   const Result<std::string> text = ReadGivenFile(env, path, kConfigBytesMax);
   if (!text) return Refuse(kCodePipeline, text.error().code, text.error().text);
   pipeline.name =
@@ -348,8 +360,9 @@ Result<Pipeline> ReadPipeline(Env& env, const Settings& settings,
   MR_RETURN_IF_ERROR(
       ReadPipelineText(*text, is_bundled ? path : arguments.front(), scope, pipeline.stages));
   for (const Stage& stage : pipeline.stages) {
-    if (!stage.after.empty() || NamesOwnInputs(pipeline, stage))
-      MR_RETURN_IF_ERROR(CheckStageInputsExist(env, stage));
+    // The first stage lists the inputs of the command before anything starts, and they may be many.
+    if (&stage != &pipeline.stages.front() || NamesOwnInputs(pipeline, stage))
+      MR_RETURN_IF_ERROR(CheckStageInputsExist(scope, stage));
   }
   return pipeline;
 }

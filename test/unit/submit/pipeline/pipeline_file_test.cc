@@ -301,6 +301,7 @@ TEST_F(PipelineFileTest, MistakesInTheGraph_AreRefusedWithTheLine) {
   ExpectRefusal("[stage.a]\nplugin = 'p'", 1, "no input");
   ExpectRefusal("[stage.a]\nplugin = 'onw.so:X'", 2, "Did you mean own.so?");
   ExpectRefusal(first_ + StageToml("b", "Lines", "'@a', 'gone'"), 6, "dir/gone does not exist");
+  ExpectRefusal(first_ + StageToml("b", "Lines", "'a'"), 6, "For the stage, write \"@a\"");
   ExpectRefusal(first_ + first_, 4, "");
 }
 
@@ -311,6 +312,7 @@ TEST_F(PipelineFileTest, MistakesInKeys_AreRefusedWithTheLine) {
       {"reducers = 'many'", "stage b: reducers: "},
       {"reducers = '@a#n'", "is a counter"},
       {"output-format = 'parquet'", "not rows"},
+      {R"(name = "a\nb")", "without control characters"},
       {"output = 'x'", "cannot have 'output'"},
       {"then = ['p']", "cannot have 'then'"},
       {"detach = true", "cannot have 'detach'"},
