@@ -4,17 +4,39 @@
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-# The script that repeats a job until a counter is 0.
+# The pipeline that repeats a job until a counter is 0.
 case_rounds() {
   ! grep -q 'MR_SANITIZE:STRING=.' "$build_dir/CMakeCache.txt" || return 0  # the plugin would need it, too
-  guide_block chains.md groups.cpp
-  guide_block chains.md rounds.sh
+  guide_block pipelines.md groups.cpp
+  guide_block pipelines.md groups.toml
   c++ -std=c++20 -shared -fPIC -I"$source_dir/apps/sdk/include" -I"$build_dir/sdk" groups.cpp -o groups.so
   # A path of three nodes, one of two, and a node alone.
   printf 'a\ta\tb\nb\tb\ta c\nc\tc\tb\nd\td\te\ne\te\td\nf\tf\t\n' >graph.tsv
-  PATH=$bin:$PATH expect 0 bash rounds.sh
-  same out.txt <(printf 'round 1: 3 changed\nround 2: 1 changed\nround 3: 0 changed\n')
-  same <(sorted_parts round-3 | cut -f 1,2) <(printf 'a\ta\nb\ta\nc\ta\nd\td\ne\td\nf\tf\n')
+  expect 0 mr make --local groups.toml graph.tsv -o groups
+  says '"changed": *1\b' groups/_work/groups/round-2/_SUCCESS
+  same <(find groups/_work/groups -maxdepth 1 -name 'round-*' -printf '%f\n' | sort) <(printf 'round-2\nround-3\n')
+  same <(sorted_parts groups | cut -f 1,2) <(printf 'a\ta\nb\ta\nc\ta\nd\td\ne\td\nf\tf\n')
+}
+
+case_pipeline() {
+  guide_block pipelines.md top.toml
+  guide_block pipelines.md top.sh
+  mkdir books
+  echo 'The the the the b b b c c d' >books/one.txt
+  PATH=$bin:$PATH expect 0 bash -e top.sh
+  same <(cat top/part-*) <(printf '4\tthe\n3\tb\n2\tc\n')
+
+  # A mistake in the last stage stops the first one, too.
+  sed 's/{ k =/{ kk =/' top.toml >wrong.toml
+  expect 6 mr make --local wrong.toml books -o wrong
+  says "wrong.toml:12: stage top: parameter 'kk' is not one of TopK's \(k\)"
+  sed 's/"@input"/"@input", "@top"/' top.toml >wrong.toml
+  expect 6 mr make --local wrong.toml books -o wrong
+  says 'wrong.toml:11: stage top: the references form a cycle: count → top → count'
+  sed 's/"topk"/"topk:Top"/' top.toml >wrong.toml
+  expect 6 mr make --local wrong.toml books -o wrong
+  says "wrong.toml:10: stage top: .* has no job 'Top'"
+  [[ ! -e wrong ]] || fail 'a stage has started'
 }
 
 case_declared_side_files() {
