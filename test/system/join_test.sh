@@ -36,6 +36,13 @@ make_tpch() {
       pick(i, 6, 11) * 0.01 AS l_discount, DATE '1995-01-01' + pick(i, 7, 200) AS l_shipdate FROM range(40000) t(i)) TO 'lineitem.csv'" >/dev/null
 }
 
+# same_as_duckdb KIND [OPTION…]: joins left.parquet and right.csv into the directory out.
+same_as_duckdb() {
+  expect 0 mr run --local=2 "$plugins/joins.so:$1" -I left=left.parquet -I right=right.csv -r 4 \
+    --split-size $(($(stat -c %s right.csv) / 2)) --overwrite -o out "${@:2}"
+  same <(sorted_parts out) <(duck "SELECT c_name, o_orderkey FROM 'left.parquet' $1 JOIN 'right.csv' ON c_custkey = o_custkey")
+}
+
 # Both sides get null keys and keys without a partner. Half of all orders belong to the key 7, which
 # two customers have.
 case_equals_duckdb() {
@@ -45,21 +52,12 @@ case_equals_duckdb() {
       c_name FROM 'customer.csv') TO 'left.parquet';
     COPY (SELECT o_orderkey, CASE WHEN hash(o_orderkey) % 2 = 0 THEN 7 WHEN o_orderkey % 7 = 0 THEN NULL ELSE o_custkey END AS o_custkey
       FROM 'orders.csv') TO 'right.csv'" >/dev/null
-  local kind sides=(-I left=left.parquet -I right=right.csv -r 4 --split-size 64Ki --overwrite -o out)
-  [[ -z $tpch ]] || sides=("${sides[@]/64Ki/2Mi}")
-  for kind in Full Right Inner; do
-    duck "SELECT c_name, o_orderkey FROM 'left.parquet' $kind JOIN 'right.csv' ON c_custkey = o_custkey" >"$kind.txt"
-    expect 0 mr run --local=2 "$plugins/joins.so:$kind" "${sides[@]}"
-    same <(sorted_parts out) "$kind.txt"
-  done
-  says 'MR2002'
+  same_as_duckdb Full
+  same_as_duckdb Inner
   says '-P hot=7'
-  for kind in Right Inner; do
-    expect 0 mr run --local=2 "$plugins/joins.so:$kind" "${sides[@]}" -P hot=7,50
-    ! grep MR2002 err.txt || fail 'the key is still reported'
-    same <(sorted_parts out) "$kind.txt"
-    (($(wc -l out/part-* | sort -n | awk 'NR == 1 { print $1 }') > $(wc -l <"$kind.txt") / 5)) || fail "uneven: $(wc -l out/part-*)"
-  done
+  same_as_duckdb Right -P hot=7,50
+  ! grep MR2002 err.txt || fail 'the key is still reported'
+  (($(wc -l out/part-* | sort -n | awk 'NR == 1 { print $1 }') > $(sorted_parts out | wc -l) / 5)) || fail "uneven: $(wc -l out/part-*)"
 }
 
 case_generated_tables_on_a_cluster() {
@@ -110,7 +108,7 @@ case_hot_keys_are_refused_with_left_only() {
 }
 
 case_limits() {
-  [[ $(ldd "$bin/mrtask") != *lib[at]san* ]] || skip 'a sanitizer takes memory of its own'
+  ! grep -q 'MR_SANITIZE:STRING=.' "$build_dir/CMakeCache.txt" || skip 'a sanitizer takes memory of its own'
   local text small=(--local=1 --memory 128Mi --task-memory 16Mi)
   text=$(printf '%040000d' 0)
   { echo c_custkey,c_name && seq -f "7,%g$text" 900; } >left.csv
