@@ -125,12 +125,11 @@ std::string PipelineHeadLine(const PipelineView& pipeline, const FrameOptions& o
 
 // The indexes of all stages, from the most to the least interesting.
 std::vector<size_t> StagesByInterest(const std::vector<StageView>& stages) {
-  std::vector<size_t> distance(stages.size(), stages.size());  // from an active stage
-  for (size_t active = 0; active < stages.size(); ++active) {
-    if (IsStageFinished(stages[active]) || stages[active].state == StageView::State::kWaiting)
-      continue;
+  std::vector<size_t> distance(stages.size(), stages.size());  // from a running stage
+  for (size_t running = 0; running < stages.size(); ++running) {
+    if (stages[running].state != StageView::State::kRunning) continue;
     for (size_t i = 0; i < stages.size(); ++i)
-      distance[i] = std::min(distance[i], std::max(i, active) - std::min(i, active));
+      distance[i] = std::min(distance[i], std::max(i, running) - std::min(i, running));
   }
   std::vector<size_t> order(stages.size());
   std::iota(order.begin(), order.end(), 0);

@@ -46,6 +46,28 @@ TEST_F(LocalHistoryTest, Ids_AreNeverGivenTwice) {
   EXPECT_EQ(ToString(*history_.TakeIds(1)), "L8");
 }
 
+TEST_F(LocalHistoryTest, Ids_AreExtendedAndReturnedUnlessAnotherRunHasTakenTheNext) {
+  ASSERT_TRUE(history_.TakeIds(10).has_value());
+  EXPECT_TRUE(history_.MoveEndOfIds(LocalId(11), LocalId(21)).has_value());
+  EXPECT_TRUE(history_.MoveEndOfIds(LocalId(21), LocalId(15)).has_value());
+  EXPECT_EQ(ToString(*history_.TakeIds(1)), "L15");
+  EXPECT_FALSE(history_.MoveEndOfIds(LocalId(15), LocalId(25)).has_value());
+  EXPECT_FALSE(history_.MoveEndOfIds(LocalId(15), LocalId(3)).has_value());
+  EXPECT_EQ(ToString(*history_.TakeIds(1)), "L16");
+}
+
+TEST_F(LocalHistoryTest, Remove_CountsAPipelineAsOneRun) {
+  KeepRun(history_);
+  for (const uint64_t first : {2, 4}) {
+    for (int i = 0; i < 2; ++i)
+      ASSERT_TRUE(history_.Run(KeepRun(history_)).WritePipeline(LocalId(first)).has_value());
+  }
+  ASSERT_TRUE(With({.runs = 3}).Remove(Clean::kExcess).has_value());
+  EXPECT_THAT(Runs(), ElementsAre("L5", "L4", "L3", "L2", "L1"));
+  ASSERT_TRUE(With({.runs = 1}).Remove(Clean::kExcess).has_value());
+  EXPECT_THAT(Runs(), ElementsAre("L5", "L4"));
+}
+
 // A number that cannot be read now must not start over.
 TEST_F(LocalHistoryTest, Ids_AreNotGuessedAfterAnError) {
   ASSERT_TRUE(history_.TakeIds(7).has_value());
