@@ -91,6 +91,30 @@ case_two_jobs_on_a_node() {
   has_result two
 }
 
+# start_pipeline: submits two stages that wait for the file "open", and one that reads both.
+start_pipeline() {
+  local stage
+  make_texts
+  for stage in a b; do
+    printf '[stage.%s]\nplugin = "%s"\ninput = ["@input"]\nparams = { gate = "%s" }\n' $stage "$plugins/pipeline_steps.so:Pass" "$work/open"
+  done >flow.toml
+  printf '[stage.count]\nplugin = "%s"\ninput = ["@a", "@b"]\n' "$plugins/wordcount.so" >>flow.toml
+  job=$(mr_slurm --parsable --output it.log -N2 -- make flow.toml 'my texts' -o 'out it' --clean)
+  wait_for 30 'both stages run' grep -q '\[b\] .* submitted' it.log
+}
+pipeline_succeeds() {
+  touch open
+  ends "$job" 60 0
+  clean_output 'out it'
+  same <(wordcount_oracle 'my texts'/* 'my texts'/*) <(sorted_parts 'out it')
+  nothing_is_left
+}
+
+case_pipeline() {
+  start_pipeline
+  pipeline_succeeds
+}
+
 # Since Slurm 23.11, srun takes the size of a task from SLURM_TRES_PER_TASK.
 case_worker_gets_the_whole_node() {
   mkdir stand-in
@@ -168,6 +192,23 @@ case_requeue() {
   start_gated it -N2
   scontrol requeue "$job"
   continues it
+}
+
+case_pipeline_after_requeue() {
+  full
+  start_pipeline
+  scontrol requeue "$job"
+  wait_for 60 'the pipeline finds its jobs' grep -q '\[b\] j2 is already running' it.log
+  pipeline_succeeds
+}
+
+case_pipeline_after_scancel() {
+  full
+  start_pipeline
+  scancel "$job"
+  ends "$job" 40 143
+  [[ -z $(find . -path './out it/*' -type f) ]] || fail "the killed jobs left $(find 'out it')"
+  nothing_is_left
 }
 
 case_preemption() {
