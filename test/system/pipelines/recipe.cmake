@@ -1,0 +1,1 @@
+mr_system_test(reuse_test.sh 120)
