@@ -1,0 +1,1 @@
+list(APPEND PIPELINE_TESTS pipeline/next_step_test.cc)
