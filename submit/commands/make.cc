@@ -340,6 +340,8 @@ ForecastLine ForecastOfStage(const MakePlan& plan, const RecipeOutputs& outputs,
   if (runnable.role.kind == JobRole::Kind::kBatch) {
     line.text = StrCat("runs for ", FormatCount(forecast.files_to_run), " of ",
                        FormatCounted(forecast.files, "file"));
+  } else if (forecast.round > runnable.node.rounds_max) {
+    return {runnable.name, false, "fails", {.reason = "at-most is reached"}};
   } else if (forecast.round > 1) {
     line.text = StrCat("runs from round ", forecast.round);
   }

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/location.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
@@ -89,7 +90,7 @@ class StageExecutor {
         if (IsStillNext(action)) Submit(action);
         return;
       case ActionKind::kAttach:
-        return Attach(action);
+        return running_.size() >= JobWatch::kJobsMax ? Wait() : Attach(action);
       case ActionKind::kRemove:
         return Remove(action, progress);
       case ActionKind::kComplete:
@@ -196,13 +197,18 @@ class StageExecutor {
 
   // Returns the job's nonce. A local run claims the directory itself, with a lock that shows when
   // the run has been killed.
-  Result<uint64_t> HoldOutput(const std::string& directory) {
+  Result<uint64_t> HoldOutput(const PlannedJob& job) {
+    const std::string& directory = job.options.config.output_dir;
     if (site_.hold && directory == whole_.config.output_dir) return site_.hold->nonce();
     const uint64_t nonce = RandomSeed();
-    if (site_.hold) {
-      MR_ASSIGN_OR_RETURN(site_.stage_holds[nonce],
-                          OutputHold::Acquire(site_.in.env, directory, nonce));
+    if (!site_.hold) return nonce;
+    Env& env = site_.in.env;
+    // For a new directory, the hold would sync all above it, as that of the first round has.
+    if (job.inputs.is_repetition && PlaceOf(directory) == Scheme::kFile) {
+      MR_RETURN_IF_ERROR(env.CreateDirectories(directory));
+      MR_RETURN_IF_ERROR(env.SyncDirectory(ParentPath(directory)));
     }
+    MR_ASSIGN_OR_RETURN(site_.stage_holds[nonce], OutputHold::Acquire(env, directory, nonce));
     return nonce;
   }
 
@@ -216,7 +222,7 @@ class StageExecutor {
       Passes(stage, action.unit, Fail(planned.error()));
       return;
     }
-    const Result<uint64_t> nonce = HoldOutput(planned->options.config.output_dir);
+    const Result<uint64_t> nonce = HoldOutput(*planned);
     if (!nonce) {
       Passes(stage, action.unit, Fail(nonce.error()));
       return;

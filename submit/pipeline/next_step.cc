@@ -66,6 +66,7 @@ std::optional<StageAction> StepOfLoop(size_t index, const StageNode& node,
   if (old && !dry_run) return StageAction{ActionKind::kRemove, index, *old};
   if (!is_idle) return std::nullopt;
   const bool gives_up = node.must_converge && !converged;
+  if (gives_up && dry_run) return StageAction{ActionKind::kForecast, index, newest + 1};
   return StageAction{gives_up ? ActionKind::kGiveUp : ActionKind::kComplete, index, newest};
 }
 

@@ -13,6 +13,7 @@ stage() {
 gate() { echo "params = { gate = \"$work/$1\" }"; }
 reached() { wait_for 30 "a task reaches the gate $1" test -e "$work/$1.reached"; }
 passes() { wc -l <"$work/$1.reached"; }
+has_two() { [[ $(grep -c "$1" "$2") == 2 ]]; }
 
 words() {
   mkdir in
@@ -156,6 +157,8 @@ case_loop_until_zero() {
   says 'stage halve: the counter left is not zero after 3 rounds'
   same <(grep '^  round' err.txt) <(printf '  round %s\n' '1: left 2' '2: left 1' '3: left 1')
   holds out/_work/halve round-2 round-3
+  expect 0 here --dry-run
+  plan_is 'halve   fails   at-most is reached'
   halving 9
   expect 0 here --dry-run
   plan_is 'halve   runs from round 4   the loop has not ended'
@@ -199,6 +202,64 @@ case_loop_over_a_side_file() {
   holds out/_work/down round-2 round-3
 }
 
+case_loop_reads_its_plugin_once() {
+  halving 9
+  cp "$plugins/make_stages.so" own.so
+  sed -i 's|^plugin = .*|plugin = "own.so:Halve"|' p.toml
+  touch n-20.closed
+  in_background first --local=1
+  reached n-20
+  rm own.so n-20.closed
+  ends_with first 0
+}
+
+# The rounds that remain are complete, but not what they were made of.
+case_loop_with_a_failed_task_is_never_up_to_date() {
+  mkdir in
+  echo 20 >in/1
+  echo 77 >in/2
+  stage halve Halve '"@input"' "$(gate n)" 'per-file = true' 'repeat = { replaces = "input", at-most = 3 }'
+  touch n-77.fail
+  expect 0 here --max-failed-tasks 50%
+  same <(cat out/part-*) <(echo 2)
+  rm n-77.fail
+  expect 0 here --max-failed-tasks 50%
+  same <(cat out/part-*) <(printf '2\n9\n')
+}
+
+case_loop_stops_if_a_side_file_changes_between_rounds() {
+  echo 3 >in
+  echo 8 >number
+  stage down Subtract '"@input"' "$(gate n)" 'file = ["number=number"]' 'repeat = { replaces = "input", at-most = 2 }'
+  cluster
+  touch n-8.closed
+  in_background first
+  reached n-8
+  kill -STOP "$(<first.pid)"
+  rm n-8.closed
+  expect 0 mr wait j1
+  echo 10 >number
+  kill -CONT "$(<first.pid)"
+  ends_with first 6
+  says 'a side file has changed while the loop ran' first.log
+  expect 0 there
+  same <(cat out/part-*) <(echo 3)
+  stop_cluster
+}
+
+case_rows_between_stages_are_not_compressed() {
+  seq 300 | sed 's/.*/{"id":&,"value":64}/' >in
+  stage first HalveRows '"@input"' 'reducers = 1'
+  stage second HalveRows '"@first"' 'reducers = 1' 'compress-output = "gzip"'
+  stage third HalveRows '"@second"' 'reducers = 1'
+  expect 0 here
+  # Compressed pages begin with the magic number of their codec.
+  local gzip=$'\x1f\x8b\x08' zstd=$'\x28\xb5\x2f\xfd'
+  ! grep -qaF -e "$gzip" -e "$zstd" out/_work/first/part-* || fail 'the first stage is compressed'
+  grep -qaF "$gzip" out/_work/second/part-* || fail 'the second stage has not its own codec'
+  grep -qaF "$zstd" out/part-* || fail 'the result has not the default codec'
+}
+
 case_copy_keeps_names_formats_and_named_outputs() {
   printf '{"id":%s,"value":%s}\n' 1 3 2 1 >in
   stage halve HalveRows '"@input"' 'reducers = 2' 'repeat = { replaces = "input", until-zero = "left", at-most = 5 }'
@@ -225,11 +286,11 @@ case_batches_run_two_at_a_time_and_only_when_needed() {
   cluster
   touch sign.closed
   in_background first
-  wait_for 30 'two batches run' bash -c '[[ $(wc -l <sign.reached) == 2 ]]'
+  wait_for 30 'two batches run' has_two x sign.reached
   expect 5 mr status j3
   kill_command first
   in_background second
-  wait_for 30 'it attaches to both' bash -c '[[ $(grep -c attached second.log) == 2 ]]'
+  wait_for 30 'it attaches to both' has_two attached second.log
   rm sign.closed
   ends_with second 0
   [[ $(passes sign) == 3 ]] || fail "$(passes sign) batches ran"
@@ -340,7 +401,7 @@ case_two_clients_share_jobs_or_the_second_is_refused() {
   reached left
   reached right
   in_background second
-  wait_for 30 'it attaches to both' bash -c '[[ $(grep -c attached second.log) == 2 ]]'
+  wait_for 30 'it attaches to both' has_two attached second.log
   expect 6 there -P suffix=2
   says 'stage left: job j1 of .* is writing to .*/_work/left with another recipe'
   rm left.closed right.closed
