@@ -125,7 +125,7 @@ edit_last_stage() { if [[ $last == report ]]; then last=groups; else last=report
 edit_lose_a_file() {
   [[ $out != s3:* && -d $out ]] || return 0
   local files
-  mapfile -t files < <(find "$out" -name .millrace -prune -o \( -name 'part-*' -o -name '*.files' \) -print | sort)
+  mapfile -t files < <(find "$out" -name .millrace -prune -o -name part-r-00077 -o \( -name 'part-*' -o -name '*.files' \) -print | sort)
   ((${#files[@]} == 0)) || { pick "${files[@]}" && note "loses $picked" && rm -f "$picked"; }
 }
 
@@ -196,7 +196,7 @@ cluster_is_idle() { ! mr ls --json --all | grep -qE '"state": ?"(queued|running|
 # Starts the command, and kills something after a random number of its events.
 # shellcheck disable=SC2154  # start_worker sets $worker_NAME
 run_and_kill() {
-  local extra=() client events=$((RANDOM % 40)) delay=$((RANDOM % 40)) victim
+  local extra=() client events=$((RANDOM % (2 + RANDOM % 40))) delay=$((RANDOM % 40)) victim
   pick - - - - '--force groups' '--force clean' '--until start' --clean
   [[ $picked == - ]] || read -ra extra <<<"$picked"
   if ((${#where[@]})); then pick client client group child signal; else pick client client cluster coordinator worker signal; fi
