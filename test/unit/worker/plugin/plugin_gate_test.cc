@@ -264,6 +264,31 @@ TEST(AppLibrary, CheckJobDef_RefusesColumnsThatNoJobMayDeclare) {
   EXPECT_TRUE(CheckJobDef(job));
 }
 
+TEST(AppLibrary, CheckJobDef_ChecksTaggedSchemas) {
+  const auto app = AppLibrary::Load(PosixEnv(), PluginPath("test_plugin"), "my.so");
+  ASSERT_TRUE(app);
+  const table::ExportedSchema schema(
+      table::Column::Of("", "+s", false, {table::Column::Of("id", "l", false)}));
+  mr_tagged_schema entries[2] = {{sizeof entries[0], 0, "a", &schema.get()},
+                                 {sizeof entries[0], MR_TAGGED_SIDE_FILE, "a", &schema.get()}};
+  mr_job_def job = *(*app)->jobs().front();
+  job.tagged_schemas = entries;
+  job.tagged_schema_count = 2;
+  EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("the tag 'a', but its input format"));
+  job.input_format = "rows";
+  EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("its table of side files lacks"));
+  const mr_side_file_def side{sizeof side, 0, "a", ""};
+  job.side_files = &side;
+  job.side_file_count = 1;
+  EXPECT_TRUE(CheckJobDef(job));
+  entries[1].flags = 0;
+  EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("two sets of columns for the tag 'a'"));
+  entries[1].schema = nullptr;
+  EXPECT_THAT(CheckJobDef(job).error().text, HasSubstr("a broken table of tagged schemas"));
+  job.size = offsetof(mr_job_def, input_schema);
+  EXPECT_TRUE(CheckJobDef(job)) << "a table of ABI 1.1 ends before them";
+}
+
 TEST(AppLibrary, DemangleAll_ReplacesNamesInText) {
   EXPECT_EQ(DemangleAll("undefined symbol: _ZN3foo3barEi (x)"),
             "undefined symbol: foo::bar(int) (x)");
