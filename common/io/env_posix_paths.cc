@@ -144,11 +144,15 @@ bool DependsOnProcess(const std::string& path) {
 }
 
 Result<std::string> ProgramDirectory() {
-  char buffer[PATH_MAX];
-  const ssize_t length = ::readlink("/proc/self/exe", buffer, sizeof buffer);
-  if (length <= 0)
-    return FailErrno(errno, "cannot find the directory of this program (/proc/self/exe)");
-  return ParentPath(std::string_view(buffer, static_cast<size_t>(length)));
+  // The first answer stays. In a new mount namespace, the link may lose the program's mount point.
+  static const Result<std::string> directory = []() -> Result<std::string> {
+    char buffer[PATH_MAX];
+    const ssize_t length = ::readlink("/proc/self/exe", buffer, sizeof buffer);
+    if (length <= 0)
+      return FailErrno(errno, "cannot find the directory of this program (/proc/self/exe)");
+    return ParentPath(std::string_view(buffer, static_cast<size_t>(length)));
+  }();
+  return directory;
 }
 
 }  // namespace mr

@@ -290,6 +290,8 @@ Attempted<void> AttemptRunner::EnterSandboxOf(const wire::JobConfig& config) {
   for (const std::string& directory : {config.output_dir, config.job_dir}) {
     if (!directory.empty() && PlaceOf(directory) == Scheme::kFile) own.push_back(directory);
   }
+  // The Parquet module is found by this path, which only the present mount namespace can tell.
+  [[maybe_unused]] const Result<std::string> programs = ProgramDirectory();
   const Status entered = EnterSandbox(hello_.sandbox, own);
   in_sandbox_ = entered.has_value();
   if (entered) return {};
