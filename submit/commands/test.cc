@@ -175,7 +175,8 @@ Result<wire::LawReport> Check(Env& env, const PluginCopy& plugin, const wire::La
 
 // Writes the smallest failing input. Returns the inputs to name in messages: `given`, if all
 // records or all files are needed.
-Result<std::vector<InputPattern>> KeepFailingInputs(Env& env, const wire::LawOrder& order,
+Result<std::vector<InputPattern>> KeepFailingInputs(Env& env, const PluginJob& job,
+                                                    const wire::LawOrder& order,
                                                     const wire::LawReport& report,
                                                     const std::vector<InputPattern>& given) {
   const bool all = report.failing_records == report.records ||
@@ -191,6 +192,13 @@ Result<std::vector<InputPattern>> KeepFailingInputs(Env& env, const wire::LawOrd
     const std::vector<std::string>& names = report.failing_files;
     if (std::find(names.begin(), names.end(), file.path) != names.end())
       kept.push_back({file.path, file.tag});
+  }
+  // The job is refused without an input for each of its tags.
+  for (const InputTagInfo& tag : job.input_tags) {
+    if (!tag.required || std::ranges::count(kept, tag.name, &InputPattern::tag) > 0) continue;
+    const std::string& path = order.failing_inputs.at(tag.name);
+    MR_RETURN_IF_ERROR(WriteFailingInput(env, path, ""));
+    kept.push_back({path, tag.name});
   }
   return kept;
 }
@@ -293,11 +301,12 @@ Step<PreparedTest> PrepareTest(const RunSite& site) {
 
 // Adds what is outside of the check itself: the files for the user, and the comparison with the
 // expected output.
-Status Complete(const Invocation& in, const std::vector<InputPattern>& given, LawResult& result) {
+Status Complete(const Invocation& in, const PluginJob& job, const std::vector<InputPattern>& given,
+                LawResult& result) {
   const wire::LawReport& report = result.report;
   if (report.finding) {
     Result<std::vector<InputPattern>> inputs =
-        KeepFailingInputs(in.env, result.order, report, given);
+        KeepFailingInputs(in.env, job, result.order, report, given);
     if (!inputs) {
       in.console.Warn(StrCat("cannot write the smallest failing input: ", inputs.error().text));
       inputs = given;
@@ -340,7 +349,7 @@ int TestCommand(Invocation& invocation) {
   const Result<wire::LawReport> report = Check(invocation.env, plugin.copy, order, directory);
   if (!report) return StopBefore(invocation, report.error()).value();
   LawResult result{order, *report};
-  if (const Status complete = Complete(invocation, inputs, result); !complete)
+  if (const Status complete = Complete(invocation, plugin.job, inputs, result); !complete)
     return StopBefore(invocation, complete.error()).value();
   TellSanitizer(invocation, plugin.info, !result.ok());
   console.Out(console.json() ? DumpJson(LawJson(result)) + "\n"
