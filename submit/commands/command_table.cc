@@ -52,7 +52,7 @@ std::vector<Option> OptionsOfMake() {
       {"dry-run", "show which stages would run, and why"},
       {"detach", "not possible, because this command starts the stages; use nohup or mr-slurm"},
       {"resume",
-       "reuse the finished map tasks of a failed stage even though its plugin was built anew"}};
+       "reuse the finished map tasks of a failed stage even though its plugin was rebuilt"}};
   for (Option option : OptionsOfRun()) {
     for (const auto& [name, help] : kOwnHelp) {
       if (option.name == name) option.help = help;

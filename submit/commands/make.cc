@@ -238,7 +238,8 @@ Result<MakePlan> PlanMake(RunSite& site) {
 
 // ---- the cluster
 
-// A job that has failed or been killed is of no use, and soon out of the way. False if it has ended.
+// A job that has failed or been killed is of no use, and soon out of the way. False if it has
+// ended.
 bool StaysActive(Cluster& cluster, const wire::JobView& job) {
   constexpr uint32_t kWaitMs = 1000;
   constexpr int kWaitsMax = 10;

@@ -33,8 +33,8 @@ void TellStage(const RunSite& site, const RunOptions& options) {
     console.Out(line);
 }
 
-// The outputs of a chain have no recipes: each stage runs, and reads the parts that the previous one
-// has published.
+// The outputs of a chain have no recipes: each stage runs, and reads the parts that the previous
+// one has published.
 class ChainOutputs final : public StageOutputs {
  public:
   ChainOutputs(const RunSite& site, const RunOptions& whole, std::vector<RunOptions> stages,

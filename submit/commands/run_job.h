@@ -1,5 +1,5 @@
-// Takes a job from its options to its submission. Each step returns the input of the next one. `run`,
-// its chains and `make` share them; job_end.h has the steps that follow.
+// Takes a job from its options to its submission. Each step returns the input of the next one.
+// `run`, its chains and `make` share them; job_end.h has the steps that follow.
 #pragma once
 
 #include <cstdint>
@@ -111,8 +111,8 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
 
 // Whether the caller deals with this refusal of the coordinator.
 using RefusalFilter = std::function<bool(const Error&)>;
-// `nonce`: for the job's id. Returns no job (0) after a refusal that the caller tolerates. A dry run
-// ends the command here, because there is no job to watch.
+// `nonce`: for the job's id. Returns no job (0) after a refusal that the caller tolerates. A dry
+// run ends the command here, because there is no job to watch.
 Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
                       ReadyJob& job, uint64_t nonce, const RefusalFilter& tolerates = {});
 

@@ -20,9 +20,9 @@ namespace {
 // find. That happens if the other job ends at once, or if its directory has another name.
 constexpr int kLostRacesMax = 3;
 
-// The newest job of this user that has left finished maps for the job `config`; none (0) if there is
-// none. The coordinator compares inputs and options, but only the user knows whether another build
-// of the plugin has the same maps.
+// The newest job of this user that has left finished maps for the job `config`; none (0) if there
+// is none. The coordinator compares inputs and options, but only the user knows whether another
+// build of the plugin has the same maps.
 JobId FindJobToResume(Cluster& cluster, const wire::JobConfig& config, bool of_any_build) {
   JobId newest;
   for (const wire::JobState state : {wire::JobState::kFailed, wire::JobState::kKilled}) {
@@ -239,7 +239,7 @@ class StageExecutor {
     if (std::exchange(cluster_is_full_, false)) Wait();
   }
 
-  // The job has no id (0) if the action has to be decided anew.
+  // The job has no id (0) if the action has to be decided again.
   Step<WatchedJob> SubmitPlanned(const StageAction& action, PlannedJob& planned, uint64_t nonce) {
     const RunnableStage& stage = stages_[action.stage];
     const RunOptions& options = planned.options;

@@ -31,8 +31,9 @@ struct StagesEnd {
   JobId last_job = {};    // none: that job was not submitted
 };
 
-// `whole`: the options of the command. With --local, the cluster is started for the first job, unless
-// it runs. Without a `display`, each job has its own, so each stage must follow the one before it.
+// `whole`: the options of the command. With --local, the cluster is started for the first job,
+// unless it runs. Without a `display`, each job has its own, so each stage must follow the one
+// before it.
 StagesEnd RunStages(RunSite& site, const RunOptions& whole, std::span<const RunnableStage> stages,
                     StageOutputs& outputs, RunMode mode, PipelineDisplay* display);
 

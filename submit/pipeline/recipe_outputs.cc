@@ -46,8 +46,8 @@ std::vector<std::string> DirectoriesOfSetups(const std::vector<StageSetup>& setu
   return directories;
 }
 
-// THE ENCODING BETWEEN STAGES, for an output in the work directory whose stage names no codec. It is
-// read once and at once, so time counts for more than size, except on the way to a store. It is
+// THE ENCODING BETWEEN STAGES, for an output in the work directory whose stage names no codec. It
+// is read once and at once, so time counts for more than size, except on the way to a store. It is
 // chosen after the recipe is made, and is no part of it.
 void ChooseEncodingBetweenStages(const PluginJob& job, RunOptions& options) {
   if (options.compression_given || !WritesRows(job) || options.output_format == "jsonl") return;

@@ -1,5 +1,5 @@
-// The outputs of the stages of `mrsubmit make`. All that it knows comes from their receipts and from
-// the jobs that run, so any command can continue the work of another.
+// The outputs of the stages of `mrsubmit make`. All that it knows comes from their receipts and
+// from the jobs that run, so any command can continue the work of another.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // What the actions of next_step.h mean for the outputs of stages. `make` keeps outputs for as long
-// as their recipes hold (recipe_outputs.h); a chain of `run --then` writes them all anew.
+// as their recipes hold (recipe_outputs.h); a chain of `run --then` always writes them.
 #pragma once
 
 #include <cstddef>

@@ -16,8 +16,8 @@ namespace {
 
 constexpr size_t kSideTablePathBytesMax = 100'000;  // tasks get it in a variable
 
-// The inputs from `at` up to the next reference or the next tag. They are expanded together, because
-// a marker such as _SUCCESS is skipped only beside its parts. Advances `at`.
+// The inputs from `at` up to the next reference or the next tag. They are expanded together,
+// because a marker such as _SUCCESS is skipped only beside its parts. Advances `at`.
 std::vector<InputPattern> TakeOwnInputs(const std::vector<StageInput>& inputs, size_t& at) {
   std::vector<InputPattern> patterns;
   const std::string& tag = inputs[at].pattern.tag;

@@ -129,7 +129,7 @@ TEST(NextStep, UntilKeepsOnlyWhatAStageNeeds) {
 }
 
 // A random pipeline with its directories and its cluster. Commands are killed at any step, while
-// their jobs go on.
+// their jobs continue.
 class SimulatedPipeline {
  public:
   explicit SimulatedPipeline(uint32_t seed) : random_(seed), graph_(1 + Below(6)) {
