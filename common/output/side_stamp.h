@@ -1,7 +1,7 @@
 // A job with a recipe must have read the side files that its recipe names. Tasks compare each input
-// with the job's list, but they open side files by path. So the job carries a stamp of them, and its
-// finish task publishes nothing if the stamp has changed. Otherwise the output would pass for up to
-// date as soon as the earlier side files came back.
+// with the job's list, but they open side files by path. So the job carries a stamp of them, and
+// its finish task publishes nothing if the stamp has changed. Otherwise the output would pass for
+// up to date as soon as the earlier side files came back.
 #pragma once
 
 #include <string>

@@ -3,9 +3,9 @@
 //   millrace batch list 1
 //   PATH <tab> TAG <tab> COPY <tab> VERSION      for each file, in the order of the job's inputs
 //
-// In PATH, TAG and VERSION, '%' and control characters are written as %XX. ID is the first 16 digits
-// of the SHA-256 of the whole text. So damage shows, a list never changes, and two clients that
-// write the same name write the same bytes.
+// In PATH, TAG and VERSION, '%' and control characters are written as %XX. ID is the first 16
+// digits of the SHA-256 of the whole text. So damage shows, a list never changes, and two clients
+// that write the same name write the same bytes.
 #pragma once
 
 #include <cstdint>

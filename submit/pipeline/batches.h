@@ -61,8 +61,8 @@ Result<BatchPlan> PlanBatches(Env& env, const std::string& directory, Recipe rec
 // a batch that does not run: it may have lost its list.
 Status WriteBatchList(Env& env, const Batch& batch);
 
-// PartsOf() for all batches, whose outputs must be whole. `per_file`: the job writes a part for each
-// input file, so that the parts can have exactly the order of the inputs.
+// PartsOf() for all batches, whose outputs must be whole. `per_file`: the job writes a part for
+// each input file, so that the parts can have exactly the order of the inputs.
 std::vector<RecipeFile> PartsOfBatches(const std::vector<Batch>& batches, bool per_file,
                                        std::string_view name = {}, const std::string& tag = {});
 

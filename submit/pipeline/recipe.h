@@ -18,7 +18,8 @@ namespace mr::submit {
 
 struct Recipe {
   std::string sha256;
-  // What sha256 is made of: a digest for each of kRecipeCode, …, and for each option that was given.
+  // What sha256 is made of: a digest for each of kRecipeCode, …, and for each option that was
+  // given.
   std::map<std::string, std::string> digests;
   bool always_runs = false;  // --job-dir: the job's effects are unknown
 
@@ -38,9 +39,9 @@ inline constexpr char kRecipeJob[] = "job";
 inline constexpr char kRecipeLoop[] = "loop";
 inline constexpr char kRecipeFileCount[] = "files";  // only in ShortDigests()
 
-// `plugin_sha256`: with the shipped files. `inputs`: exactly those that will be submitted. Lists the
-// side files of `options`; parts of an output with a recipe count by their checksums. Errors: those
-// of CheckParams() and ListSideTable().
+// `plugin_sha256`: with the shipped files. `inputs`: exactly those that will be submitted. Lists
+// the side files of `options`; parts of an output with a recipe count by their checksums. Errors:
+// those of CheckParams() and ListSideTable().
 Result<Recipe> MakeRecipe(Env& env, const RunOptions& options, const std::string& plugin_sha256,
                           const PluginJob& job, std::vector<RecipeFile> inputs);
 
@@ -54,9 +55,9 @@ Recipe LoopRecipe(Recipe first_round, std::string_view replaces, std::string_vie
 // "files:12 code:1f0c22 input:9a3e5b …".
 std::string ShortDigests(const Recipe& recipe);
 
-// A file that is written twice within one tick of its file system's clock keeps its time. Returns how
-// long it takes until that tick is over for all files: about 20 ms after a write, or 2 s if times
-// are whole seconds. A job that starts later reads the last content that has this time.
+// A file that is written twice within one tick of its file system's clock keeps its time. Returns
+// how long it takes until that tick is over for all files: about 20 ms after a write, or 2 s if
+// times are whole seconds. A job that starts later reads the last content that has this time.
 int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms);
 
 // Gives a job the labels of its recipe, and waits for SettlingMs(). Call it before each submission.

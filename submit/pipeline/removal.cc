@@ -32,7 +32,8 @@ bool IsTemporaryList(std::string_view name) {
          !BatchIdIn(name.substr(1, mark - 1), kBatchListSuffix).empty();
 }
 
-// Another process may remove the same files at the same time, so nothing that is missing is an error.
+// Another process may remove the same files at the same time, so nothing that is missing is an
+// error.
 class OutputRemover {
  public:
   OutputRemover(Env& env, ObjectStore* store) : env_(env), store_(store) {}

@@ -1,7 +1,7 @@
 // Removes outputs that a pipeline does not need any more: only files that a receipt with a recipe
-// lists, that receipt, and lists of batches. Parts go first and their receipt last. After a crash in
-// between, the output is broken, so it is never used, and the rest can still be proved to be ours.
-// An output that a job has claimed stays.
+// lists, that receipt, and lists of batches. Parts go first and their receipt last. After a crash
+// in between, the output is broken, so it is never used, and the rest can still be proved to be
+// ours. An output that a job has claimed stays.
 #pragma once
 
 #include <set>
@@ -33,9 +33,9 @@ Result<LeftPaths> RemoveStageOutputs(Env& env, const std::string& directory,
 Result<LeftPaths> RemoveWorkDirectory(Env& env, const std::string& work,
                                       const std::set<std::string>& stages);
 
-// --overwrite refuses to replace a part that has changed. That protects results, but must not stop a
-// pipeline at a damaged intermediate file. So call this before a job replaces an output in the work
-// directory: if the output is broken, it removes all files that the receipt lists.
+// --overwrite refuses to replace a part that has changed. That protects results, but must not stop
+// a pipeline at a damaged intermediate file. So call this before a job replaces an output in the
+// work directory: if the output is broken, it removes all files that the receipt lists.
 Status RemoveIfBroken(Env& env, const StoredOutput& output);
 
 }  // namespace mr::submit

@@ -1,5 +1,6 @@
-// What a directory holds, as far as recipes are concerned, and how its files count in the recipes of
-// the jobs that read them. Opens no file but the receipt, unless a part is newer than the receipt.
+// What a directory holds, as far as recipes are concerned, and how its files count in the recipes
+// of the jobs that read them. Opens no file but the receipt, unless a part is newer than the
+// receipt.
 #pragma once
 
 #include <cstdint>

@@ -62,7 +62,8 @@ inline Json ReceiptFor(const Recipe& recipe, const Parts& parts) {
   Json receipt = ParseJson(R"({"v": 2, "job": "j7", "nonce": "77", "millrace": "1",
       "plugin_job": "Job", "submitted_at": "2020-01-01T00:00:00.000Z",
       "committed_at": "2020-01-01T00:00:01.000Z", "failed_tasks": [],
-      "counters": {"user": {"pages": 5}, "engine": {}}, "config": {"reducers": 1, "combine": true}})");
+      "counters": {"user": {"pages": 5}, "engine": {}},
+      "config": {"reducers": 1, "combine": true}})");
   receipt["plugin_sha256"] = recipe.plugin_sha256;
   receipt["files"] = std::move(files);
   receipt["bad_records"] = std::move(bad);
