@@ -191,6 +191,35 @@ TEST_F(PageTest, HostileTexts_AreShownAsText) {
   EXPECT_OK(browser_->WaitFor("failure", "e.textContent.includes('<img src=x')"));
 }
 
+TEST_F(PageTest, Pipeline_HasOneRowForEachStageAndItsNameIsText) {
+  const std::string name = "<img src=x onerror=alert(1)>";
+  const std::string plugin = "plugin = \"" MR_PLUGIN_DIR "/wordcount.so\"\n";
+  EXPECT_OK(cluster_->Write(
+      name + ".toml",
+      StrCat("[stage.start]\n", plugin, "input = [\"@input\"]\n[stage.loop]\n", plugin,
+             "input = [\"@start\"]\nrepeat = { replaces = \"start\", at-most = 4 }\n[stage.last]\n",
+             plugin, "input = [\"@loop\"]\n")));
+  EXPECT_OK(cluster_->Submit(
+      {"make", cluster_->Path(name + ".toml"), Input(), "-o", cluster_->Path(name + "&a=b")}));
+  const auto has_rows = [this](int count) {
+    return Becomes(
+        StrCat("document.querySelectorAll('main td[data-label=pipeline]').length === ", count));
+  };
+  for (const char* path : {"/", "/jobs/j1", "/jobs"}) {
+    SCOPED_TRACE(path);
+    OpenPage(path);
+    EXPECT_TRUE(has_rows(3));
+    EXPECT_EQ(Eval("document.querySelector('main').textContent.includes('+3 earlier')"), true);
+    EXPECT_EQ(Eval("document.querySelector('td[data-label=pipeline]').textContent"), name);
+    EXPECT_EQ(Eval("document.querySelectorAll('main img, main [onerror]').length"), 0);
+    EXPECT_THAT(browser_->Console(), IsEmpty());
+  }
+  Eval("document.querySelector('td[data-label=pipeline] a').click() ?? true");
+  EXPECT_TRUE(has_rows(6));
+  EXPECT_EQ(Eval("[0.00001, 1234, 1e300, 'nan'].map(CounterText).join(' ')"),
+            "0.00001 1,234 1e+300 nan");
+}
+
 // ---- for everybody: narrow, dark, printed, without a mouse --------------------------------------
 
 void PageTest::CheckLooks(bool dark) {
