@@ -32,14 +32,15 @@ inline std::string RealDigitName(View counter, std::size_t digit) {
 }
 
 // For <mr/test.hpp>: moves the counters of doubles out of `counters`, and rounds their sums.
-inline std::map<std::string, double> TakeRealCounters(
-    std::map<std::string, std::int64_t>& counters) {
+// A template, so that plugins do not pay for compiling it.
+template <class Counters, class Value = double>
+std::map<std::string, Value> TakeRealCounters(Counters& counters) {
   constexpr double kInfinity = std::numeric_limits<double>::infinity();
-  std::map<std::string, double> values;
+  std::map<std::string, Value> values;
   for (const auto& [name, integer] : counters) {
     const auto first = counters.lower_bound(name + "~real~");
     if (first == counters.end() || !first->first.starts_with(name + "~real~")) continue;
-    RealSum<double> sum;
+    RealSum<Value> sum;
     sum.add(static_cast<double>(integer >> 32) * 0x1p32);
     sum.add(static_cast<double>(integer & 0xffffffff));
     for (std::size_t i = 0; i <= kMinusInfinities; ++i) {
