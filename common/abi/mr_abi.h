@@ -302,8 +302,8 @@ typedef struct mr_task {
    * Since 1.2: passes the rows of a side table to `callback`, in order. A side table is a side file
    * with columns in mr_job_def.tagged_schemas. It may be a directory, whose files are its parts.
    * `part`: MR_ALL_PARTS, or the index of one file. Each batch counts as progress.
-   * Returns MR_OK after the last row. If the table was not given, lacks that part, cannot be read or
-   * has a bad row, the host records the failure as fail() does, and returns MR_FAILED.
+   * Returns MR_OK after the last row. If the table was not given, lacks that part, cannot be read
+   * or has a bad row, the host records the failure as fail() does, and returns MR_FAILED.
    */
   int (*read_side)(void* host, mr_bytes name, uint32_t part, const mr_side_callback* callback);
   /* Since 1.2: bytes that the task's process may use, the engine's buffers included. The machine's
@@ -337,8 +337,8 @@ typedef struct mr_side_file_def {
 } mr_side_file_def;
 
 /*
- * Since 1.2: the columns of the inputs with one tag (-I NAME=PATH), or of a side file (-f NAME=PATH)
- * that mr_job_def.side_files lists.
+ * Since 1.2: the columns of the inputs with one tag (-I NAME=PATH), or of a side file
+ * (-f NAME=PATH) that mr_job_def.side_files lists.
  *
  * Tags need the input_format "rows". An input whose tag has no entry is read with
  * mr_job_def.input_schema; if that is NULL, the host refuses the job. It also refuses a job that

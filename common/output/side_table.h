@@ -1,5 +1,5 @@
-// Finds the files of a side table: a side file whose rows the engine reads for the job. mrsubmit and
-// every task list them by the same rules. The table's path may be in a store, and names
+// Finds the files of a side table: a side file whose rows the engine reads for the job. mrsubmit
+// and every task list them by the same rules. The table's path may be in a store, and names
 //
 //   a file;
 //   the output of a job: the parts of its main output, as its receipt lists them;
@@ -27,7 +27,7 @@ struct SidePart {
   std::optional<uint64_t> written_bytes = {};  // if a receipt lists the file
 };
 
-// Does not look at the files that a receipt lists. The result is empty only for the output of a job.
+// Does not look at the files that a receipt lists. Only a job's output may have no parts.
 // Errors: kNotFound if there are no files; kDataLoss if a job has not finished its output;
 // kInvalidArgument for a pipe or a device; those of Env.
 Result<std::vector<SidePart>> ListSideParts(Env& env, const std::string& path);

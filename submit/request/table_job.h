@@ -33,14 +33,14 @@ Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec);
 // Errors: kUnsupported with the remedy, if the job needs the Parquet module and it is missing here.
 Status CheckHasParquet(const wire::JobConfig& config);
 
-// Checks the tags of the inputs, and compares the inputs of each tag with its columns. Errors: those
-// of CheckInputTags() and CheckTables().
+// Checks the tags of the inputs, and compares the inputs of each tag with its columns. Errors:
+// those of CheckInputTags() and CheckTables().
 Result<TableCheck> CheckInputColumns(const PluginJob& job, const wire::JobSpec& spec);
 
-// Compares the job's side tables with their columns, and sets needs_parquet if one has Parquet files.
-// Each other side file must be one file. Call it after CheckTableJob(), for which needs_parquet
-// describes the inputs. Returns warnings. Errors: those of ListSideTable(), CheckHasParquet() and
-// CheckTables().
+// Compares the job's side tables with their columns, and sets needs_parquet if one has Parquet
+// files. Each other side file must be one file. Call it after CheckTableJob(), for which
+// needs_parquet describes the inputs. Returns warnings. Errors: those of ListSideTable(),
+// CheckHasParquet() and CheckTables().
 Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
                                                  wire::JobSpec& spec);
 
