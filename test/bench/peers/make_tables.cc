@@ -1,7 +1,7 @@
 // Writes the inputs of test/bench/rows/everyday_rows.sh. The same arguments give the same file.
 //
 //   usage: make_tables events|tickets|wide|posts BYTES > FILE
-//          make_tables keys|timings|users|orders LINES > FILE
+//          make_tables keys|timings|users|orders|links LINES > FILE
 #include <array>
 #include <cmath>
 #include <cstdio>
@@ -201,6 +201,13 @@ void Order(uint64_t line, uint64_t lines) {
   out.Char('\t').Number(Below(100000));
 }
 
+// A link between two pages. Each page has at least one, and a few pages get very many.
+void Link(uint64_t line, uint64_t lines) {
+  const uint64_t pages = (lines + 9) / 10;
+  out.Number(line < pages ? line : Below(pages)).Char('\t');
+  out.Number(line % 2 != 0 ? Below(pages) : Scramble(Zipf(pages)) % pages);
+}
+
 struct Table {
   std::string_view name;
   void (*write_line)(uint64_t line, uint64_t size);
@@ -209,7 +216,7 @@ struct Table {
 constexpr Table kTables[] = {
     {"events", Event, true},    {"tickets", Ticket, true}, {"wide", WideRow, true},
     {"posts", Post, true},      {"keys", KeyLine, false},  {"timings", Timing, false},
-    {"users", UserLine, false}, {"orders", Order, false},
+    {"users", UserLine, false}, {"orders", Order, false},  {"links", Link, false},
 };
 
 }  // namespace

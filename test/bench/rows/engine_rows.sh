@@ -42,6 +42,8 @@ read_text     tables    lengths  1.15  pyarrow             reading text from Par
 read_numbers  tables    numbers  1.15  pyarrow             reading numbers from Parquet
 write_text    tables    copy     1.20  pyarrow             copying text to Parquet with zstd
 write_numbers tables    copy     1.20  pyarrow             copying numbers to Parquet with zstd
+table_join    pipelines q3       0.70  polars,duckdb       TPC-H query 3 on CSV, as a pipeline
+pagerank      pipelines pagerank 0.90  duckdb              ten rounds of PageRank
 TEXT
 }
 mapfile -t engine_row_names < <(engine_rows | cut -d' ' -f1)
@@ -149,6 +151,9 @@ parts_of() { if [[ -d $1 ]]; then cat "$1"/part-*; else cat "$1"; fi; }
 same_result() {
   if [[ $query == sort ]]; then
     cmp -s <(parts_of "$work/ours") <(parts_of "$work/theirs-$1")
+  elif [[ $query == pagerank ]]; then
+    "$bin/mrsubmit" cat "$work/ours" --columns id,rank | sed -E 's/^\{"id":(.*),"rank":(.*)\}$/\1\t\2/' >"$work/ours.tsv"
+    /usr/bin/python3 "$root/test/bench/peers/same_result.py" "$work/ours.tsv" "$work/theirs-$1"
   elif [[ $query == copy ]]; then
     "$(engine_directory "$1")/bin/python" "$root/test/bench/peers/parquet_files.py" compare "$work/ours" "$work/theirs-$1"
   else

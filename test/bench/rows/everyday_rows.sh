@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154  # used by, and set by, scripts/bench and engine_rows.sh
-# The inputs and jobs of the groups `everyday`, `shapes` and `tables` of `scripts/bench --peers`;
-# see engine_rows.sh. scripts/bench sources this file.
+# The inputs and jobs of the groups `everyday`, `shapes`, `tables` and `pipelines` of
+# `scripts/bench --peers`; see engine_rows.sh. scripts/bench sources this file.
 
 # scaled NUMBER: quick inputs are a twentieth of the full ones.
 scaled() { if [[ $size == quick ]]; then echo $(($1 / 20)); else echo "$1"; fi; }
@@ -120,3 +120,19 @@ prepare_read_text() { add_table_job text Lengths; }
 prepare_read_numbers() { add_table_job numbers Numbers; }
 prepare_write_text() { add_table_job text CopyText; }
 prepare_write_numbers() { add_table_job numbers CopyNumbers; }
+
+# add_pipeline NAME ARGUMENT…: an example with its pipeline file.
+add_pipeline() {
+  need_plugin "apps/examples/$1.cpp"
+  cp "$plugin" "$work/$1.so"
+  cp "$root/apps/examples/$1.toml" "$work"
+  set -- "$work/$1.toml" "${@:2}" -o "$work/ours"
+  our_commands+="${bin@Q}/mrsubmit make --no-config -q --local=2 ${*@Q}"$'\n'
+}
+
+prepare_table_join() {
+  add_tpch csv customer orders lineitem || return 0
+  add_pipeline tpch_q3 -I "customer=${inputs[0]}" -I "orders=${inputs[1]}" -I "lineitem=${inputs[2]}"
+}
+
+prepare_pagerank() { add_table links 5000000 tsv && add_pipeline pagerank_lookup "${inputs[0]}"; }

@@ -66,4 +66,12 @@ elif work == "posts":
     query = f"SELECT topic, sum(votes), sum(strlen(text)) FROM read_ndjson('{path}', columns={columns}) GROUP BY ALL"
 elif work == "means":
     query = f"SELECT k, avg(v) FROM {tsv(path, k='VARCHAR', v='DOUBLE')} GROUP BY k"
+elif work == "pagerank":
+    database.execute(f"CREATE TABLE e AS FROM {tsv(path, s='UINTEGER', d='UINTEGER')}")
+    database.execute("CREATE TABLE r AS SELECT s, count(*) AS links, 1::DOUBLE AS rank FROM e GROUP BY s")
+    for _ in range(10):
+        database.execute("""CREATE OR REPLACE TABLE r AS SELECT s, links, 0.15 + 0.85 * coalesce(got, 0) AS rank
+            FROM r LEFT JOIN (SELECT d, sum(share) AS got
+                FROM e JOIN (SELECT s, rank / links AS share FROM r) USING (s) GROUP BY d) ON s = d""")
+    query = "SELECT s, rank FROM r"
 database.execute(f"COPY ({query}) TO '{output}' (FORMAT csv, DELIMITER '\t', HEADER false, QUOTE '', ESCAPE '')")
