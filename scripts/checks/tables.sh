@@ -13,7 +13,7 @@ common/wire           common/abi common/base common/io common/wire
 common/codec          common/base common/io common/wire common/codec
 common/store          common/base common/io common/json common/wire common/store
 common/web/charts         common/base common/json common/wire common/web/charts
-common/web/api            common/base common/web/charts common/json common/options common/wire common/web/api
+common/web/api            common/base common/web/charts common/json common/options common/output common/wire common/web/api
 common/web/page           common/base common/web/page
 common/json           common/base common/options common/wire common/json
 common/options        common/abi common/base common/options common/wire
@@ -38,7 +38,7 @@ worker                common worker
 worker/userjob        common worker/table worker/output worker/run worker/userjob
 worker/run            common worker/run
 worker/table          common worker/table
-worker/input          common worker/table worker/input worker/userjob
+worker/input          common worker/table worker/run worker/input worker/userjob
 worker/output         common worker/table worker/output
 worker/map            common worker/table worker/run worker/input worker/output worker/userjob worker/map
 worker/shuffle        common worker/userjob worker/run worker/shuffle
@@ -159,7 +159,7 @@ submit/replay/debugger.cc              ReplaceFile  in a temporary directory of 
 submit/replay/export.cc                ReplaceFile  in a directory that this process has made
 submit/replay/rerun.cc                 RemoveTree  a temporary directory that it has made
 submit/request/failing_input.cc        ReplaceFile  new files, or those whose mark shows that a test wrote them
-submit/request/leftovers.cc            RemoveTree,RemoveFile,RemoveDirectory  what a job that has ended has announced
+submit/request/leftovers.cc            RemoveTree,RemoveFile,RemoveDirectory,Rename,RenameNoReplace  what a job that has ended has announced, or has moved aside
 submit/request/output_hold.cc          RemoveDirectory  made for this run, and empty
 submit/request/plugin/plugin_copy.cc          RemoveTree  the temporary directory of this run
 submit/request/sampling.cc             WriteFileAtomically  in the temporary directory of this run
