@@ -84,7 +84,7 @@ case_hot_key_needs_no_memory() {
   awk 'BEGIN { print "id,user,product"; for (i = 0; i < 6000; ++i) printf "%d,u,%20000s\n", i, "x" }' >right.csv
   printf 'product,title\n' >products.csv
   local hot
-  for hot in '' u; do
+  for hot in '' ${full:+u}; do
     expect 0 mr run --local=2 "$plugins/joins.so:Sales" -I left=left.csv -I right=right.csv -f products=products.csv -P "hot=$hot" \
       -r 2 --memory 96Mi --task-memory 16Mi --output-format jsonl -o -
     same <(sort out.txt) <(seq 0 5999 | sed 's/.*/{"name":"ada","id":&,"title":null}/' | sort)
