@@ -39,7 +39,7 @@ mr_room(mr_submit_request
   DEPS mr_submit_inputs mr_submit_plugin mr_common_output)
 
 mr_room(mr_submit_views
-  SOURCES views/byte_progress.cc views/console.cc views/export_file.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/progress.cc views/redaction.cc views/report.cc views/saved_job.cc views/stack_text.cc
+  SOURCES views/byte_progress.cc views/console.cc views/export_file.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/pipeline_view.cc views/progress.cc views/redaction.cc views/report.cc views/saved_job.cc views/stack_text.cc
           views/table.cc views/top_screen.cc views/trace.cc
   DEPS mr_submit_request mr_common_api mr_common_charts mr_common_codec mr_common_json
   PRIVATE mr_common_gzip)
@@ -62,7 +62,7 @@ mr_room(mr_submit_project SOURCES project/project.cc ${TEMPLATES_SOURCE}
 mr_room(mr_submit_client SOURCES client/cluster.cc DEPS mr_submit_views mr_submit_history mr_common_net)
 mr_room(mr_submit_watch
   SOURCES watch/attempt_log.cc watch/events.cc watch/full_screen.cc watch/interrupt_rules.cc watch/job_watch.cc
-    watch/progress_display.cc watch/task_echo.cc
+    watch/pipeline_display.cc watch/progress_display.cc watch/task_echo.cc
   DEPS mr_submit_client)
 
 mr_room(mr_submit_replay
@@ -77,15 +77,12 @@ mr_room(mr_submit_doctor
   SOURCES doctor/cluster_checks.cc doctor/finding.cc doctor/here.cc doctor/path_check.cc
   DEPS mr_submit_watch mr_common_json mr_common_net mr_common_options)
 
-foreach(PART file recipe driver watch engine sides sdk)
-  include(pipeline/${PART}.cmake OPTIONAL)
-endforeach()
-file(GLOB PARTS CONFIGURE_DEPENDS pipeline/*.cmake)
-if(PIPELINE_SOURCES)  # relative to this directory
-  mr_room(mr_submit_pipeline SOURCES ${PIPELINE_SOURCES} DEPS mr_submit_request mr_common_json)
-else()
-  add_library(mr_submit_pipeline INTERFACE)
-endif()
+mr_room(mr_submit_pipeline
+  SOURCES pipeline/batch_list.cc pipeline/batches.cc pipeline/freshness.cc pipeline/next_step.cc
+    pipeline/pipeline_check.cc pipeline/pipeline_file.cc pipeline/recipe.cc pipeline/recipe_outputs.cc
+    pipeline/references.cc pipeline/removal.cc pipeline/stage_options.cc pipeline/stage_reader.cc
+    pipeline/stage_sources.cc pipeline/stored_output.cc
+  DEPS mr_submit_request mr_common_json)
 
 mr_room(mr_submit
   SOURCES commands/attach.cc commands/cat.cc commands/command_table.cc commands/complete.cc commands/completion.cc

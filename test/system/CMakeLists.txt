@@ -103,6 +103,16 @@ mr_tree_plugin(table_outputs plugins/table_outputs.cc)
 mr_tree_plugin(table_stages plugins/table_stages.cc)
 # Jobs with rows, for the commands that examine tables.
 mr_tree_plugin(table_tools plugins/table_tools.cc)
+# Jobs as stages of pipelines.
+mr_tree_plugin(make_stages plugins/make_stages.cc)
+# Jobs with counters of doubles.
+mr_tree_plugin(real_sums plugins/real_sums.cc)
+# Joins and lookups.
+mr_tree_plugin(joins plugins/joins.cc)
+# Jobs with tagged inputs and side tables.
+mr_tree_plugin(side_tables plugins/side_tables.cc)
+# Small stages for pipelines, whose code a test can change without a compiler.
+mr_tree_plugin(pipeline_steps plugins/pipeline_steps.cc)
 # A job with a total order of long keys.
 mr_tree_plugin(long_keys plugins/long_keys.cc)
 
@@ -198,6 +208,14 @@ mr_system_test(options_test.sh 120)
 if(NOT MR_SANITIZE)  # the programs would refuse a plugin that was built elsewhere
   mr_script_test(parquet_example parquet_test.sh parquet 300)
 endif()
+mr_system_test(join_test.sh 300 parquet)
+mr_system_test(make_test.sh 120)
+mr_system_test(pipeline_edits_test.sh 900)
+mr_system_test(pipeline_watch_test.sh 120)
+mr_system_test(real_counter_test.sh 120)
+mr_system_test(reuse_test.sh 120)
+mr_system_test(side_table_test.sh 300 parquet)
+mr_system_test(work_directory_test.sh 120)
 mr_system_test(path_option_test.sh 120)
 mr_system_test(paths_test.sh 180)
 mr_system_test(files_test.sh 180)
@@ -253,7 +271,3 @@ mr_script_test(system_deb_build deb_build_test.sh deb 7200)
 # With a kernel of its own, because most machines lack the groups that these cases need.
 mr_script_test(uml_cgroup ../uml/boot.sh uml 600 cgroup_test.sh)
 mr_script_test(uml_systemd ../uml/boot.sh uml 600 systemd_test.sh systemd.sh)
-file(GLOB PARTS CONFIGURE_DEPENDS pipelines/*.cmake)
-foreach(PART IN LISTS PARTS)
-  include(${PART})
-endforeach()

@@ -1,1 +1,0 @@
-mr_system_test(reuse_test.sh 120)

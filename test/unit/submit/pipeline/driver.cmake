@@ -1,1 +1,0 @@
-list(APPEND PIPELINE_TESTS pipeline/next_step_test.cc)

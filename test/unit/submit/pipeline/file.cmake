@@ -1,1 +1,0 @@
-list(APPEND PIPELINE_TESTS pipeline/pipeline_file_test.cc)

@@ -1,1 +1,0 @@
-target_sources(unit_submit PRIVATE views/pipeline_view_test.cc)
