@@ -57,6 +57,7 @@ if(BUILD_TESTING)
   mr_tree_plugin(bad-output testing/bad_output.cc)
   mr_tree_plugin(tpch_q1 examples/tpch_q1.cpp)
   mr_tree_plugin(tpch_q3 examples/tpch_q3.cpp)
+  mr_tree_plugin(pagerank_lookup examples/pagerank_lookup.cpp)
   # What `mrsubmit new` copies. The test system_new builds the tests of these plugins; a developer
   # can build one with the target template_NAME_test.
   foreach(NAME wordcount join sort csv chain empty table table-join pagerank)

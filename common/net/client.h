@@ -85,7 +85,7 @@ class Client {
     bool ever_sent = false;
     bool connecting = false;
   };
-  using Outcome = std::optional<Result<wire::ResponseBody>>;  // none: the request goes on
+  using Outcome = std::optional<Result<wire::ResponseBody>>;  // none: the request continues
 
   Status Send(Time now);
   Outcome OnReady(Time waited_since);

@@ -114,8 +114,8 @@ void EachSideRow(const Task& task, View name, Take take) {
   if (result != MR_OK) throw Failed{};
 }
 
-// The two indexes are hash tables with linear probing, of whose slots at most half are used. Build()
-// returns a row whose key is repeated, or null.
+// The two indexes are hash tables with linear probing, of whose slots at most half are used.
+// Build() returns a row whose key is repeated, or null.
 
 // A slot has 32 bits: the number of its row from 1, and above that, bits of the key's hash. So a
 // search for a missing key seldom reads a row.

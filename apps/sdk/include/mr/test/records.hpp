@@ -147,7 +147,8 @@ inline std::vector<RecordAt> Split(View text, View format, char separator = ',')
 
 inline bool ReadsRows(const mr_job_def& def) { return View(def.input_format) == "rows"; }
 
-// The columns of the inputs with this tag, or of the side table of this name. Null if there are none.
+// The columns of the inputs with this tag, or of the side table of this name. Null if there are
+// none.
 inline const ArrowSchema* SchemaOf(const mr_job_def& def, View name, bool of_side = false) {
   const bool has_tags = def.size > offsetof(mr_job_def, tagged_schema_count);
   for (std::uint32_t i = 0; has_tags && i < def.tagged_schema_count; ++i) {
