@@ -74,8 +74,7 @@ Status CheckStageParams(const Stage& stage, const PluginJob& plugin) {
   return {};
 }
 
-// Drops the side files of the command that the job does not declare, and adds the others to
-// `taken`.
+// Drops the side files of the command that the job does not declare, and adds the rest to `taken`.
 Status CheckStageSideFiles(const Stage& stage, const PluginJob& plugin, StageJob& job,
                            std::set<std::string>& taken) {
   std::map<std::string, std::string>& paths = job.options.config.side_files;

@@ -31,9 +31,9 @@ struct ReferenceValues {
 const StageJob& JobOfRound(const Stage& stage, uint32_t round);
 
 // The options of `job` with its inputs, side files and parameters complete. The caller adds the
-// output, the labels and --overwrite. The list of inputs is empty if they are all named outputs
-// that were never written. Errors: those of `values`; kInvalidArgument if a side file needs to be
-// one file and is not.
+// output, the labels and --overwrite. There are no inputs if they are all named outputs that
+// were never written. Errors: those of `values`; kInvalidArgument if a side file needs to be one
+// file and is not.
 Result<RunOptions> OptionsOfStage(const StageJob& job, const ReferenceValues& values);
 
 }  // namespace mr::submit
