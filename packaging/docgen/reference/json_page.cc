@@ -3,6 +3,7 @@
 #include <map>
 #include <vector>
 
+#include "common/base/hash.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/version.h"
@@ -14,6 +15,7 @@
 #include "packaging/docgen/reference/json_samples.h"
 #include "submit/doctor/finding.h"
 #include "submit/errors/exit_codes.h"
+#include "submit/pipeline/freshness.h"
 #include "submit/replay/verdict.h"
 #include "submit/verify/check_report.h"
 #include "submit/views/json_views.h"
@@ -124,6 +126,11 @@ std::vector<std::string> PipelineLines() {
           submit::PipelineResultJson(pipeline, {.output = "ranks", .unix_ms = job.ended_unix_ms})};
 }
 
+std::string StaleOutputJson() {
+  return submit::ReuseJson({.directory = "/data/out"}, Sha256Hex("a recipe"),
+                           {submit::Freshness::State::kStale, "parameter damping changed"});
+}
+
 std::string JoinedEventNames() {
   std::vector<std::string> names;
   for (const std::string_view name : wire::kEventNames) names.push_back(StrCat("`", name, "`"));
@@ -212,6 +219,12 @@ std::vector<JsonExample> JobExamples() {
                       submit::ResultJson(succeeded, submit::kExitDone, succeeded.ended_unix_ms))},
        {{"reason", "after a success: what the output lacks, if anything"},
         {"checksum", "of the file: XXH3 with 64 bits"}}},
+      {"`mrsubmit run --reuse`",
+       "One line before those of the job, or instead of them.",
+       {StaleOutputJson()},
+       {{"up_to_date",
+         "if true, no job runs, and the line also has `job`, `committed_at`, `files` and "
+         "`counters` of the receipt"}}},
       {"`mrsubmit describe JOB`",
        "What the job was submitted with. [Job options](job-options.md) explains the fields.",
        {CurrentFields(JsonKind::kSpec, submit::SpecJson(sample::SucceededEntry().spec))},
@@ -323,6 +336,10 @@ std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
        {PluginJson(wordcount)},
        {{"flags", "how it was compiled"},
         {"fold", "how the engine itself combines values: `sum`, `min`, `max`, `dedup` or `none`"},
+        {"input_columns",
+         "of a job that reads rows: `name`, `type`, Arrow's `format`, `nullable` and `children` of "
+         "each. Output columns and side tables have the same form"},
+        {"input_tags", "the columns for each input tag"},
         {"contract", "what two plugins must have in common for `set plugin=` and `--resume`"}}},
       {"`mrsubmit test PLUGIN`",
        "One line.",
