@@ -163,7 +163,7 @@ submit/request/leftovers.cc            RemoveTree,RemoveFile,RemoveDirectory,Ren
 submit/request/output_hold.cc          RemoveDirectory  made for this run, and empty
 submit/request/plugin/plugin_copy.cc          RemoveTree  the temporary directory of this run
 submit/request/sampling.cc             WriteFileAtomically  in the temporary directory of this run
-submit/pipeline/batches.cc             WriteFileAtomically  the list of a batch, under a name that holds its digest
+submit/pipeline/batches.cc             WriteFileAtomically  the list of a batch, whose name is a digest of its text
 submit/pipeline/removal.cc             RemoveFile,RemoveDirectory  what a receipt with a recipe lists, lists of batches, and empty directories
 submit/request/table_tool.cc           ReplaceFile  in the temporary directory of this run
 submit/verify/rerun_check.cc           RemoveTree  the temporary directory of a capsule that it has made
