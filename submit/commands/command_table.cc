@@ -18,7 +18,7 @@ using enum OptionKind;
 constexpr size_t kAnyNumber = std::numeric_limits<size_t>::max();
 
 constexpr Option kTablesAreCsv{
-    "input-format", 0, kValue, "FORMAT", "csv: read tables as CSV, whatever their names", "",
+    "input-format", 0, kValue, "FORMAT", "with csv, read tables as CSV whatever their names", "",
     "csv"};
 
 std::vector<Option> OptionsOfRun() {
@@ -461,7 +461,7 @@ std::vector<CommandSpec> OtherCommands() {
        {"mrsubmit new wordcount", "mrsubmit new spending --template join",
         "mrsubmit new --list            all templates"},
        {{"template", 0, kValue, "NAME", "the template to create the project from", "wordcount",
-         "wordcount|join|sort|csv|chain|empty|table|pagerank"},
+         "wordcount|join|sort|csv|chain|empty|table|table-join|pagerank"},
         {"dir", 0, kValue, "DIR", "create the project in this directory (default: NAME)"},
         {"list", 0, kFlag, "", "list the templates"}},
        0,
