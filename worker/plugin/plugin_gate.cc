@@ -99,10 +99,11 @@ Status CheckVersion(const mr_abi_tag& tag, const std::string& name, const HostAb
                                host.abi_minor, ", or upgrade Millrace"));
   }
   // A new minor version adds fields at the end of structs. So the same version has the same sizes,
-  // and an older one has the same or smaller ones.
+  // and an older one has the same or smaller ones, but none below those of 1.0.
   const bool same = tag.size == sizeof(mr_abi_tag) && tag.job_def_size == sizeof(mr_job_def) &&
                     tag.task_size == sizeof(mr_task);
   const bool older = tag.abi_minor < host.abi_minor && tag.size <= sizeof(mr_abi_tag) &&
+                     tag.job_def_size >= offsetof(mr_job_def, check) &&
                      tag.job_def_size <= sizeof(mr_job_def) && tag.task_size <= sizeof(mr_task);
   if (!same && !older) {
     return Refuse(
