@@ -1216,7 +1216,67 @@ x-mrsubmit:
         reduces_reason: {type: string, description: why there are this many reduce tasks}
         splits: {type: array, items: {type: string}, description: input of the first map tasks}
         spec: {$ref: '#/components/schemas/Spec'}
+    reuse:
+      description: with `--reuse`; the last four fields only if the output is up to date
+      type: object
+      additionalProperties: false
+      required: [output, recipe, up_to_date, reason]
+      properties:
+        output: {type: string}
+        recipe: {type: string}
+        up_to_date: {type: boolean}
+        reason: {type: string}
+        job: {$ref: '#/components/schemas/JobId'}
+        committed_at: {type: string, format: date-time}
+        files: {type: array, items: {$ref: '#/components/schemas/OutputFile'}}
+        counters: {$ref: '#/components/schemas/Counters'}
   stream: *run
+  make:
+    submitted: *submitted
+    progress: *progress
+    state: *state
+    warning: *warning
+    finding: *finding
+    task_failed: *task_failed
+    result: *result
+    pipeline_stage: &pipeline_stage
+      type: object
+      additionalProperties: false
+      required: [name, state, job]
+      properties:
+        time: {type: string, format: date-time}
+        name: {type: string}
+        state: {type: string, enum: [waiting, up_to_date, running, done, failed, stopped]}
+        job: {type: string, nullable: true}
+        round: {type: integer, description: from 1}
+        batches: {type: object, additionalProperties: {type: integer}, description: 'reused, to_run and done'}
+        attached: {type: boolean, description: an earlier command has submitted the job}
+        elapsed_s: {type: number}
+        output_bytes: {type: integer}
+        skipped_records: {type: integer}
+    pipeline_result:
+      type: object
+      additionalProperties: false
+      required: [time, name, exit_code, elapsed_s, output, stages]
+      properties:
+        time: {type: string, format: date-time}
+        name: {type: string}
+        exit_code: {type: integer, description: of mrsubmit}
+        elapsed_s: {type: number}
+        output: {type: string}
+        stages: {type: array, items: *pipeline_stage}
+    pipeline_plan:
+      description: with `--dry-run`, one for each stage
+      type: object
+      additionalProperties: false
+      required: [stage, runs, reason]
+      properties:
+        stage: {type: string}
+        runs: {type: boolean}
+        reason: {type: string}
+        files: {type: integer, description: of an incremental stage}
+        files_to_run: {type: integer}
+        first_round: {type: integer}
   attach:
     submitted: *submitted
     progress: *progress
@@ -1452,6 +1512,20 @@ x-mrsubmit:
         again: {type: string, description: command that shows it again}
         failure: *failed_call
   describe:
+    table:
+      type: object
+      additionalProperties: false
+      required: [path, format, files, size_bytes, rows, row_groups, created_by, columns, struct]
+      properties:
+        path: {type: string}
+        format: {type: string}
+        files: {type: integer}
+        size_bytes: {type: integer}
+        rows: {type: integer, nullable: true}
+        row_groups: {type: integer, nullable: true}
+        created_by: {type: string, nullable: true}
+        columns: {type: array, items: {type: object}}
+        struct: {type: string, description: C++ that declares the columns}
     object:
       description: of a job, or of a plugin
       oneOf:

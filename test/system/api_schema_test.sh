@@ -117,6 +117,13 @@ commands_about_data() {
   fits verify --sorted sorted
   fits test "$plugins/wordcount.so" in.txt
   fits describe "$plugins/wordcount.so"
+  fits describe "$source_dir/apps/templates/samples/visits/tuesday.csv"
+  fits run "$plugins/wordcount.so" in.txt -o reused --reuse
+  fits run "$plugins/wordcount.so" in.txt -o reused --reuse
+  printf '%s\n' '[stage.again]' 'plugin = "wordcount"' 'input = ["@input"]' \
+    'repeat = { replaces = "input", at-most = 2 }' >loop.toml
+  fits make loop.toml in.txt -o rounds --dry-run
+  fits make loop.toml in.txt -o rounds
   fits new project
   fits new --list
 }
