@@ -17,6 +17,10 @@ scratch_tree() {
   cp -r "$source_dir/data" "$work/tree/data"
   ln -s "$build_dir" "$work/tree/build/release"
   ln -s "$build_dir" "$work/tree/build/dev"
+  [[ ! -d $source_dir/build/tools/arrow ]] || {  # saves its download
+    mkdir "$work/tree/build/tools"
+    cp -rs "$source_dir/build/tools/arrow" "$work/tree/build/tools"
+  }
   # shellcheck disable=SC2016
   printf '#!/bin/sh\nfor a; do case $a in --preset|--build) exit 0 ;; esac; done\nexec %s "$@"\n' "$real_cmake" \
     >"$work/stand-ins/cmake"

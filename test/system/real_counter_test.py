@@ -46,7 +46,9 @@ def numbers_of(seed):
         low = rng.choice([0, 2046 - spread, rng.randint(0, 2046 - spread)])
         numbers = [
             from_bits(
-                rng.getrandbits(1) << 63 | rng.randint(low, low + spread) << 52 | rng.getrandbits(52)
+                rng.getrandbits(1) << 63
+                | rng.randint(low, low + spread) << 52
+                | rng.getrandbits(52)
             )
             for _ in range(rng.randint(1, 40 if len(sums) < 100 else 4))
         ]

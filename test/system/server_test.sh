@@ -97,7 +97,8 @@ case_few_open_files() {
   stop_cluster
 }
 expect_refusal() {
-  ! mr status >out.txt 2>err.txt || fail 'a new client was let in'
+  # The coordinator counts its open files only now and then.
+  wait_for 20 'a new client is refused' bash -c "! '$bin/mrsubmit' status >out.txt 2>err.txt"
   says 'of 200 open files in use and accepts no new clients above 80%'
 }
 

@@ -108,7 +108,7 @@ grep -qE '^python3 -m pip install .* ruff==[0-9.]+$' "$fake/calls" || fail "no r
 grep -qE '^npm install .* eslint@[0-9.]+ ' "$fake/calls" || fail "no eslint"
 ! grep -qE '^apt-get install .*(npm|clippy|golang)' "$fake/calls" || fail "a second toolchain was installed"
 ! grep -q '^apt-get install .*prometheus' "$fake/calls" || fail "a server was installed"
-printf '%s installed\n' chromium lintian mandoc systemd openssh-server slurmctld slurmd slurm-client munge >>"$fake/have"
+printf '%s installed\n' chromium python3-networkx lintian mandoc systemd openssh-server slurmctld slurmd slurm-client munge >>"$fake/have"
 run --tests
 ! grep -qE '^(apt-get|micromamba|npm install)' "$fake/calls" || fail "apt, micromamba or npm was called again"
 

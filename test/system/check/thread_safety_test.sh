@@ -11,7 +11,8 @@ if command -v ccache >/dev/null; then
 fi
 
 analyse() {
-  "${launcher[@]}" clang++ -std=c++20 -fsyntax-only -Wthread-safety -Werror=thread-safety -I"$source_dir" -I"$build_dir/generated" "$@"
+  "${launcher[@]}" clang++ -std=c++20 -fsyntax-only -Wthread-safety -Werror=thread-safety -I"$source_dir" -I"$build_dir/generated" \
+    -isystem "$source_dir/build/tools/arrow/include" "$@"
 }
 
 # program MEMBER: writes a class with a mutex, a number that it guards, and MEMBER.
@@ -36,6 +37,7 @@ case_Lesson07_sources_with_locks() {
     while read -r file; do [[ -e ${file%.h}.cc ]] && echo "${file%.h}.cc" || echo "$file"; done | sort -u)
   ((${#users[@]} >= 2))
   for file in "${users[@]}"; do
+    [[ $file != worker/table/parquet/module/* || -e $build_dir/lib/millrace/parquet/parquet.so ]] || continue
     language=c++
     [[ $file == *.h ]] && language=c++-header
     analyse -x "$language" "$file" || fail "$file"

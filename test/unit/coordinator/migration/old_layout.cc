@@ -22,7 +22,7 @@ size_t OldFieldCount(std::string_view type, size_t today) {
       {"PluginStored", 2},  {"JobSubmitted", 5}, {"MapCompleted", 5}, {"ReduceCommitted", 4},
       {"AttemptFailed", 4}, {"JobEnded", 3},     {"JobChanged", 5},   {"JobConfig", 42},
       {"PluginBuild", 4},   {"InputFile", 5},    {"MapResult", 6},    {"OutputFile", 4},
-      {"Failure", 14},      {"AttemptTimes", 4}};
+      {"Failure", 14},      {"AttemptTimes", 4}, {"BadRecord", 6}};
   const auto found = counts.find(type);
   return found == counts.end() ? today : found->second;
 }

@@ -384,7 +384,7 @@ TEST_F(Parquet, ARowGroupMayBeMuchLargerThanTheReadersMemory) {
 
 TEST_F(Parquet, FetchesOnlyTheSelectedColumnsAndJoinsNearOnes) {
   constexpr uint64_t kFooterRequestBytes = 64 << 10;
-  const Numbers numbers(20, 40'000);
+  const Numbers numbers(20, 50'000);
   const std::string bytes = numbers.File();
   const uint64_t column_bytes = RowGroupsOf(bytes)[0].stored_bytes / 20;  // about 400 kB
   const auto expect = [&](const std::vector<int>& columns, int requests, uint64_t fetched_columns) {
