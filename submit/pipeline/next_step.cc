@@ -42,10 +42,10 @@ std::optional<StageAction> StepOfLoop(size_t index, const StageNode& node,
     return is_idle ? std::optional(StageAction{ActionKind::kFail, index}) : std::nullopt;
   uint32_t newest = 0;
   bool converged = false;
-  for (const auto& [number, unit] : stage.units) {
-    if (unit.output != UnitOutput::kCurrent || number > node.rounds_max) continue;
-    newest = number;
-    converged = unit.converged;
+  for (const auto& round : stage.units) {
+    if (round.second.output != UnitOutput::kCurrent || round.first > node.rounds_max) continue;
+    newest = round.first;
+    converged = round.second.converged;
   }
   const bool is_over = converged || newest == node.rounds_max;
   // All that does not lead to the newest round goes before another one starts. So the rounds that
