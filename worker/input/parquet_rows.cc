@@ -94,6 +94,11 @@ class ParquetRows final : public TableReader {
 
  private:
   Status Prepare(const table::Column& required, bool stores_all) override {
+    if (reader_->is_placeholder()) {
+      MR_RETURN_IF_ERROR(reader_->Select(nullptr));
+      source_file_.schema = &reader_->selected_schema();
+      return {};
+    }
     // Compares with all columns, so that the error lists them.
     MR_RETURN_IF_ERROR(table::MatchColumns(required, reader_->columns(), path_));
     MR_RETURN_IF_ERROR(reader_->Select(stores_all ? nullptr : &columns()));

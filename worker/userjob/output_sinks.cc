@@ -283,8 +283,8 @@ Attempted<void> OutputSinks::FinishMain() {
   if (main_.file == nullptr) return Open(main_, wire::PartFormat::kText);
   if (keeps_rows_ || !batches_are_parquet_ || main_.batches) return Succeeded();
   // Many programs refuse a Parquet file without columns.
-  const table::ExportedSchema placeholder(
-      table::Column::Of("", "+s", false, {table::Column::Of("_no_rows", "b", true)}));
+  const table::ExportedSchema placeholder(table::Column::Of(
+      "", "+s", false, {table::Column::Of(table::kPlaceholderColumn, "b", true)}));
   return BeginBatches(main_, placeholder.get());
 }
 

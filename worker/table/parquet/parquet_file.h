@@ -14,6 +14,9 @@
 
 namespace mr::table {
 
+// The only column of a file whose task has had neither a schema nor a row.
+inline constexpr char kPlaceholderColumn[] = "_no_rows";
+
 inline constexpr int64_t kBatchRowsMax = 4096;
 inline constexpr uint64_t kBatchBytesMax = 4u << 20;  // unless a single row is larger
 
@@ -48,6 +51,11 @@ class ParquetReader {
   // digits have 128 bits.
   virtual const Column& columns() const = 0;
   virtual std::span<const RowGroup> row_groups() const = 0;  // first_byte is strictly ascending
+  // Such a file fits any declaration.
+  bool is_placeholder() const {
+    const auto& all = columns().children;
+    return row_groups().empty() && all.size() == 1 && all[0].name == kPlaceholderColumn;
+  }
   virtual std::string_view created_by() const = 0;
 
   // Chooses the columns of the batches: those parts of columns() that `wanted` names at any depth,

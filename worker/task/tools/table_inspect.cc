@@ -152,7 +152,7 @@ Result<CheckedTable> CheckTableFile(const TableFiles& tables, size_t index,
   CheckedTable checked{reader->parquet() != nullptr};
   if (checked.is_parquet) {
     MR_RETURN_IF_ERROR(reader->Select({.declared = declared}));
-    if (declared == nullptr) return checked;
+    if (declared == nullptr || reader->parquet()->is_placeholder()) return checked;
     MR_ASSIGN_OR_RETURN(checked.missing,
                         table::MatchColumns(*declared, reader->parquet()->columns(), path));
     return checked;
