@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
+#include "common/base/user_name.h"
 #include "common/io/marked_directory.h"
 #include "common/output/place_mark.h"
 #include "submit/local/child_process.h"

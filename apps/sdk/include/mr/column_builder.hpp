@@ -35,8 +35,9 @@ class ColumnBuffer {
   }
   template <class T>
   std::size_t Add(const T& value) {
-    std::memcpy(Extend(sizeof value), &value, sizeof value);
-    return sizeof value;
+    constexpr std::size_t kBytes = sizeof(T);  // NOLINT(bugprone-sizeof-expression): also pointers
+    std::memcpy(Extend(kBytes), &value, kBytes);
+    return kBytes;
   }
   // Afterwards, data() is not null.
   [[gnu::noinline, gnu::cold]] void Grow(std::size_t bytes) {

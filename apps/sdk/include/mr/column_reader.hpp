@@ -24,6 +24,7 @@ class Items {
   template <class T>
   T Load(std::int64_t i) const {
     T value;
+    // NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): it is initialised
     std::memcpy(static_cast<void*>(&value), first_ + i * kStep, sizeof value);
     return value;
   }
@@ -53,6 +54,7 @@ class ColumnReader<T> {
  public:
   ColumnReader(const ArrowArray& array, std::int64_t skipped)
       : bits_(array.buffers[1]), first_(array.offset + skipped) {}
+  // NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): it is initialised
   void Get(std::int64_t i, T& to) const { to = BitAt(bits_, first_ + i); }
 
  private:

@@ -242,7 +242,7 @@ constexpr std::strong_ordering operator<=>(Decimal<P, S> a, Decimal<Q, T> b) {
   if constexpr (S == T) {
     return a.unscaled() <=> b.unscaled();
   } else if constexpr (S > T) {
-    return 0 <=> (b <=> a);
+    return 0 <=> (b <=> a);  // NOLINT(modernize-use-nullptr)
   } else {
     // Dividing b cannot overflow, unlike multiplying a.
     constexpr detail::Int128 kFactor = detail::PowerOfTen(T - S);

@@ -39,7 +39,7 @@ Cell CellOf(const T& v) {
   constexpr Kind kKind = KindOf<T>();
   Cell cell{kKind};
   if constexpr (kKind == Kind::kBool || kKind == Kind::kInteger) {
-    cell.number = static_cast<Int128>(v);
+    cell.number = static_cast<Int128>(v);  // NOLINT(bugprone-signed-char-misuse): a number
   } else if constexpr (kKind == Kind::kReal) {
     cell.real = static_cast<double>(v);
   } else if constexpr (kKind == Kind::kDecimal) {
@@ -66,7 +66,7 @@ Cell CellOf(const T& v) {
 // Adds a value to `column`, or its parts to as many columns as they need. Returns the next column.
 template <class T>
 ColumnBuilder* Spread(RowSink& rows, ColumnBuilder* column, const T& v) {
-  if constexpr (std::is_same_v<T, None>) {
+  if constexpr (std::is_same_v<T, None>) {  // NOLINT(bugprone-branch-clone): they differ by type
     return column;
   } else if constexpr (kIsDesc<T>) {
     return Spread(rows, column, v.v);

@@ -146,7 +146,7 @@ class Reader {
 
     // A quarter of a batch is divided equally, in case that the estimates are wrong.
     const auto memory = static_cast<int64_t>(source_.memory_bytes);
-    const double batch_bytes = std::min<double>(source_.batch_bytes_max, memory / 8);
+    const double batch_bytes = std::min<double>(source_.batch_bytes_max, memory / 8.0);
     const auto count = static_cast<int64_t>(leaves_.size());
     for (int64_t i = 0; i < count; ++i) {
       leaf_ = &leaves_[i];
