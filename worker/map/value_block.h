@@ -13,7 +13,11 @@ inline size_t BytesInBlock(std::string_view value) { return sizeof(uint32_t) + v
 
 inline void PutInBlock(char* to, std::string_view value) {
   StoreLittle(to, static_cast<uint32_t>(value.size()));
-  CopyBytes(to + sizeof(uint32_t), value.data(), value.size());
+  if (value.size() > kShortBytes && value.size() <= 2 * kShortBytes) {  // a struct of a few sums
+    CopyBothEnds<kShortBytes>(to + sizeof(uint32_t), value.data(), value.size());
+  } else {
+    CopyBytes(to + sizeof(uint32_t), value.data(), value.size());
+  }
 }
 
 // Removes the first value from `block`, which must not be empty.

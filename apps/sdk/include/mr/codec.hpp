@@ -518,7 +518,7 @@ struct Codec<T> {
   static std::size_t size(const T& v, bool last) {
     return Codec<Tuple>::size(detail::FieldsOf(v), last);
   }
-  static char* put(char* to, const T& v, bool last) {
+  [[gnu::always_inline]] static char* put(char* to, const T& v, bool last) {
     return Codec<Tuple>::put(to, detail::FieldsOf(v), last);
   }
   [[gnu::always_inline]] static T get(const char*& from, const char* end, bool last, Arena& arena) {

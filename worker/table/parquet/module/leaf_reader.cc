@@ -19,6 +19,7 @@ static_assert(std::endian::native == std::endian::little);
 constexpr int64_t kConvertedValuesMax = 1024;
 // Each value with a shared prefix may be as long as its page.
 constexpr int64_t kPrefixedValuesMax = 16;
+constexpr uint64_t kCachedDictionaryBytes = 64 << 10;
 
 template <class Type>
 int64_t ReadAs(parquet::ColumnReader& reader, int64_t levels, int16_t* definitions,
@@ -63,6 +64,9 @@ int64_t LookUp(parquet::ColumnReader& reader, int64_t levels_max, int16_t* defin
   const auto* const dictionary = entries;  // copies that the compiler can keep in registers
   const auto size = static_cast<uint32_t>(entry_count);
   const int64_t count = value_count;
+  // More cache misses overlap in a loop that waits for none of them.
+  for (int64_t i = 0; size * sizeof *dictionary > kCachedDictionaryBytes && i < count; ++i)
+    __builtin_prefetch(dictionary + std::min(static_cast<uint32_t>(indices[i]), size));
 #pragma GCC unroll 4
   for (int64_t i = 0; i < count; ++i) {
     const auto index = static_cast<uint32_t>(indices[i]);
