@@ -103,7 +103,7 @@ Status CheckVersion(const mr_abi_tag& tag, const std::string& name, const HostAb
   const bool same = tag.size == sizeof(mr_abi_tag) && tag.job_def_size == sizeof(mr_job_def) &&
                     tag.task_size == sizeof(mr_task);
   const bool older = tag.abi_minor < host.abi_minor && tag.size <= sizeof(mr_abi_tag) &&
-                     tag.job_def_size >= offsetof(mr_job_def, check) &&
+                     tag.job_def_size >= offsetof(mr_job_def, value_encoding) &&
                      tag.job_def_size <= sizeof(mr_job_def) && tag.task_size <= sizeof(mr_task);
   if (!same && !older) {
     return Refuse(

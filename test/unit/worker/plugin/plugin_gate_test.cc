@@ -89,6 +89,18 @@ TEST_F(PluginGate, Lesson01_OtherStructSizes) {
   EXPECT_THAT(Refusal(path), HasSubstr("has struct sizes"));
 }
 
+TEST_F(PluginGate, Inspect_AcceptsTheSizesOfAbi10AndNoSmallerOnes) {
+  const auto with_job_size = [&](uint32_t size) {
+    return WithTag([&](mr_abi_tag& tag) {
+      tag.abi_minor = 0;
+      tag.job_def_size = size;
+      tag.task_size = 176;
+    });
+  };
+  EXPECT_TRUE(InspectPlugin(PosixEnv(), with_job_size(152), "my.so", ThisHost(PosixEnv())));
+  EXPECT_THAT(Refusal(with_job_size(144)), HasSubstr("has struct sizes"));
+}
+
 TEST_F(PluginGate, Lesson01_DebugStl) {
   HostAbi host = ThisHost(PosixEnv());
   host.flags = 0;
