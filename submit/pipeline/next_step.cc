@@ -35,18 +35,22 @@ std::optional<StageAction> StepOfBatches(size_t index, const StageProgress& stag
   return StageAction{ActionKind::kComplete, index};
 }
 
+// The highest current round that the loop may have, or 0.
+uint32_t NewestRoundOf(const StageNode& node, const StageProgress& stage) {
+  uint32_t newest = 0;
+  for (const auto& [number, unit] : stage.units) {
+    if (unit.output == UnitOutput::kCurrent && number <= node.rounds_max) newest = number;
+  }
+  return newest;
+}
+
 std::optional<StageAction> StepOfLoop(size_t index, const StageNode& node,
                                       const StageProgress& stage, bool dry_run) {
   const bool is_idle = CountUnitJobs(stage, UnitJob::kWatched) == 0;
   if (CountUnitJobs(stage, UnitJob::kFailed) > 0)
     return is_idle ? std::optional(StageAction{ActionKind::kFail, index}) : std::nullopt;
-  uint32_t newest = 0;
-  bool converged = false;
-  for (const auto& round : stage.units) {
-    if (round.second.output != UnitOutput::kCurrent || round.first > node.rounds_max) continue;
-    newest = round.first;
-    converged = round.second.converged;
-  }
+  const uint32_t newest = NewestRoundOf(node, stage);
+  const bool converged = newest > 0 && stage.units.at(newest).converged;
   const bool is_over = converged || newest == node.rounds_max;
   // All that does not lead to the newest round goes before another one starts. So the rounds that
   // exist are always of one run of the loop, wherever this command is killed.

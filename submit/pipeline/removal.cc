@@ -47,21 +47,13 @@ class OutputRemover {
   // Removes the files of the directory's receipt, and then the receipt.
   Status RemoveListed(const std::string& directory) {
     if (env_.Exists(JoinPath(directory, kHiddenDirectory))) {
-      MR_RETURN_IF_ERROR(RecoverOutput(env_, directory, [](JobId) { return false; }));
-      MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env_, directory));
-      if (holder) return {};
+      MR_ASSIGN_OR_RETURN(const bool is_held, IsHeldAfterRecovery(directory));
+      if (is_held) return {};
       RemoveIfEmpty(JoinPath(directory, kHiddenDirectory));
     }
-    const std::string path = JoinPath(directory, kSuccessFile);
-    MR_ASSIGN_OR_RETURN(const std::optional<Receipt> receipt, ReadReceipt(env_, path));
-    if (!receipt || receipt->changed || !receipt->labels.contains(kRecipeLabel)) return {};
-    const std::string bad = JoinPath(directory, kBadDirectory);
-    if (!receipt->bad_records.empty() && IsDirectory(bad)) {
-      MR_RETURN_IF_ERROR(RemoveDurably(bad, receipt->bad_records));
-      RemoveIfEmpty(bad);
-    }
-    MR_RETURN_IF_ERROR(RemoveDurably(directory, receipt->files));
-    return RemoveFiles({path});
+    MR_ASSIGN_OR_RETURN(const std::optional<Receipt> receipt,
+                        ReadReceipt(env_, JoinPath(directory, kSuccessFile)));
+    return receipt ? RemoveByReceipt(directory, *receipt) : Status();
   }
 
   Status RemoveStage(const std::string& directory, const std::set<std::string>& keep) {
@@ -103,6 +95,23 @@ class OutputRemover {
   LeftPaths TakeLeft() { return {left_.begin(), left_.end()}; }
 
  private:
+  Result<bool> IsHeldAfterRecovery(const std::string& directory) const {
+    MR_RETURN_IF_ERROR(RecoverOutput(env_, directory, [](JobId) { return false; }));
+    MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env_, directory));
+    return holder.has_value();
+  }
+
+  Status RemoveByReceipt(const std::string& directory, const Receipt& receipt) const {
+    if (receipt.changed || !receipt.labels.contains(kRecipeLabel)) return {};
+    const std::string bad = JoinPath(directory, kBadDirectory);
+    if (!receipt.bad_records.empty() && IsDirectory(bad)) {
+      MR_RETURN_IF_ERROR(RemoveDurably(bad, receipt.bad_records));
+      RemoveIfEmpty(bad);
+    }
+    MR_RETURN_IF_ERROR(RemoveDurably(directory, receipt.files));
+    return RemoveFiles({JoinPath(directory, kSuccessFile)});
+  }
+
   // A link is not followed: it may lead to the output of another pipeline.
   bool IsDirectory(const std::string& path) const {
     const Result<FileStat> stat = env_.Stat(path);

@@ -69,7 +69,7 @@ case_clang_tidy() {
 
 case_clang_tidy_checks_a_unit_at_once() {
   cpp_project
-  stand_in clang-tidy-16 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-16)' \"\$@\""
+  stand_in clang-tidy-22 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-22)' \"\$@\""
   cat >>tree/CMakeLists.txt <<'TEXT'
 file(WRITE ${CMAKE_BINARY_DIR}/unity/tiny.cc "#include \"common/a.cc\"\n#include \"common/old.cc\"\n#include \"common/b.cc\"\n")
 target_sources(tiny PRIVATE ${CMAKE_BINARY_DIR}/unity/tiny.cc)
@@ -86,7 +86,7 @@ TEXT
 
 case_clang_tidy_repeats_only_after_a_change() {
   cpp_project
-  stand_in clang-tidy-16 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-16)' \"\$@\""
+  stand_in clang-tidy-22 "echo \"\$*\" >>'$work/calls'; exec '$(command -v clang-tidy-22)' \"\$@\""
   put common/old.h 'using Result = int;'
   put common/new.cc '#include "common/old.h"' 'Result New() { return 0; }' '#include <cstddef>'
   passes
@@ -173,7 +173,7 @@ case_missing_linters_fail() {
   expect 0 env PATH=/nonexistent "$python" tree/scripts/lint
   old scripts/lint
   expect 1 env PATH=/nonexistent "$python" tree/scripts/lint
-  for name in clang-tidy-16 ruff mypy eslint cargo go; do says "$name is missing" out.txt; done
+  for name in clang-tidy-22 ruff mypy eslint cargo go; do says "$name is missing" out.txt; done
 }
 
 run_cases

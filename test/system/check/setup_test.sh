@@ -62,7 +62,7 @@ run
 ! grep -qE '^(apt-get|sudo)' "$fake/calls" || fail "all there: apt was called"
 
 # Packages are missing: exactly these are installed, after an update.
-has 'cmake|g\+\+|clang-tidy-16'
+has 'cmake|g\+\+|clang-tidy-22'
 run
 [[ $status == 0 ]] || fail "some missing: exit $status"
 grep -q '^apt-get update' "$fake/calls" || fail "no apt-get update"

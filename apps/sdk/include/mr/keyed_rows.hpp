@@ -47,7 +47,7 @@ bool IsNull(const T& v) {
 template <class T>
 auto KeyPart(const T& v) {
   if constexpr (Optional<T>) {
-    return KeyPart(*v);
+    return KeyPart(*v);  // NOLINT(bugprone-unchecked-optional-access)
   } else if constexpr (std::is_convertible_v<const T&, View>) {
     return View(v);
   } else if constexpr (requires { v.view(); }) {

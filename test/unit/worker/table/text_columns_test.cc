@@ -325,6 +325,7 @@ TEST(TextColumns, RepeatedJsonMember_LastOneCounts) {
   for (const size_t width : {1, 40}) {
     std::vector<Column> columns;
     std::string line = R"({"c0":1,"C0":3)", expected = R"({"c0":2)";
+    columns.reserve(width);
     for (size_t i = 0; i < width; ++i) columns.push_back(Required(StrCat("c", i), "i"));
     for (size_t i = 1; i < width; ++i) {
       line += StrCat(",\"c", width - i, "\":", width - i);
