@@ -148,6 +148,9 @@ typedef struct mr_sink {
    */
   int (*write_batch)(struct mr_sink*, const struct ArrowSchema*, const struct ArrowArray*);
   int (*keep)(struct mr_sink*, const uint8_t* bitmap);
+  /* Only if `size` covers them. If `may_fold` is not 0, map() may fold records itself, as combine()
+   * would. It then adds the records that it has saved, and their bytes, to the other two. */
+  uint64_t may_fold, folded_records, folded_bytes;
 } mr_sink;
 #define MR_OUTPUT_TSV 0u        /* key TAB value NEWLINE */
 #define MR_OUTPUT_JSON_LINES 1u /* {"key":…,"value":…} NEWLINE */

@@ -144,6 +144,7 @@ Attempted<wire::MapResult> MapAttempt::RunCollecting(CombineMode mode, const Fol
   Spill spill = [&output] { return output.Spill(); };
   WindowSink sink(box_, [&](std::string_view frames) { return collector.Consume(frames, spill); });
   if constexpr (KeyCollector<C>) {
+    sink.abi().may_fold = mode == CombineMode::kUser ? 1 : 0;
     if (collector.prefers_keys()) {
       sink.OfferKeys([&](std::span<const mr_input_key> keys) {
         return collector.Consume(input_.mapped(), keys, spill);
@@ -162,8 +163,10 @@ Attempted<wire::MapResult> MapAttempt::RunCollecting(CombineMode mode, const Fol
   if (!mapped) return tl::unexpected(std::move(mapped).error());
   sink.Flush();
   if (auto sound = check(); !sound) return tl::unexpected(std::move(sound).error());
-  Count("mr.map_output_records", collector.stats().records);
-  Count("mr.map_output_bytes", collector.stats().bytes);
+  const mr_sink& abi = sink.abi();
+  Count("mr.map_output_records", collector.stats().records + abi.folded_records);
+  Count("mr.map_output_bytes", collector.stats().bytes + abi.folded_bytes);
+  if (abi.folded_records > 0) Count("mr.combine_input_records", abi.folded_records);
   auto result = output.Finish();
   if (output.combiner_off()) Count("mr.combiner_off", 1);
   (*job)->CollectCounters();

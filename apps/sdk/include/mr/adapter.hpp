@@ -143,6 +143,8 @@ struct Instance {
   std::conditional_t<kWritesRows<T>, RowOutputs, typename OutputOf<T>::type> outputs{
       typename OutputOf<T>::type()};
 
+  [[no_unique_address]] CacheOf<T> cache;
+
   RowSink* rows() {
     if constexpr (kWritesRows<T>) return &outputs;
     return nullptr;
@@ -220,7 +222,10 @@ struct Adapter {
         Out out(sink, kForm<T>, self.rows());
         MapAll(self, *records, out);
       } else {
-        WithEmit(self, sink, BytesOf(*records), [&](auto& emit) { MapAll(self, *records, emit); });
+        WithEmit(self, sink, BytesOf(*records), [&](auto& emit) {
+          self.cache.Attach(emit);
+          MapAll(self, *records, emit);
+        });
       }
     });
   }
@@ -264,6 +269,7 @@ struct Adapter {
         if constexpr (kHasFinish<T>) self.job.finish(out);
       } else {
         if (self.task.is_map) {
+          self.cache.Drain(sink);
           if constexpr (requires(T& t, typename T::Emit& e) { t.finish(e); }) {
             WithEmit(self, sink, View(), [&](auto& emit) { self.job.finish(emit); });
           }
@@ -423,7 +429,8 @@ class JobDef {
     def_.destroy = &Adapter<T>::Destroy;
     def_.map = &Adapter<T>::Map;
     SetRows();
-    if constexpr (kHasFinish<T> || kWritesRows<T>) def_.finish = &Adapter<T>::Finish;
+    if constexpr (kHasFinish<T> || kWritesRows<T> || !std::is_empty_v<CacheOf<T>>)
+      def_.finish = &Adapter<T>::Finish;
     if constexpr (!kMapOnly<T>) SetReduce();
     if constexpr (kJoin<T>) T::Describe(def_, value_encoding_);
     def_.key_type = key_type_.c_str();

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include <mr/fold_cache.hpp>
 #include <mr/key_parts.hpp>
 
 namespace mr {
@@ -33,6 +34,9 @@ class Emit {
     }
     if (counts_) [[unlikely]]
       return Write<std::uint64_t>(key, 1);
+    if constexpr (detail::CachedValue<V>) {
+      if (cache_ != nullptr && Cache(key, value)) return;
+    }
     Write<V>(key, value);
   }
   // For jobs without values: emit(key).
@@ -59,7 +63,35 @@ class Emit {
 
   mr_sink* sink() { return sink_; }
 
+  // For the SDK: folds records in `cache` if the host allows that, until DrainCache().
+  void UseCache(detail::FoldCache<V>& cache) {
+    const bool is_allowed = sink_->size > offsetof(mr_sink, may_fold) && sink_->may_fold != 0;
+    if (is_allowed && cache.is_open()) cache_ = &cache;
+  }
+  [[gnu::noinline]] void DrainCache() {
+    if (cache_ == nullptr) return;
+    std::exchange(cache_, nullptr)->Drain([this](View key, const V& value, std::uint64_t folded) {
+      with_encoded_key(key, value);
+      sink_->folded_records += folded;
+      sink_->folded_bytes += folded * (key.size() + Codec<V>::size(value, true));
+    });
+  }
+
  private:
+  [[gnu::always_inline]] bool Cache(detail::Pass<K> key, detail::Pass<V> value) {
+    using Key = typename detail::FoldCache<V>::Key;
+    if (detail::SizeBound<K>(key, true) <= Key::kBytesMax ||
+        Codec<K>::size(key, true) <= Key::kBytesMax) [[likely]] {
+      Key bytes;
+      const char* const end = Codec<K>::put(bytes.data(), key, true);
+      bytes.set_size(static_cast<std::size_t>(end - bytes.data()));
+      if (cache_->Add(bytes, value)) [[likely]]
+        return true;
+    }
+    DrainCache();
+    return false;
+  }
+
   static constexpr char kOne[8] = {0, 0, 0, 0, 0, 0, 0, 1};
 
   std::size_t OffsetOf(View key) const {
@@ -126,6 +158,7 @@ class Emit {
   std::uintptr_t input_begin_ = 0;
   std::size_t input_size_ = 0;  // 0 if the host wants a frame for every record
   bool counts_ = false;
+  detail::FoldCache<V>* cache_ = nullptr;
 };
 
 }  // namespace mr

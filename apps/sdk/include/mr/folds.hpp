@@ -431,6 +431,26 @@ struct CombinerOf<T> {
   using type = std::conditional_t<kCan, typename T::Reduce, None>;
 };
 
+// A job has a FoldCache if its combiner is a fold of a struct of numbers.
+template <class J>
+struct CacheOf {
+  static void Attach(auto&) {}
+  static void Drain(mr_sink*) {}
+};
+template <class J>
+  requires CachedValue<typename J::Value> &&
+           (!requires { &J::combine; }) && Fold<typename CombinerOf<J>::type, typename J::Value> &&
+           (!ExactFold<typename CombinerOf<J>::type, typename J::Value>)
+struct CacheOf<J> {
+  void Attach(auto& emit) { emit.UseCache(cache); }
+  void Drain(mr_sink* sink) {
+    typename J::Emit emit(sink);
+    emit.UseCache(cache);
+    emit.DrainCache();
+  }
+  FoldCache<typename J::Value> cache{std::type_identity<typename CombinerOf<J>::type>()};
+};
+
 template <class J>
 [[noreturn, gnu::cold]] void SumDoesNotFit(const typename J::Group& group, const auto& sum) {
   using V = typename J::Value;

@@ -98,6 +98,23 @@ INSTANTIATE_TEST_SUITE_P(Sdk, FoldJobTest,
                                            "own"),
                          [](const auto& test) { return test.param; });
 
+// The SDK's cache of structs takes 64 keys of up to 23 bytes.
+TEST(FoldJobs, Structs_KeepTheirOrderAndCountersWhenTheCacheCloses) {
+  const std::string few = NumberLines(3000, 4, /*quarters=*/false);
+  for (const std::string& middle :
+       {std::string(), std::string(23, 'k') + "\t1\n", std::string(24, 'k') + "\t1\n",
+        NumberLines(500, 200, /*quarters=*/false)}) {
+    const std::string text = StrCat(few, middle, few);
+    FoldResult plain = RunFoldJob("struct", text, {.combine = false});
+    FoldResult folded = RunFoldJob("struct", text, {});
+    EXPECT_EQ(folded.output, plain.output);
+    for (const char* name : {"mr.map_output_records", "mr.map_output_bytes"})
+      EXPECT_EQ(folded.counters[name], plain.counters[name]) << name;
+    EXPECT_EQ(folded.counters["mr.combine_input_records"], plain.counters["mr.map_output_records"]);
+    EXPECT_EQ(plain.counters["mr.combine_input_records"], 0);
+  }
+}
+
 TEST(FoldJobs, Means_CountEachValueOnce) {
   std::string small, huge;
   for (int i = 0; i < 1000; ++i) {
