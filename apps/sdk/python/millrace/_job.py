@@ -1,0 +1,115 @@
+"""What the author of a job sees: the base class, and the exceptions that the engine understands."""
+
+from __future__ import annotations
+
+import os
+import sys
+
+TYPE_CHECKING = False  # importing typing would add a third to the start of each task process
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from typing import Any, NoReturn, TypeVar
+
+    Method = TypeVar("Method", bound=Callable[..., Any])
+
+
+class BadRecord(Exception):  # noqa: N818 - the name in the C++ SDK
+    """The current record is the cause of the failure; --skip-bad-records may leave it out."""
+
+
+class Fatal(Exception):  # noqa: N818 - the name in the C++ SDK
+    """Fails the job at once, without another attempt."""
+
+
+class Context:
+    """The surroundings of a job. This class stands for those of run(), which has no engine."""
+
+    def __init__(self, files: dict[str, str] | None = None) -> None:
+        self.files = files or {}
+        self.counters: dict[tuple[str, str], int] = {}
+
+    def status(self, text: str) -> None:
+        """Only a task has a place to show it."""
+
+    def side(self, name: str) -> str | None:
+        return self.files.get(name)
+
+
+class Job:
+    """Base class of jobs. A job defines one of map(), keep() and map_batch().
+
+    map(record)          yields (key, value). Without a reduce, what it yields is the output.
+    keep(row)            returns whether the row stays in the output, unchanged.
+    map_batch(batch)     gets a pyarrow.RecordBatch, and returns or yields Arrow data.
+    reduce(key, values)  yields tuples of fields, or text for a line. It may also be one of Sum,
+                         Min, Max, Count and Unique.
+    combine(key, values) yields (key, value) for reduce(). Each value of map() passes it once.
+    """
+
+    text: bool = True  # False: map() gets bytes
+    # The columns that a row has, or "all". "repo.name" selects a member of a nested object.
+    # None: map() gets lines.
+    columns: Sequence[str] | str | None = None
+    key: Sequence[str] | str | None = None  # the key's columns, for map_batch() with a reduce
+    schema: Any = None  # of the output: a pyarrow.Schema, or a dict such as {"url": str, "n": int}
+
+    _context = Context()
+
+    def setup(self) -> None:
+        """Called once for each attempt, before the first record."""
+
+    def map(self, record: Any, /) -> Any:
+        """Yields (key, value) for one line without its line end, or for one row as a dict."""
+        raise NotImplementedError("a job needs a map(self, line)")
+
+    def finish(self) -> Any:
+        """Called after the last record of a map task; may yield what map() yields."""
+        return ()
+
+    def count(self, group: str | None, name: str, by: int = 1) -> None:
+        """Adds to a counter of the job. The group defaults to the class: count(None, "rows")."""
+        counters = self._context.counters
+        counter = (group or type(self).__name__, name)
+        counters[counter] = counters.get(counter, 0) + int(by)
+
+    def status(self, text: object) -> None:
+        """Shows a text beside the running task. It also counts as progress."""
+        self._context.status(str(text))
+
+    def param(self, name: str, default: Any = None) -> Any:
+        """The value of -P NAME=VALUE, as text."""
+        return os.environ.get(param_variable(name), default)
+
+    def side(self, name: str) -> str:
+        """The path of the side file that was given as -f NAME=PATH."""
+        path = self._context.side(name)
+        if path is None:
+            raise Fatal(
+                f"the job has no side file {name!r}: give -f {name}=PATH, "
+                f"or files={{{name!r}: PATH}}"
+            )
+        return path
+
+    @classmethod
+    def main(cls, arguments: Sequence[str] | None = None) -> NoReturn:
+        """Runs the job with the command line of this process. Does not return."""
+        from . import _load
+
+        _load.stop_at_main(cls)
+        from ._main import main
+
+        sys.exit(main(cls, list(sys.argv[1:] if arguments is None else arguments)))
+
+
+def param_variable(name: str) -> str:
+    """The environment variable that carries a parameter to the tasks."""
+    return "MR_PARAM_" + "".join(c if c.isascii() and c.isalnum() else "_" for c in name).upper()
+
+
+def once(method: Method) -> Method:
+    """Makes a method run once per process, such as one that loads a model.
+
+    Later calls return the first result. If the method has no parameters, it runs before the first
+    setup(), and the attributes that it assigns are also there in later attempts.
+    """
+    return method

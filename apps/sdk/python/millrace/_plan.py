@@ -1,0 +1,61 @@
+"""What kind of job a class describes, and which job of python.so runs it."""
+
+from __future__ import annotations
+
+import json
+
+from ._job import Job
+
+
+class Plan:
+    """Raises TypeError, with a sentence for the user, if the class is no valid job.
+
+    `output_format` is the value of --output-format, if it was given.
+    """
+
+    def __init__(self, job: type[Job], output_format: str | None = None) -> None:
+        name = job.__name__
+        methods = [each for each in ("keep", "map_batch") if hasattr(job, each)]
+        if job.map is not Job.map:
+            methods.insert(0, "map")
+        if len(methods) != 1:
+            found = " and ".join(methods) or "none"
+            raise TypeError(f"{name} needs one of map(), keep() and map_batch(), but has {found}")
+        self.method = methods[0]
+        self.reduces = getattr(job, "reduce", None) is not None
+        self.reads_rows = job.columns is not None or self.method != "map"
+        self.columns = None if job.columns in (None, "all") else _names(job, "columns")
+        self.key = None if job.key is None or self.method != "map_batch" else _names(job, "key")
+        if self.method == "keep" and (self.reduces or job.schema is not None):
+            raise TypeError(f"{name} has keep(), which leaves rows as they are: use map() instead")
+        if self.method == "map_batch" and self.reduces and not self.key:
+            raise TypeError(f'{name} has map_batch() and a reduce, so it needs key = ["COLUMN"]')
+        self.writes_rows = (
+            job.schema is not None
+            or output_format == "parquet"
+            or (self.reads_rows and not self.reduces and output_format != "tsv")
+        )
+
+    @property
+    def plugin_job(self) -> str:
+        """The name of the job in python.so."""
+        if self.method == "keep":
+            return "keep"
+        source = "rows" if self.reads_rows else "lines"
+        target = "rows" if self.writes_rows else "text"
+        return f"{source}_{'reduce' if self.reduces else 'map'}_{target}"
+
+    def options(self) -> list[str]:
+        """The options of 'mrsubmit run' that follow from the class."""
+        return ["-P", "columns=" + json.dumps(self.columns)] if self.columns else []
+
+
+def _names(job: type[Job], member: str) -> list[str]:
+    names = getattr(job, member)
+    if isinstance(names, str):
+        return [names]
+    if not isinstance(names, (list, tuple)) or not all(isinstance(each, str) for each in names):
+        raise TypeError(f"{job.__name__}.{member} must be a list of names, but is {names!r}")
+    if not names or len(set(names)) < len(names):
+        raise TypeError(f"{job.__name__}.{member} must name columns, each once, but is {names!r}")
+    return list(names)
