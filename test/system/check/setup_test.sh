@@ -105,12 +105,14 @@ run --tests
 grep -q '^apt-get install .* chromium ' "$fake/calls" || fail "no browser"
 [[ $(grep -c '^apt-get install' "$fake/calls") == 1 ]] || fail "the optional packages took more than one call"
 grep -qE '^python3 -m pip install .* ruff==[0-9.]+$' "$fake/calls" || fail "no ruff"
+grep -qE '^python3 -m pip install .* build/tools/python-jobs( [a-z]+==[0-9.]+)+$' "$fake/calls" || fail "no pinned packages for Python jobs"
 grep -qE '^npm install .* eslint@[0-9.]+ ' "$fake/calls" || fail "no eslint"
 ! grep -qE '^apt-get install .*(npm|clippy|golang)' "$fake/calls" || fail "a second toolchain was installed"
 ! grep -q '^apt-get install .*prometheus' "$fake/calls" || fail "a server was installed"
 printf '%s installed\n' chromium python3-networkx lintian mandoc systemd openssh-server slurmctld slurmd slurm-client munge >>"$fake/have"
 run --tests
 ! grep -qE '^(apt-get|micromamba|npm install)' "$fake/calls" || fail "apt, micromamba or npm was called again"
+! grep -q python-jobs "$fake/calls" || fail "the packages for Python jobs were fetched again"
 
 # A machine without toolchains gets Debian's, and through Debian's Go a newer one.
 stand_in npm 'exit 127'
