@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <pthread.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
@@ -124,6 +125,19 @@ bool IsDirect(std::string_view server) {
          (host.starts_with("169.254.") && IsNumericHost(host));
 }
 
+// The file with this system's certificates, or null to keep libcurl's default. That default is a
+// path of the system that built libcurl, and the wheel carries its libcurl to other distributions.
+const char* SystemCertificates() {
+  for (const char* const path : {"/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch
+                                 "/etc/pki/tls/certs/ca-bundle.crt",    // Red Hat, Amazon Linux
+                                 "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora
+                                 "/etc/ssl/ca-bundle.pem",                             // SUSE
+                                 "/etc/ssl/cert.pem"}) {
+    if (::access(path, R_OK) == 0) return path;
+  }
+  return nullptr;
+}
+
 // One request on its way: gives curl its options and receives the answer.
 class Exchange {
  public:
@@ -151,7 +165,9 @@ class Exchange {
     Set(CURLOPT_FRESH_CONNECT, long{request.once});
     Set(CURLOPT_SSL_VERIFYPEER, long{settings.verify_tls});
     Set(CURLOPT_SSL_VERIFYHOST, settings.verify_tls ? 2l : 0l);
-    if (!settings.ca_file.empty()) Set(CURLOPT_CAINFO, settings.ca_file.c_str());
+    static const char* const system_file = SystemCertificates();
+    const char* const ca_file = settings.ca_file.empty() ? system_file : settings.ca_file.c_str();
+    if (ca_file != nullptr) Set(CURLOPT_CAINFO, ca_file);
     if (IsDirect(server_)) Set(CURLOPT_NOPROXY, "*");
     Set(CURLOPT_ERRORBUFFER, reason_);
     Set(CURLOPT_HEADERFUNCTION, &TakeHeader);
