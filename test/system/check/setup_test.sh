@@ -44,6 +44,11 @@ stand_in python3 'echo no network >&2; exit 1'
 run
 [[ $status == 0 && $(grep -c 'could not get Apache Arrow' "$fake/output") == 1 ]] || fail "no Arrow: $(cat "$fake/output")"
 [[ $(ls "$fake/tree/build/tools") == arrow.log ]] || fail "a failed download left files"
+# pip's build asks for Arrow alone, and must learn of a failure.
+has '.*'
+run --arrow
+[[ $status == 6 ]] && ! grep -qE '^(apt-get|sudo|dpkg-query)' "$fake/calls" || fail "only Arrow: exit $status"
+has 'none'
 
 # Of the wheel, only the headers, two libraries and the licences stay. It is fetched once.
 stand_in python3 '[[ $2 != zipfile ]] || { mkdir -p "$5"/{pyarrow/include,pyarrow.dist-info/licenses} &&
@@ -54,6 +59,8 @@ grep -q '^python3 -m pip download .* --require-hashes ' "$fake/calls" || fail "t
   fail "Arrow: $(find "$fake/tree/build/tools")"
 run
 ! grep -q '^python3' "$fake/calls" || fail "Arrow was fetched again"
+run --arrow
+[[ $status == 0 ]] || fail "only Arrow, which is there: exit $status"
 
 # Everything is installed: neither apt nor sudo is called.
 has 'none'
@@ -109,7 +116,7 @@ grep -qE '^python3 -m pip install .* build/tools/python-jobs( [a-z]+==[0-9.]+)+$
 grep -qE '^npm install .* eslint@[0-9.]+ ' "$fake/calls" || fail "no eslint"
 ! grep -qE '^apt-get install .*(npm|clippy|golang)' "$fake/calls" || fail "a second toolchain was installed"
 ! grep -q '^apt-get install .*prometheus' "$fake/calls" || fail "a server was installed"
-printf '%s installed\n' chromium python3-networkx lintian mandoc systemd openssh-server slurmctld slurmd slurm-client munge >>"$fake/have"
+printf '%s installed\n' chromium wget git python3-networkx lintian mandoc systemd openssh-server slurmctld slurmd slurm-client munge >>"$fake/have"
 run --tests
 ! grep -qE '^(apt-get|micromamba|npm install)' "$fake/calls" || fail "apt, micromamba or npm was called again"
 ! grep -q python-jobs "$fake/calls" || fail "the packages for Python jobs were fetched again"
