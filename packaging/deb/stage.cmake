@@ -31,7 +31,7 @@ mr_move(runtime/usr/share/millrace/mr.toml runtime/etc/mr/mr.toml)
 mr_move(runtime/usr/share/millrace/logrotate/millrace runtime/etc/logrotate.d/millrace)
 file(REMOVE_RECURSE ${CPACK_TEMPORARY_DIRECTORY}/runtime/usr/share/millrace/logrotate)
 mr_move(dev/usr/lib/pkgconfig/mr.pc dev/usr/share/pkgconfig/mr.pc)
-mr_move(python/usr/share/millrace/python/millrace.py python/usr/lib/python3/dist-packages/millrace.py)
+mr_move(python/usr/share/millrace/python/millrace python/usr/lib/python3/dist-packages/millrace)
 mr_move(python/usr/share/millrace/python/examples python/usr/share/doc/python3-millrace/examples)
 file(REMOVE_RECURSE ${CPACK_TEMPORARY_DIRECTORY}/python/usr/share/millrace)
 

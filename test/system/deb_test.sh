@@ -5,43 +5,8 @@
 full=${MR_FULL:-}
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-
-bare=$source_dir/build/tools/bookworm.tar  # made once
-
-# ---- a Debian system in $system ------------------------------------------------------------------
-
-make_system() {
-  local mirror
-  if [[ ! -e $bare ]]; then
-    # shellcheck disable=SC2016  # apt's own variable
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: bookworm' 'Component: main' 2>/dev/null | head -n 1)
-    debootstrap --variant=minbase bookworm "$shared/bare" "${mirror:-http://deb.debian.org/debian}" >"$shared/log" 2>&1 || return 1
-    mkdir -p "${bare%/*}"
-    tar -c -C "$shared/bare" -f "$bare.$$" .
-    mv "$bare.$$" "$bare"
-    mv "$shared/bare" "$system"
-  else
-    mkdir "$system"
-    tar -x -C "$system" -f "$bare"
-  fi
-  cp /etc/resolv.conf /etc/hosts "$system/etc/"
-  chmod 755 "$system"
-}
-
-network=()  # --net: a loopback of its own, and no other network
-# as USER COMMAND…: runs a command in the system. Its mounts and processes end with it.
-as() {
-  # shellcheck disable=SC2016  # the inner shell expands
-  timeout --signal KILL 300 unshare "${network[@]}" --mount --pid --fork --kill-child bash -c '
-    ip link set lo up
-    system=$0 user=$1
-    shift
-    mount -t proc proc "$system/proc"
-    mount --rbind /dev "$system/dev"
-    exec chroot --userspec="$user" "$system" env -i HOME=/tmp LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive \
-      PATH=/usr/sbin:/usr/bin:/sbin:/bin MR_TEST_MARK="$MR_TEST_MARK" "$@"' "$system" "$@" </dev/null
-}
-apt() { as root apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold "$@"; }
+# shellcheck source=test/system/bare_lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/bare_lib.sh"
 
 # Prints all files, except what the package manager notes for itself, and older lists of accounts.
 all_files() {
@@ -102,18 +67,6 @@ upgrades() {
   expect 0 apt install /tmp/next.deb
   grep -q '^coordinator = ' "$system/etc/mr/mr.toml" || fail 'the upgrade replaced a changed configuration'
   systemd_heard 'stop mrworker.service' daemon-reload daemon-reload 'start --no-block mrworker.service'
-}
-
-needs_full() { [[ -n $full ]] || skip 'runs with scripts/test --full'; }
-
-# The cases share one system.
-needs_system() {
-  needs_full
-  ((EUID == 0)) || skip 'only root can set up a Debian system'
-  command -v debootstrap >/dev/null || skip 'there is no debootstrap'
-  unshare --mount --pid --fork mount -t proc proc /proc 2>/dev/null || skip 'file systems cannot be mounted here'
-  [[ -d $system ]] || make_system || skip "no Debian system can be set up: $(tail -n 3 "$shared/log")"
-  as root apt-get -q update >apt.txt 2>&1 || skip "apt cannot reach a mirror: $(tail -1 apt.txt)"
 }
 
 case_from_installation_to_purge() {
@@ -203,6 +156,17 @@ case_unpacked() {
   dpkg-deb -x "$packages"/millrace_*.deb root
   expect 0 root/usr/bin/mrsubmit run --local wordcount "$text" -o out
   same <(wordcount_oracle "$text") <(sorted_parts out)
+}
+
+# The module is a package in Debian's directory, and finds the programs in PATH.
+case_unpacked_python() {
+  dpkg-deb -x "$packages"/millrace_*.deb root
+  dpkg-deb -x "$packages"/python3-millrace_*.deb root
+  same <(ls -I __pycache__ "$source_dir/apps/sdk/python/millrace") <(ls root/usr/lib/python3/dist-packages/millrace)
+  echo 'to be or not to be' >text
+  expect 0 env PATH="$work/root/usr/bin:$PATH" PYTHONPATH="$work/root/usr/lib/python3/dist-packages" \
+    python3 root/usr/share/doc/python3-millrace/examples/words.py --local text -o out
+  same <(wordcount_oracle text) <(sorted_parts out)
 }
 
 # The module finds Arrow beside itself.
