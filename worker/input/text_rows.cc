@@ -11,6 +11,7 @@
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/input_buffer.h"
+#include "worker/input/named_columns.h"
 #include "worker/input/row_reader.h"
 #include "worker/input/table_formats.h"
 #include "worker/table/text/text_columns.h"
@@ -45,16 +46,18 @@ bool DecompressesToParquet(Env& env, const wire::InputFile& file) {
 class TextRows final : public TableReader {
  public:
   TextRows(Env& env, const wire::InputFile& file, wire::JobConfig reading, table::FileFormat format,
-           TableLines lines)
+           TableLines lines, NamedColumns named)
       : TableReader(file.path, format),
         env_(env),
         file_(file),
         reading_(std::move(reading)),
-        lines_(std::move(lines)) {
+        lines_(std::move(lines)),
+        named_(std::move(named)) {
     source_file_.head = lines_.head_line;
   }
 
   Result<table::Column> FindColumns() override {
+    if (!is_csv() && named_.reads_json_text()) return table::Column::Of("", "+s", false);
     wire::JobConfig reading = reading_;
     reading.split_csv = true;  // so that reading ends with the sample
     const wire::Split start{file_, 0, std::min(file_.size_bytes, kInferenceBytes)};
@@ -76,7 +79,7 @@ class TextRows final : public TableReader {
       row.append(kSlackBytes, '\0');
       rows.push_back({row.data(), size});
     }
-    return table::InferColumns(rows, is_csv() ? &lines_.csv : nullptr);
+    return named_.Of(table::InferColumns(rows, is_csv() ? &lines_.csv : nullptr), path_);
   }
 
   Status CheckUnchanged(const wire::InputFile& file) const override {
@@ -135,6 +138,7 @@ class TextRows final : public TableReader {
   const wire::InputFile file_;
   const wire::JobConfig reading_;
   const TableLines lines_;
+  const NamedColumns named_;
   std::unique_ptr<table::TextColumns> parser_;
   Batch read_;  // from lines_
   size_t line_count_ = 0;
@@ -149,7 +153,8 @@ Result<std::unique_ptr<TableReader>> OpenTextRows(Env& env, const wire::Split& s
                                                   table::FileFormat format) {
   wire::JobConfig reading = ConfigForRowText(config, format, split.file.path);
   MR_ASSIGN_OR_RETURN(TableLines lines, OpenTableLines(env, split, reading));
-  return std::make_unique<TextRows>(env, split.file, std::move(reading), format, std::move(lines));
+  return std::make_unique<TextRows>(env, split.file, std::move(reading), format, std::move(lines),
+                                    NamedColumns(config));
 }
 
 }  // namespace mr::worker

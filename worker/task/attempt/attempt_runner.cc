@@ -262,6 +262,8 @@ void AttemptRunner::ExportEnvironment(const wire::Assignment& assignment,
   set("MR_ATTEMPT", ToString(assignment.attempt));
   set("MR_PHASE", std::string(PhaseName(task.phase)));
   set("MR_MAP_TASKS", std::to_string(assignment.map_count));
+  set("MR_TASK_SLOTS", std::to_string(config.slots_per_task));
+  set("MR_TASK_SKIPS", std::to_string(config.skip_bad_records));
   set("MR_WORKER", hello_.worker_name);
   set("MR_SCRATCH", scratch_dir);
   const bool sandboxed = hello_.sandbox.level != wire::SandboxLevel::kOff;
