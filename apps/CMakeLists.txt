@@ -45,10 +45,15 @@ install(TARGETS plugin_stream LIBRARY DESTINATION lib/millrace/plugins
   COMPONENT runtime)
 install(DIRECTORY streaming/hadoop DESTINATION lib/millrace USE_SOURCE_PERMISSIONS
   COMPONENT python)
-install(FILES sdk/python/millrace.py sdk/python/pyproject.toml
-  DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python COMPONENT python)
-install(DIRECTORY sdk/python/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python COMPONENT python
-  FILES_MATCHING PATTERN "*.py")
+
+# Python jobs: the plugin, and the module that it runs in a child process.
+mr_tree_plugin(python python/python.cc)
+add_dependencies(programs plugin_python)
+install(TARGETS plugin_python LIBRARY DESTINATION lib/millrace/plugins
+  COMPONENT runtime)
+install(FILES sdk/python/pyproject.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python COMPONENT python)
+install(DIRECTORY sdk/python/millrace sdk/python/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python
+  COMPONENT python PATTERN __pycache__ EXCLUDE)
 
 if(BUILD_TESTING)
   foreach(NAME crash segv deep throw hang oom exit mtiming rtiming jobcount early_exit slow identity_worker)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+import types
 
 TYPE_CHECKING = False  # importing typing would add a third to the start of each task process
 if TYPE_CHECKING:
@@ -13,26 +14,22 @@ if TYPE_CHECKING:
     Method = TypeVar("Method", bound=Callable[..., Any])
 
 
-class BadRecord(Exception):  # noqa: N818 - the name in the C++ SDK
+class BadRecord(Exception):
     """The current record is the cause of the failure; --skip-bad-records may leave it out."""
 
 
-class Fatal(Exception):  # noqa: N818 - the name in the C++ SDK
+class Fatal(Exception):
     """Fails the job at once, without another attempt."""
 
 
 class Context:
     """The surroundings of a job. This class stands for those of run(), which has no engine."""
 
-    def __init__(self, files: dict[str, str] | None = None) -> None:
-        self.files = files or {}
+    def __init__(self) -> None:
         self.counters: dict[tuple[str, str], int] = {}
 
     def status(self, text: str) -> None:
         """Only a task has a place to show it."""
-
-    def side(self, name: str) -> str | None:
-        return self.files.get(name)
 
 
 class Job:
@@ -82,7 +79,7 @@ class Job:
 
     def side(self, name: str) -> str:
         """The path of the side file that was given as -f NAME=PATH."""
-        path = self._context.side(name)
+        path = os.environ.get(side_variable(name))
         if path is None:
             raise Fatal(
                 f"the job has no side file {name!r}: give -f {name}=PATH, "
@@ -98,18 +95,57 @@ class Job:
         _load.stop_at_main(cls)
         from ._main import main
 
-        sys.exit(main(cls, list(sys.argv[1:] if arguments is None else arguments)))
+        # As a command of 'mrsubmit stream', the script must not submit the job again.
+        is_command = sys.argv[1:2] in (["--as-map"], ["--as-combine"], ["--as-reduce"])
+        sys.exit(main(cls, list(sys.argv[1:] if arguments is None or is_command else arguments)))
+
+
+def _variable(name: str) -> str:
+    return "".join(c if c.isascii() and c.isalnum() else "_" for c in name).upper()
 
 
 def param_variable(name: str) -> str:
     """The environment variable that carries a parameter to the tasks."""
-    return "MR_PARAM_" + "".join(c if c.isascii() and c.isalnum() else "_" for c in name).upper()
+    variable = _variable(name)
+    is_the_plugins = variable in ("PYTHON", "JOB", "ARGV", "PATH", "VERSIONS", "MR_COLUMNS", "MR_JSON")
+    return ("MR_USER_PARAM_" if is_the_plugins else "MR_PARAM_") + variable
+
+
+def side_variable(name: str) -> str:
+    """The environment variable in which the engine names a side file."""
+    return "MR_SIDE_" + _variable(name)
+
+
+# For each call of a method with @once: its result, and the attributes that it has assigned. The key
+# has the names of the class and the method, because each attempt defines the class anew.
+_once_results: dict[Any, tuple[Any, dict[str, Any]]] = {}
+
+
+class _Once:
+    def __init__(self, method: Callable[..., Any]) -> None:
+        self.__wrapped__ = method
+
+    def __get__(self, job: Any, owner: type | None = None) -> Any:
+        return self if job is None else types.MethodType(self, job)
+
+    def __call__(self, job: Any, *arguments: Any, **named: Any) -> Any:
+        method = self.__wrapped__
+        code = getattr(method, "__code__", None)  # differs after a change in a notebook
+        call = type(job).__qualname__, method.__qualname__, code, arguments, tuple(named.items())
+        if call not in _once_results:
+            before = dict(vars(job))
+            result = method(job, *arguments, **named)
+            assigned = {k: v for k, v in vars(job).items() if k not in before or before[k] is not v}
+            _once_results[call] = result, assigned
+        result, assigned = _once_results[call]
+        vars(job).update(assigned)
+        return result
 
 
 def once(method: Method) -> Method:
-    """Makes a method run once per process, such as one that loads a model.
+    """Makes a method run once per process, such as a setup() that loads a model.
 
-    Later calls return the first result. If the method has no parameters, it runs before the first
-    setup(), and the attributes that it assigns are also there in later attempts.
+    A later call with the same arguments, also in a later attempt, returns the first result and
+    assigns the same attributes of the job.
     """
-    return method
+    return _Once(method)  # type: ignore[return-value]

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-
 from ._job import Job
 
 
@@ -25,6 +23,8 @@ class Plan:
         self.reduces = getattr(job, "reduce", None) is not None
         self.reads_rows = job.columns is not None or self.method != "map"
         self.columns = None if job.columns in (None, "all") else _names(job, "columns")
+        if any("," in column for column in self.columns or ()):
+            raise TypeError(f'{name}.columns has a name with a comma: use ["a", "b"], or "all"')
         self.key = None if job.key is None or self.method != "map_batch" else _names(job, "key")
         if self.method == "keep" and (self.reduces or job.schema is not None):
             raise TypeError(f"{name} has keep(), which leaves rows as they are: use map() instead")
@@ -47,7 +47,14 @@ class Plan:
 
     def options(self) -> list[str]:
         """The options of 'mrsubmit run' that follow from the class."""
-        return ["-P", "columns=" + json.dumps(self.columns)] if self.columns else []
+        return self.reading_options(self.columns)
+
+    def reading_options(self, columns: list[str] | None) -> list[str]:
+        """JSON has no column types, so its rows come as text. Only a batch needs inferred ones."""
+        options = ["-P", "mr_columns=" + ",".join(columns)] if columns else []
+        if self.reads_rows and self.method != "map_batch":
+            options += ["-P", "mr_json=text"]
+        return options
 
 
 def _names(job: type[Job], member: str) -> list[str]:

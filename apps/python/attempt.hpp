@@ -1,0 +1,320 @@
+// One attempt of a Python job: passes records and groups to the child, and its results to the
+// engine.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <mr/mr.hpp>
+
+#include "../streaming/environment.hpp"
+#include "../streaming/task_files.hpp"
+#include "batch.hpp"
+#include "input.hpp"
+#include "interpreter.hpp"
+
+namespace python {
+
+// Empty if the job has no such parameter.
+inline std::string Parameter(const mr_task& task, View name) {
+  const mr_bytes value = task.param(task.host, mr::detail::ToBytes(name));
+  return value.size == MR_UNSET ? "" : std::string(value.data, value.size);
+}
+
+// Errors leave all functions as the exceptions that mr::detail::ReportCurrentException() knows.
+class Attempt {
+ public:
+  Attempt(const mr_task* abi, bool writes_rows)
+      : task_(abi),
+        where_(*abi->where),
+        writes_rows_(writes_rows),
+        encoder_(Parameter(*abi, "mr_columns")),
+        one_group_at_a_time_(NeedsExactGroup(task_)) {
+    std::filesystem::create_directories(streaming::TaskFilesDirectory(task_));
+    const std::vector<std::string> environment = Environment();
+    child_ = std::move(idle_);
+    if (!child_) child_ = std::make_unique<Interpreter>(Program(), environment);
+    AppendField(std::filesystem::current_path().string());
+    for (const std::string& variable : environment) AppendField(variable);
+    Call(Kind::kBegin, task_.is_map ? 1 : 0);
+  }
+
+  void Map(const mr_records& in, mr_sink* sink) {
+    OpenOutput(sink);
+    if (in.count == 0) return;
+    const Kind kind = encoder_.Encode(in, where_, child_->payload());
+    PointAtRecord(in, kNowhere, where_);
+    records_ = &in;
+    Call(kind, in.count);
+    records_ = nullptr;
+  }
+
+  // Small groups wait in the payload, as the JSON list [KEY,[VALUE,…],KEY,[VALUE,…],…]. A large
+  // group goes alone and in pieces.
+  void Reduce(mr_group& group, mr_sink* sink) {
+    OpenOutput(sink);
+    Payload& payload = child_->payload();
+    View key, values;
+    if (!NextRecord(group, key, values)) return;
+    group_.assign(key).append(",[").append(values);
+    bool has_more = true;
+    while (group_.size() < kMessageBytes && (has_more = NextRecord(group, key, values)))
+      group_.append(",").append(values);
+    if (has_more) SendGroups();
+    payload.Append(payload.size() == 0 ? "[" : ",");
+    payload.Append(group_);
+    payload.Append(has_more ? "]]" : "]");
+    if (has_more) return SendOpenGroup(group);
+    if (one_group_at_a_time_ || payload.size() >= kMessageBytes) SendGroups();
+  }
+
+  void Finish(mr_sink* sink) {
+    OpenOutput(sink);
+    SendGroups();
+    Call(Kind::kFinish, 0);
+    for (const std::string& name : encoder_.AbsentColumns()) {
+      task_.log(mr::Warning, "no row of this task has the column " + mr::detail::Quote(name) +
+                                 ", so it is always None");
+    }
+    streaming::PublishTaskFiles(task_, target_ == Target::kShuffle ? nullptr : sink, true);
+    idle_ = std::move(child_);  // otherwise it ends with this object
+  }
+
+ private:
+  static constexpr std::size_t kMessageBytes = 128 << 10;
+  static constexpr int kLookEveryMs = 10;  // at the child's position, while it works
+
+  // The engine can blame only its current group. That needs a round trip for each group, which
+  // costs more than most groups do, so it is for attempts that may skip a group or are to explain
+  // a failure. Otherwise the child's message names the key.
+  static bool NeedsExactGroup(const mr::Task& task) {
+    return std::atoi(streaming::Variable("MR_TASK_SKIPS").c_str()) > 0 ||
+           std::getenv("MR_REPLAY") != nullptr || task.attempt >= 2;
+  }
+
+  std::string Program() const {
+    const std::string program = Parameter(*task_.abi(), "python");
+    const std::string files = streaming::Variable("MR_FILES");
+    const bool is_relative = program.find('/') != std::string::npos && program[0] != '/';
+    return is_relative && !files.empty() ? files + "/" + program : program;
+  }
+
+  std::vector<std::string> Environment() const {
+    std::vector<std::string> all =
+        streaming::CommandEnvironment(task_, streaming::InputOfMapper(task_, false));
+    const auto set_default = [&all](const char* name, const std::string& value) {
+      if (std::getenv(name) == nullptr) all.push_back(std::string(name) + "=" + value);
+    };
+    const std::string slots = streaming::Variable("MR_TASK_SLOTS");
+    for (const char* name : {"OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS",
+                             "NUMEXPR_NUM_THREADS", "RAYON_NUM_THREADS", "POLARS_MAX_THREADS"})
+      set_default(name, slots.empty() ? "1" : slots);
+    set_default("PYTHONHASHSEED", "0");  // a repeated task iterates over its sets in the same order
+    return all;
+  }
+
+  void AppendField(const std::string& text) {
+    child_->payload().Append(View(text.c_str(), text.size() + 1));
+  }
+  static View TakeField(View& fields) {
+    const View field = fields.substr(0, fields.find('\0'));
+    fields.remove_prefix(std::min(field.size() + 1, fields.size()));
+    return field;
+  }
+
+  // The format of the output is known only when the engine passes a sink.
+  void OpenOutput(mr_sink* sink) {
+    if (std::exchange(sink_, sink) != nullptr) return;
+    target_ = task_.is_map && task_.partition_count > 0 ? Target::kShuffle
+              : writes_rows_                            ? Target::kRows
+              : sink->format == MR_OUTPUT_JSON_LINES    ? Target::kJsonLines
+                                                        : Target::kTsv;
+    Call(Kind::kOutput, static_cast<std::uint32_t>(target_));
+  }
+
+  // ---- groups ----
+
+  // The value of a record is KEY TAB VALUE,VALUE,… in JSON.
+  static bool NextRecord(mr_group& group, View& key, View& values) {
+    mr_bytes sorted_key{}, value{};
+    const int answer = group.next(group.host, &sorted_key, &value);
+    if (answer < 0) throw mr::detail::Stop{};
+    if (answer == 0) return false;
+    const View text = mr::detail::ToView(value);
+    key = text.substr(0, text.find('\t'));
+    values = text.substr(std::min(key.size() + 1, text.size()));
+    return true;
+  }
+
+  void SendGroups() {
+    if (child_->payload().size() == 0) return;
+    child_->payload().Append("]");
+    // In this phase, the engine blames no group.
+    const std::uint32_t phase = where_.phase;
+    if (!one_group_at_a_time_) where_.phase = MR_PHASE_NONE;
+    Call(Kind::kGroups, 0);
+    where_.phase = phase;
+  }
+
+  // The child answers kDone whenever it needs more values, and once more at the group's end.
+  void SendOpenGroup(mr_group& group) {
+    Call(Kind::kOpenGroup, 0);
+    Payload& payload = child_->payload();
+    View key, values;
+    for (bool has_more = true; has_more;) {
+      payload.Append("[");
+      while (payload.size() < kMessageBytes && (has_more = NextRecord(group, key, values))) {
+        if (payload.size() > 1) payload.Append(",");
+        payload.Append(values);
+      }
+      payload.Append("]");
+      Call(Kind::kValues, has_more ? 1 : 0);
+    }
+  }
+
+  // ---- requests and results ----
+
+  void Call(Kind kind, std::uint32_t count) {
+    if (kind != Kind::kValues) child_->control().position = kNowhere;
+    child_->Send(kind, count);
+    for (;;) {
+      const std::optional<Interpreter::Message> message = child_->Receive(kLookEveryMs);
+      FollowChild();
+      if (!message) {
+        if (const std::optional<int>& end = child_->end()) FailAtEnd(*end);
+        continue;
+      }
+      if (message->kind == Kind::kDone) return;
+      TakeResult(*message);
+      child_->Send(Kind::kAck, 0);
+    }
+  }
+
+  // Keeps the engine's position current, for the case that the worker kills this process at a time
+  // or memory limit. Another record or a call of status() counts as progress.
+  void FollowChild() {
+    const ControlPage& control = child_->control();
+    const std::pair now(control.position.load(), control.status_calls.load());
+    if (records_ != nullptr) PointAtRecord(*records_, now.first, where_);
+    if (std::exchange(seen_, now) != now)
+      task_.status(View(control.status, ::strnlen(control.status, sizeof control.status)));
+  }
+
+  void TakeResult(const Interpreter::Message& message) {
+    View payload = message.payload;
+    switch (message.kind) {
+      case Kind::kText:
+        sink_->broken_rows += message.count;
+        return mr::Out(sink_).raw(payload);
+      case Kind::kPairs:
+        return EmitPairs(message.count, payload);
+      case Kind::kRows: {
+        const ReceivedBatch batch(payload);
+        return StopUnless(sink_->write_batch(sink_, &batch.schema(), &batch.array()) == 0);
+      }
+      case Kind::kKeep:
+        return StopUnless(sink_->keep(sink_, reinterpret_cast<const uint8_t*>(payload.data())) ==
+                          0);
+      case Kind::kCounters:
+        while (!payload.empty()) {
+          const View group = TakeField(payload), name = TakeField(payload);
+          task_.count(group, name, mr::to<std::int64_t>(TakeField(payload)));
+        }
+        return;
+      case Kind::kWarning:
+        return task_.log(mr::Warning, TakeField(payload));
+      case Kind::kFailed: {
+        const View type = TakeField(payload), text = TakeField(payload);
+        Fail(message.count, type, std::string(text), TakeField(payload));
+      }
+      default:
+        throw std::runtime_error("the job has written to the socket of its Python process");
+    }
+  }
+
+  static void StopUnless(bool ok) {
+    if (!ok) throw mr::detail::Stop{};
+  }
+
+  // The payload has the sizes of the keys and of the values as uint32, the keys, and the values.
+  void EmitPairs(std::size_t count, View payload) {
+    const auto* const sizes = reinterpret_cast<const std::uint32_t*>(payload.data());
+    const char* key = payload.data() + 2 * count * sizeof *sizes;
+    const char* value = key;
+    for (std::size_t i = 0; i < count; ++i) value += sizes[i];
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::uint32_t head[2] = {sizes[i], sizes[count + i]};
+      const std::size_t size = sizeof head + head[0] + head[1];
+      if (static_cast<std::size_t>(sink_->end - sink_->cursor) < size)
+        StopUnless(sink_->more(sink_, size) == 0);
+      std::memcpy(sink_->cursor, head, sizeof head);
+      std::memcpy(sink_->cursor + sizeof head, key, head[0]);
+      std::memcpy(sink_->cursor + sizeof head + head[0], value, head[1]);
+      sink_->cursor += size;
+      key += head[0];
+      value += head[1];
+    }
+  }
+
+  // ---- failures ----
+
+  [[noreturn]] void FailAtEnd(int status) {
+    if (const int error = child_->control().exec_error; error != 0) {
+      Fail(kFailWorker, "",
+           std::string(task_.worker_name) + " cannot start the interpreter " + Program() + ": " +
+               std::strerror(error) + ". Choose another one with python=PATH");
+    }
+    if (!WIFSIGNALED(status)) {
+      Fail(MR_FAIL_EXCEPTION, "exit",
+           "the Python process ended with exit code " + std::to_string(WEXITSTATUS(status)) +
+               ": a job must return or raise an exception instead");
+    }
+    const char* const name = ::sigabbrev_np(WTERMSIG(status));
+    Fail(MR_FAIL_EXCEPTION, name != nullptr ? std::string("SIG") + name : "signal",
+         WTERMSIG(status) == SIGKILL
+             ? "the Python process was killed, perhaps because the machine ran out of memory"
+             : "the Python process crashed; the task's log has its stack");
+  }
+
+  // `place`: what the child was working on, such as "the key 'tea'".
+  [[noreturn]] void Fail(std::uint32_t kind, View type, std::string text, View place = {}) {
+    if (kind == kFailWorker) {
+      // Another worker may have what this one lacks. No record is to blame.
+      kind = task_.attempt == 0 ? MR_FAIL_EXCEPTION : MR_FAIL_FATAL;
+      where_.phase = MR_PHASE_CREATE;
+    } else if (seen_.first == kInCombine) {
+      where_.phase = MR_PHASE_COMBINE;
+    } else if (records_ != nullptr && seen_.first == kNowhere) {
+      text += ", in records " + std::to_string(records_->first_no + 1) + " to " +
+              std::to_string(records_->first_no + records_->count) + " of its split";
+    }
+    const bool engine_knows = where_.phase == MR_PHASE_MAP || where_.phase == MR_PHASE_REDUCE;
+    if (!engine_knows && !place.empty()) text.append(", at ").append(place);
+    mr::detail::Report(task_.abi(), static_cast<int>(kind), type, text);
+    throw mr::detail::Failed{};
+  }
+
+  // The child of this process between its attempts. It has never failed.
+  static inline std::unique_ptr<Interpreter> idle_;
+
+  mr::Task task_;
+  mr_where& where_;
+  const bool writes_rows_;
+  InputEncoder encoder_;
+  const bool one_group_at_a_time_;
+  std::unique_ptr<Interpreter> child_;
+  mr_sink* sink_ = nullptr;
+  Target target_ = Target::kTsv;
+  const mr_records* records_ = nullptr;           // while the child works on them
+  std::pair<std::int64_t, std::int64_t> seen_{};  // position and status_calls
+  std::string group_;                             // the beginning of the current one
+};
+
+}  // namespace python

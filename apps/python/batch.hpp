@@ -1,0 +1,127 @@
+// A batch of rows in a message: the structs of the Arrow C Data Interface without their pointers.
+//
+// An array is a sequence of chunks: a BatchNode, its format and its name (both NUL-terminated), and
+// its buffers. Its children follow. A chunk is its size as an int64 (-1 for a missing buffer),
+// 8 unused bytes, and its bytes, padded to a multiple of 16. apps/sdk/python/millrace/_arrow.py is
+// the other side.
+#pragma once
+
+#include <cstdint>
+#include <cstdlib>
+#include <cstring>
+#include <deque>
+#include <stdexcept>
+#include <vector>
+
+#include <mr/mr.hpp>
+
+#include "interpreter.hpp"
+
+namespace python {
+
+struct BatchNode {
+  std::int64_t length, offset, null_count, flags, buffer_count, child_count;
+};
+constexpr std::size_t kChunkAlignment = 16;
+
+inline std::size_t PaddingOf(std::size_t size) { return -size % kChunkAlignment; }
+
+inline void AppendChunk(const void* data, std::size_t size, Payload& out) {
+  const std::int64_t head[2] = {data == nullptr ? -1 : static_cast<std::int64_t>(size), 0};
+  out.AppendBytesOf(head);
+  if (data == nullptr) return;
+  static constexpr char kZeros[kChunkAlignment] = {};
+  out.Append(View(static_cast<const char*>(data), size));
+  out.Append(View(kZeros, PaddingOf(size)));
+}
+
+// The bytes that the first `rows` rows take in the second buffer, for the formats of mr_abi.h.
+inline std::size_t DataBytes(View format, std::size_t rows) {
+  const auto is_one_of = [format](View letters) { return letters.find(format[0]) != View::npos; };
+  if (format == "b") return (rows + 7) / 8;
+  if (is_one_of("uz+")) return 4 * (rows + 1);
+  if (is_one_of("w")) return rows * std::strtoul(format.data() + 2, nullptr, 10);
+  if (is_one_of("iIf") || format == "tdD") return 4 * rows;
+  return rows * (is_one_of("cC") ? 1 : is_one_of("sS") ? 2 : is_one_of("d") ? 16 : 8);
+}
+
+inline void AppendBatch(const ArrowSchema& schema, const ArrowArray& array, Payload& out) {
+  const BatchNode node{array.length, array.offset,    array.null_count,
+                       schema.flags, array.n_buffers, array.n_children};
+  AppendChunk(&node, sizeof node, out);
+  for (const char* text : {schema.format, schema.name == nullptr ? "" : schema.name})
+    AppendChunk(text, std::strlen(text) + 1, out);
+  const auto rows = static_cast<std::size_t>(array.offset + array.length);
+  static constexpr std::int32_t kNoOffsets[1] = {};  // an empty array may lack its buffers
+  const void* const data = array.n_buffers < 2 || rows == 0 ? kNoOffsets : array.buffers[1];
+  AppendChunk(array.null_count == 0 ? nullptr : array.buffers[0], (rows + 7) / 8, out);
+  if (array.n_buffers > 1) AppendChunk(data, DataBytes(schema.format, rows), out);
+  if (array.n_buffers > 2) {
+    const std::int32_t size = static_cast<const std::int32_t*>(data)[rows];
+    AppendChunk(size == 0 ? "" : array.buffers[2], size, out);
+  }
+  for (std::int64_t i = 0; i < array.n_children; ++i)
+    AppendBatch(*schema.children[i], *array.children[i], out);
+}
+
+// The structs of a batch from the child. They point into the message.
+class ReceivedBatch {
+ public:
+  explicit ReceivedBatch(View message) : rest_(message) { ReadNode(); }
+  const ArrowSchema& schema() const { return nodes_.front().schema; }
+  const ArrowArray& array() const { return nodes_.front().array; }
+
+ private:
+  struct Node {
+    ArrowSchema schema{};
+    ArrowArray array{};
+    std::vector<const void*> buffers;
+    std::vector<ArrowSchema*> child_schemas;
+    std::vector<ArrowArray*> child_arrays;
+  };
+
+  const char* Take(std::size_t size) {
+    if (rest_.size() < size) throw std::runtime_error("a batch from Python is truncated");
+    const char* const taken = rest_.data();
+    rest_.remove_prefix(size);
+    return taken;
+  }
+  const char* ReadChunk() {
+    std::int64_t size = 0;
+    std::memcpy(&size, Take(kChunkAlignment), sizeof size);
+    return size < 0 ? nullptr : Take(size + PaddingOf(size));
+  }
+
+  Node& ReadNode() {
+    Node& node = nodes_.emplace_back();
+    BatchNode head{};
+    Take(kChunkAlignment);
+    std::memcpy(&head, Take(sizeof head), sizeof head);
+    node.schema.format = ReadChunk();
+    node.schema.name = ReadChunk();
+    while (std::ssize(node.buffers) < head.buffer_count) node.buffers.push_back(ReadChunk());
+    while (std::ssize(node.child_arrays) < head.child_count) {
+      Node& child = ReadNode();
+      node.child_schemas.push_back(&child.schema);
+      node.child_arrays.push_back(&child.array);
+    }
+    node.schema.flags = head.flags;
+    node.schema.n_children = node.array.n_children = head.child_count;
+    node.schema.children = node.child_schemas.data();
+    node.array.length = head.length;
+    node.array.offset = head.offset;
+    node.array.null_count = head.null_count;
+    node.array.n_buffers = head.buffer_count;
+    node.array.buffers = node.buffers.data();
+    node.array.children = node.child_arrays.data();
+    // Arrow takes a struct without this function for one that has been released.
+    node.schema.release = [](ArrowSchema* schema) { schema->release = nullptr; };
+    node.array.release = [](ArrowArray* array) { array->release = nullptr; };
+    return node;
+  }
+
+  View rest_;
+  std::deque<Node> nodes_;  // they never move
+};
+
+}  // namespace python

@@ -1,0 +1,120 @@
+// Turns the records of one call of map() into a message.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <mr/mr.hpp>
+
+#include "batch.hpp"
+#include "interpreter.hpp"
+
+namespace python {
+
+// Makes a failure name this record of the call, or none if there is no such index.
+inline void PointAtRecord(const mr_records& in, std::int64_t index, mr_where& where) {
+  const bool exists = index >= 0 && index < in.count;
+  where.record_data = exists ? in.records[index].data : nullptr;
+  where.record_size = exists ? in.records[index].size : 0;
+  where.record_no = in.first_no + (exists ? index : 0);
+}
+
+class InputEncoder {
+ public:
+  // `names`: of the columns, with commas between them; empty for all.
+  explicit InputEncoder(View names) {
+    while (!names.empty()) {
+      const View name = names.substr(0, names.find(','));
+      names.remove_prefix(std::min(name.size() + 1, names.size()));
+      std::string label = columns_.empty() ? "{\"" : ",\"";
+      for (const char c : name) label.append(c == '"' || c == '\\' ? "\\" : "") += c;
+      columns_.push_back({std::string(name), label + "\":"});
+    }
+  }
+
+  // Throws mr::BadRecord for malformed JSON, after it has pointed `where` at the row.
+  Kind Encode(const mr_records& in, mr_where& where, Payload& out) {
+    const std::span<const mr_bytes> records(in.records, in.count);
+    if (in.schema == nullptr) return EncodeRecords(records, out);
+    if (in.schema->n_children > 0) {
+      AppendBatch(*in.schema, *in.batch, out);
+      return Kind::kBatch;
+    }
+    for (std::uint32_t i = 0; i < in.count; ++i) {
+      PointAtRecord(in, i, where);
+      if (i > 0) out.Append(",\n");
+      AppendJsonRow(mr::detail::ToView(records[i]), out);
+    }
+    has_json_rows_ = true;
+    return Kind::kJsonRows;
+  }
+
+  // The columns that none of the rows of JSON had, which suggests a mistake in their names.
+  std::vector<std::string> AbsentColumns() const {
+    std::vector<std::string> names;
+    for (const Column& column : columns_) {
+      if (has_json_rows_ && !column.was_found) names.push_back(column.name);
+    }
+    return names;
+  }
+
+ private:
+  using Document = mr::detail::JsonDocument;
+  struct Column {
+    std::string name;
+    std::string label;  // the JSON before its value
+    bool was_found = false;
+  };
+
+  // Python splits text at line ends far faster than it can cut it at offsets.
+  static Kind EncodeRecords(std::span<const mr_bytes> records, Payload& out) {
+    const auto has_line_end = [](const mr_bytes& record) {
+      return std::memchr(record.data, '\n', record.size) != nullptr;
+    };
+    if (std::ranges::none_of(records, has_line_end)) {
+      for (const mr_bytes& record : records) {
+        if (&record != records.data()) out.Append("\n");
+        out.Append(mr::detail::ToView(record));
+      }
+      return Kind::kLines;
+    }
+    std::uint64_t offset = sizeof offset * (records.size() + 1);
+    out.AppendBytesOf(offset);
+    for (const mr_bytes& record : records) out.AppendBytesOf(offset += record.size);
+    for (const mr_bytes& record : records) out.Append(mr::detail::ToView(record));
+    return Kind::kRecords;
+  }
+
+  // Python parses only the chosen members, so the others cost no objects.
+  void AppendJsonRow(View row, Payload& out) {
+    if (columns_.empty()) return out.Append(row);
+    document_.Parse(row);
+    for (Column& column : columns_) {
+      const std::size_t entry = FindMember(document_.root(), column.name);
+      column.was_found |= entry != Document::kNone;
+      out.Append(column.label);
+      out.Append(entry == Document::kNone ? "null" : document_[entry].raw);
+    }
+    out.Append("}");
+  }
+
+  // "repo.name" is the member of that name, or else `name` in the object `repo`.
+  std::size_t FindMember(Document::Children& object, View name) {
+    const std::size_t whole = document_.Find(object, name);
+    const std::size_t dot = name.find('.');
+    if (whole != Document::kNone || dot == View::npos) return whole;
+    const std::size_t outer = document_.Find(object, name.substr(0, dot));
+    if (outer == Document::kNone || document_[outer].raw[0] != '{') return Document::kNone;
+    return FindMember(document_.ChildrenOf(outer), name.substr(dot + 1));
+  }
+
+  Document document_;
+  std::vector<Column> columns_;  // none: all
+  bool has_json_rows_ = false;
+};
+
+}  // namespace python

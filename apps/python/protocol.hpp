@@ -1,0 +1,63 @@
+// The messages between python.so and its child; docs/design/python.md describes their payloads.
+// apps/sdk/python/millrace/_protocol.py has the same numbers.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+
+namespace python {
+
+constexpr int kProtocolVersion = 1;
+
+enum class Kind : std::uint32_t {
+  // To the child. It answers each request with any number of results, and then kDone or kFailed.
+  kBegin,
+  kOutput,
+  kLines,
+  kRecords,
+  kJsonRows,
+  kBatch,
+  kGroups,
+  kOpenGroup,
+  kValues,
+  kFinish,
+  kAck,  // of a result: the child may reuse its memory
+  // From the child.
+  kDone = 16,
+  kFailed,
+  kText,
+  kPairs,
+  kRows,
+  kKeep,
+  kCounters,
+  kWarning,
+};
+
+// Goes through the socket. The payload is at the beginning of the sender's shared memory.
+struct Header {
+  Kind kind;
+  std::uint32_t count;
+  std::uint64_t size;
+};
+
+// The count of kOutput.
+enum class Target : std::uint32_t { kTsv, kJsonLines, kRows, kShuffle };
+
+// The count of kFailed is an MR_FAIL_*, or this: the worker lacks an interpreter or a module.
+constexpr std::uint32_t kFailWorker = 4;
+
+// Positions that are no index of a record or group.
+constexpr std::int64_t kNowhere = -1;
+constexpr std::int64_t kInCombine = -2;
+
+// The child writes it without a system call, and it can still be read after a crash.
+struct ControlPage {
+  std::atomic<std::int64_t> position;  // index of the current record or group in its message
+  std::atomic<std::int64_t> status_calls;
+  std::atomic<int> exec_error;  // errno, if the interpreter could not be started
+  alignas(64) char status[256];
+};
+static_assert(offsetof(ControlPage, status) == 64 && offsetof(ControlPage, status_calls) == 8);
+
+}  // namespace python

@@ -1,0 +1,165 @@
+"""The process that python.so starts. It serves the attempts of one task process, one at a time."""
+
+from __future__ import annotations
+
+import faulthandler
+import gc
+import json
+import mmap
+import os
+import sys
+
+from . import _load, _protocol
+from ._attempt import Attempt
+from ._job import Context
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from typing import Any
+
+_STATUS_AT, _STATUS_BYTES = 64, 256  # in the control page
+_COUNTERS_MAX = 1000  # the engine fails a job with more
+
+
+class _Channel(_protocol.Host):
+    """The header of a message goes through the socket, and its payload through shared memory."""
+
+    def __init__(self, socket: int, control: int, inbox: int, outbox: int) -> None:
+        for descriptor in (socket, control, inbox, outbox):
+            os.set_inheritable(descriptor, False)
+        self._socket, self._inbox, self._outbox = socket, inbox, outbox
+        self._pid = os.getpid()
+        self._control, self._in, self._out = map(_mapped, (control, inbox, outbox))
+        self.position = self._control[:16].cast("q")  # the second number counts calls of status()
+
+    def receive(self) -> tuple[int, int, memoryview]:
+        header = os.read(self._socket, _protocol.HEADER.size)
+        if not header:  # the task process has ended
+            os._exit(0)
+        kind, count, size = _protocol.HEADER.unpack(header)
+        if size > len(self._in):
+            self._in = _mapped(self._inbox)
+        return kind, count, self._in[:size]
+
+    def post(self, kind: int, parts: Sequence[Any] = (), count: int = 0) -> None:
+        if os.getpid() != self._pid:  # the job has forked, and the new process has come back
+            os._exit(1)
+        size = sum(map(len, parts))
+        if size > len(self._out):
+            os.ftruncate(self._outbox, size + size // 2)
+            self._out = _mapped(self._outbox)
+        at = 0
+        for part in parts:
+            self._out[at : at + len(part)] = part
+            at += len(part)
+        os.write(self._socket, _protocol.HEADER.pack(kind, count, size))
+
+    def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
+        self.post(kind, parts, count)
+        self.receive()
+
+    def more_values(self) -> tuple[str, bool]:
+        self.post(_protocol.DONE)
+        _, has_more, data = self.receive()
+        return str(data, "ascii"), bool(has_more)
+
+    def set_status(self, text: str) -> None:
+        data = " ".join(text.split()).encode("utf-8", "replace")[: _STATUS_BYTES - 1] + b"\0"
+        self._control[_STATUS_AT : _STATUS_AT + len(data)] = data
+        self.position[1] += 1
+
+
+def _mapped(descriptor: int) -> memoryview:
+    return memoryview(mmap.mmap(descriptor, 0))
+
+
+def _fields(*texts: object) -> list[bytes]:
+    return [str(text).replace("\0", " ").encode("utf-8", "replace") + b"\0" for text in texts]
+
+
+class _TaskContext(Context):
+    def __init__(self, channel: _Channel) -> None:
+        super().__init__()
+        self._channel = channel
+
+    def status(self, text: str) -> None:
+        self._channel.set_status(text)
+
+    def send_counters(self) -> None:
+        fields = [field for names, by in self.counters.items() for field in _fields(*names, by)]
+        if fields:
+            self._channel.send(_protocol.COUNTERS, fields)
+        self.counters.clear()
+
+
+class _Server:
+    def __init__(self, channel: _Channel) -> None:
+        self._channel = channel
+        self._environment: dict[bytes, bytes] = {}  # as the last attempt got it
+        self._context = _TaskContext(channel)
+        self.attempt: Attempt | None = None
+
+    def serve(self) -> None:
+        channel = self._channel
+        while True:
+            kind, count, data = channel.receive()
+            if kind == _protocol.BEGIN:
+                self._begin(bytes(data).split(b"\0")[:-1], is_map=bool(count))
+            else:
+                assert self.attempt is not None
+                self.attempt.handle(kind, count, data)
+            if kind == _protocol.FINISH:
+                self.attempt = None  # closes the files of the job's object
+                _flush_log()
+            if kind == _protocol.FINISH or len(self._context.counters) > _COUNTERS_MAX:
+                self._context.send_counters()
+            channel.post(_protocol.DONE)
+
+    def _begin(self, fields: list[bytes], is_map: bool) -> None:
+        is_first = not self._environment
+        os.chdir(fields[0])
+        environment = dict(field.partition(b"=")[::2] for field in fields[1:])
+        for name in self._environment.keys() - environment.keys():
+            os.environb.pop(name, None)
+        os.environb.update(environment.items() - self._environment.items())
+        self._environment = environment
+        if is_first:
+            sys.path[1:1] = json.loads(os.environ.get("MR_PARAM_PATH") or "[]")
+            for warning in _load.check_versions():
+                self._channel.send(_protocol.WARNING, _fields(warning))
+        job = _load.load_job()()
+        job._context = self._context
+        self.attempt = Attempt(job, self._channel, is_map)
+        job.setup()
+
+
+def _flush_log() -> None:
+    for stream in (sys.stdout, sys.stderr):
+        if stream is not None and not stream.closed:
+            stream.flush()
+
+
+def main() -> None:
+    version, *descriptors = map(int, sys.argv[1:])
+    if version != _protocol.VERSION:
+        sys.exit(f"the module in {os.path.dirname(__file__)} is of another release of Millrace")
+    channel = _Channel(*descriptors)
+    stream: Any
+    for stream in (sys.stdout, sys.stderr):
+        stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)
+    faulthandler.enable()  # a crash leaves the Python stack in the log
+    # A batch is thousands of live containers, which the default of 700 would scan again and again.
+    gc.set_threshold(20_000)
+    server = _Server(channel)
+    try:
+        server.serve()
+    except BaseException as error:
+        from . import _failure
+
+        place = server.attempt.place() if server.attempt else ""
+        kind, name, message = _failure.describe(error, place)
+        _failure.debug(error)
+        _flush_log()
+        channel.post(_protocol.FAILED, _fields(name, message, place), kind)
+        channel.receive()

@@ -1,0 +1,192 @@
+"""The named reduces. They fold the values of a map task before these are shuffled."""
+
+from __future__ import annotations
+
+import itertools
+import math
+
+from . import _keys, _values
+from ._job import BadRecord, Fatal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+    from typing import Any
+
+_NUMBERS = frozenset((int, float))
+_CHUNK_VALUES = 4096
+
+
+class Fold:
+    """A reduce whose result does not depend on how the values are divided among the tasks."""
+
+    ignores_values = False  # the value of each pair is 1 instead
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def __repr__(self) -> str:
+        return "millrace." + self.name
+
+    def __reduce__(self) -> str:
+        return self.name
+
+    def __call__(self, key: Any, values: Iterable[Any]) -> Iterator[tuple[Any, Any]]:
+        """Makes a fold usable as `combine`, and in a reduce() of one's own."""
+        yield key, self.result(self.shorten_all(map(self.prepare, values)))
+
+    def prepare(self, value: Any) -> Any:
+        """Checks a value of map(), and returns a copy that later changes do not affect."""
+        raise NotImplementedError
+
+    def shorten(self, values: list[Any]) -> list[Any]:
+        """A few values with the same result."""
+        raise NotImplementedError
+
+    def result(self, values: list[Any]) -> Any:
+        return self.shorten(values)[0]
+
+    def shorten_all(self, values: Iterable[Any]) -> list[Any]:
+        """The same as shorten(), in constant memory."""
+        rest = iter(values)
+        short: list[Any] = []
+        while chunk := list(itertools.islice(rest, _CHUNK_VALUES)):
+            short = self.shorten(short + chunk)
+        return short
+
+
+class _Sum(Fold):
+    def prepare(self, value: Any) -> Any:
+        kind = type(value)
+        if kind in _NUMBERS or (kind is tuple and _NUMBERS.issuperset(map(type, value))):
+            return value
+        if isinstance(value, (tuple, list)):
+            return tuple(_as_number(part, value) for part in value)
+        return _as_number(value, value)
+
+    def shorten(self, values: list[Any]) -> list[Any]:
+        if type(values[0]) in _NUMBERS:
+            return _exact_terms(values)
+        columns = [_exact_terms(column) for column in _columns(values)]
+        return list(itertools.zip_longest(*columns, fillvalue=0)) or [()]
+
+    def result(self, values: list[Any]) -> Any:
+        if not values:
+            return 0
+        if len(values) == 1:
+            return values[0]
+        if type(values[0]) in _NUMBERS:
+            return _rounded_sum(values)
+        return [_rounded_sum(column) for column in _columns(values)]
+
+
+def _as_number(number: Any, value: Any) -> float:
+    if hasattr(number, "tolist"):
+        number = number.tolist()
+    if isinstance(number, (int, float)):
+        return int(number) if isinstance(number, int) else float(number)
+    raise BadRecord(f"Sum adds numbers, or tuples of numbers, but got {_values.brief(value)}")
+
+
+def _differ() -> Fatal:
+    return Fatal("Sum got values of different shapes: use numbers, or tuples of one length")
+
+
+def _columns(values: list[Any]) -> Iterable[Sequence[float]]:
+    try:
+        if len(set(map(len, values))) == 1:
+            return zip(*values)
+    except TypeError:
+        pass
+    raise _differ()
+
+
+def _exact_terms(numbers: Sequence[float]) -> list[float]:
+    """A few numbers with exactly the same sum. A float is among them if one was given."""
+    try:
+        total = sum(numbers)
+        if type(total) is int:
+            return [total]
+    except OverflowError:
+        pass
+    except TypeError:
+        raise _differ() from None
+    reals = [each for each in numbers if type(each) is float]
+    whole = sum([each for each in numbers if type(each) is int]) if len(reals) < len(numbers) else 0
+    if not all(map(math.isfinite, reals)):
+        return [sum(each for each in reals if not math.isfinite(each))]
+    if max(map(abs, reals)) > 1e290:  # fsum() could overflow on the way
+        whole += sum(map(int, reals))
+        reals = [math.modf(each)[0] for each in reals]
+    # fsum() rounds only once, so what it leaves out is the sum of the numbers and its negative.
+    terms = [math.fsum(reals)]
+    while True:
+        reals.append(-terms[-1])
+        rest = math.fsum(reals)
+        if rest == 0:
+            return terms + [whole] if whole else terms
+        terms.append(rest)
+
+
+def _rounded_sum(numbers: Sequence[float]) -> float:
+    terms = _exact_terms(numbers)
+    if len(terms) == 1 or type(terms[-1]) is float:
+        return terms[0]
+    from fractions import Fraction
+
+    total = sum(map(Fraction, terms))
+    try:
+        return float(total)
+    except OverflowError:
+        return math.inf if total > 0 else -math.inf
+
+
+class _Extreme(Fold):
+    """Values have the order of keys, and NaN is greater than all numbers."""
+
+    def prepare(self, value: Any) -> Any:
+        if type(value) in (int, float, str):
+            return value
+        _order(value)
+        return _values.decode(_values.encode(value))
+
+    def shorten(self, values: list[Any]) -> list[Any]:
+        choose = min if self is Min else max
+        kinds = set(map(type, values))
+        if kinds == {int} or (kinds == {float} and not any(map(math.isnan, values))):
+            return [choose(values)]
+        return [choose(values, key=_order)]
+
+
+def _order(value: Any) -> bytes:
+    try:
+        return _keys.order(value, allows_nan=True)
+    except Fatal:
+        raise Fatal(
+            f"Min and Max need values that could be keys, but got {_values.brief(value)}"
+        ) from None
+
+
+class _Count(Fold):
+    ignores_values = True
+
+    def prepare(self, value: Any) -> Any:
+        return 1
+
+    def shorten(self, values: list[Any]) -> list[Any]:
+        return [sum(values)]
+
+
+class _Unique(_Count):
+    def result(self, values: list[Any]) -> Any:
+        return None
+
+
+Sum: Fold = _Sum("Sum")
+"""Integers are exact at any size, and floats are rounded once. Tuples are added part by part."""
+Min: Fold = _Extreme("Min")
+Max: Fold = _Extreme("Max")
+Count: Fold = _Count("Count")
+"""The number of values."""
+Unique: Fold = _Unique("Unique")
+"""Each key once, without a value."""

@@ -1,0 +1,40 @@
+"""The messages between python.so and its child. apps/python/protocol.hpp has the same numbers."""
+
+from __future__ import annotations
+
+import struct
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from typing import Any
+
+VERSION = 1
+HEADER = struct.Struct("=IIQ")  # kind, count, size of the payload
+
+# To the child.
+BEGIN, OUTPUT, LINES, RECORDS, JSON_ROWS, BATCH, GROUPS, OPEN_GROUP, VALUES, FINISH, ACK = range(11)
+# From the child.
+DONE, FAILED, TEXT, PAIRS, ROWS, KEEP, COUNTERS, WARNING = range(16, 24)
+
+# The count of OUTPUT: what the attempt writes.
+TO_TSV, TO_JSON_LINES, TO_ROWS, TO_SHUFFLE = range(4)
+# The count of FAILED: MR_FAIL_* of the plugin interface, and a worker that lacks something.
+FAIL_EXCEPTION, FAIL_BAD_RECORD, FAIL_FATAL, FAIL_MEMORY, FAIL_WORKER = range(5)
+
+# Positions that are no index of a record or group.
+NOWHERE, IN_COMBINE = -1, -2
+
+
+class Host:
+    """The other side of an attempt: python.so, or the executor of run() and --inline."""
+
+    position: Any  # position[0] is the index of the current record or group in its message
+
+    def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
+        """The payload is the concatenation of `parts`, which are buffers of bytes."""
+        raise NotImplementedError
+
+    def more_values(self) -> tuple[str, bool]:
+        """The next values of an OPEN_GROUP as a JSON list, and whether more follow."""
+        raise NotImplementedError

@@ -1,0 +1,189 @@
+"""Collects the pairs of a map task by key, combines them, and passes them to the engine."""
+
+from __future__ import annotations
+
+import array
+import itertools
+
+from . import _keys, _protocol, _values
+from ._folds import Fold
+from ._job import Fatal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+    from typing import Any
+
+# The memory for pairs. It is the same on all workers, so that a repeated task writes the same
+# records. The other sizes are estimates of what CPython needs.
+_HELD_BYTES = 64 << 20
+_KEY_BYTES = 400
+_VALUE_BYTES = 32
+
+_RECORD_BYTES = 64 << 10  # more values of a key become several records
+_MESSAGE_BYTES = 256 << 10
+_KEYS_PER_STEP = 512  # their values are decoded or encoded together
+
+
+def as_pair(item: Any, source: str) -> tuple[Any, Any]:
+    if isinstance(item, (tuple, list)) and len(item) == 2:
+        return item[0], item[1]
+    raise Fatal(f"{source}() must yield pairs (key, value), but yielded {_values.brief(item)}")
+
+
+class Collector:
+    """A record for the engine is the key's bytes, and the text KEY TAB VALUE,VALUE,… in JSON.
+
+    Values are copied when they arrive, because the job may change an object after it has yielded
+    it. Without a fold, the copy is an int or JSON text.
+    """
+
+    def __init__(
+        self, host: _protocol.Host, combine: Callable[[Any, Any], Any] | None, fold: Fold | None
+    ) -> None:
+        self._host = host
+        self._combine = combine
+        self._fold = fold
+        self._held: dict[Any, list[Any]] = {}
+        self._keys: list[tuple[bytes, str]] = []  # encoded, in the order of _held
+        self._room = _HELD_BYTES
+        self._codes: list[bytes] = []  # the records of the next message
+        self._texts: list[str] = []
+        self._message_bytes = 0
+        self.combining: Any = None  # the key of the current call of combine(), in a tuple
+
+    def add(self, pairs: Iterable[Any]) -> None:
+        # This loop runs for each pair, so it keeps everything in local variables.
+        fold = self._fold if self._combine is None else None
+        copy = _values.encode if fold is None else fold.prepare
+        plain = None if fold is not None and fold.ignores_values else int
+        held, room, add_key, encode_key = self._held, self._room, self._keys.append, _keys.encode
+        find = held.get
+        for pair in pairs:
+            if type(pair) is tuple and len(pair) == 2:
+                key, value = pair
+            else:
+                key, value = as_pair(pair, "map")
+            if type(value) is not plain:
+                value = copy(value)
+                room -= value.__sizeof__()
+            try:
+                values = find(key)
+            except TypeError:  # a list; or a key that is refused here
+                key = _Unhashable(key)
+                values = find(key)
+            if values is None:
+                encoded = key.encoded if type(key) is _Unhashable else encode_key(key)
+                add_key(encoded)
+                held[key] = [value]
+                room -= _KEY_BYTES + 3 * len(encoded[0])
+            else:
+                values.append(value)
+                room -= _VALUE_BYTES
+            if room < 0:
+                self.flush()
+                room = _HELD_BYTES
+        self._room = room
+
+    def flush(self) -> None:
+        position = self._host.position
+        record, position[0] = position[0], _protocol.IN_COMBINE if self._combine else -1
+        held = iter(self._held.values())
+        for begin in range(0, len(self._keys), _KEYS_PER_STEP):
+            keys = self._keys[begin : begin + _KEYS_PER_STEP]
+            groups = list(itertools.islice(held, len(keys)))
+            if self._combine is not None:
+                self._write(self._combined(self._combine, keys, groups))
+            elif self._fold is not None:
+                self._write(zip(keys, _folded(self._fold, groups)))
+            else:
+                self._write(_joined(keys, groups))
+        self._send()
+        self._held.clear()
+        self._keys.clear()
+        self._room = _HELD_BYTES
+        position[0] = record
+
+    def _combined(
+        self,
+        combine: Callable[[Any, Any], Any],
+        keys: list[tuple[bytes, str]],
+        groups: list[list[Any]],
+    ) -> Iterator[tuple[tuple[bytes, str], str]]:
+        """combine() gets keys and values in the same form as reduce()."""
+        texts = [f"{key[1]},[{_join(values)}]" for key, values in zip(keys, groups)]
+        decoded = iter(_values.decode("[%s]" % ",".join(texts)))
+        encode, fold = _values.encode, self._fold
+        for encoded, key, values in zip(keys, decoded, decoded):
+            if type(key) is list:
+                key = tuple(key)
+            self.combining = (key,)
+            pairs = combine(key, iter(values))
+            for pair in () if pairs is None else pairs:
+                if type(pair) is not tuple or len(pair) != 2:
+                    pair = as_pair(pair, "combine")
+                new_key, value = pair
+                text = encode(value if fold is None else fold.prepare(value))
+                yield encoded if new_key is key else _keys.encode(new_key), text
+        self.combining = None
+
+    def _write(self, records: Iterable[tuple[tuple[bytes, str], str]]) -> None:
+        add_code, add_text, size = self._codes.append, self._texts.append, self._message_bytes
+        for (code, key), values in records:
+            text = f"{key}\t{values}"
+            add_code(code)
+            add_text(text)
+            size += len(text)
+            if size > _MESSAGE_BYTES:
+                self._send()
+                size = 0
+        self._message_bytes = size
+
+    def _send(self) -> None:
+        codes, texts = self._codes, self._texts
+        if codes:
+            sizes = array.array("I", map(len, codes)) + array.array("I", map(len, texts))
+            parts = sizes.tobytes(), b"".join(codes), "".join(texts).encode()
+            self._host.send(_protocol.PAIRS, parts, len(codes))
+        codes.clear()
+        texts.clear()
+        self._message_bytes = 0
+
+
+class _Unhashable:
+    """Stands for a key with a list or a bytearray in it."""
+
+    def __init__(self, key: Any) -> None:
+        self.encoded = _keys.encode(key)
+
+    def __hash__(self) -> int:
+        return hash(self.encoded[0])
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _Unhashable) and self.encoded[0] == other.encoded[0]
+
+
+def _join(values: list[Any]) -> str:
+    return str(values[0]) if len(values) == 1 else ",".join(map(str, values))
+
+
+def _folded(fold: Fold, groups: list[list[Any]]) -> Iterator[str]:
+    encode, shorten = _values.encode, fold.shorten
+    for values in groups:
+        if len(values) > 1:
+            values = shorten(values)
+        first = values[0]
+        yield str(first) if type(first) is int and len(values) == 1 else encode(values)[1:-1]
+
+
+def _joined(
+    keys: list[tuple[bytes, str]], groups: list[list[Any]]
+) -> Iterator[tuple[tuple[bytes, str], str]]:
+    for key, values in zip(keys, groups):
+        text = _join(values)
+        if len(text) <= _RECORD_BYTES:
+            yield key, text
+            continue
+        step = max(len(values) * _RECORD_BYTES // len(text), 1)
+        for begin in range(0, len(values), step):
+            yield key, _join(values[begin : begin + step])
