@@ -63,6 +63,8 @@ class InputEncoder {
   }
 
  private:
+  static constexpr std::size_t kLongLineBytes = 200;
+
   using Document = mr::detail::JsonDocument;
   struct Column {
     std::string name;
@@ -70,19 +72,20 @@ class InputEncoder {
     bool was_found = false;
   };
 
-  // Python splits text at line ends far faster than it can cut it at offsets.
+  // Python splits short lines fastest at their line ends, and long ones at offsets.
   static Kind EncodeRecords(std::span<const mr_bytes> records, Payload& out) {
     const auto has_line_end = [](const mr_bytes& record) {
       return std::memchr(record.data, '\n', record.size) != nullptr;
     };
-    if (std::ranges::none_of(records, has_line_end)) {
+    const auto bytes = static_cast<std::size_t>(records.back().data - records.front().data);
+    if (bytes < kLongLineBytes * records.size() && std::ranges::none_of(records, has_line_end)) {
       for (const mr_bytes& record : records) {
         if (&record != records.data()) out.Append("\n");
         out.Append(mr::detail::ToView(record));
       }
       return Kind::kLines;
     }
-    std::uint64_t offset = sizeof offset * (records.size() + 1);
+    std::uint64_t offset = 0;
     out.AppendBytesOf(offset);
     for (const mr_bytes& record : records) out.AppendBytesOf(offset += record.size);
     for (const mr_bytes& record : records) out.Append(mr::detail::ToView(record));

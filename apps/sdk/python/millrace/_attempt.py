@@ -89,10 +89,11 @@ class Attempt:
             return _arrow.rows(_arrow.read(data), columns)
         if kind == _protocol.RECORDS:
             ends = data[: 8 * (count + 1)].cast("Q").tolist()
-            records = [data[begin:end] for begin, end in zip(ends, ends[1:])]
+            spans = zip(ends, itertools.islice(ends, 1, None))
+            content = data[8 * (count + 1) :]
             if not self._job.text:
-                return list(map(bytes, records))
-            return [str(record, "utf-8", "surrogateescape") for record in records]
+                return [content[begin:end].tobytes() for begin, end in spans]
+            return [str(content[begin:end], "utf-8", "surrogateescape") for begin, end in spans]
         if kind == _protocol.LINES and not self._job.text:
             return bytes(data).split(b"\n")
         text = str(data, "utf-8", "surrogateescape")

@@ -39,6 +39,14 @@ class Fold:
         """Checks a value of map(), and returns a copy that later changes do not affect."""
         raise NotImplementedError
 
+    def prepare_sized(self, value: Any) -> tuple[Any, int]:
+        """Also estimates the bytes of the copy."""
+        value = self.prepare(value)
+        return value, 0 if type(value) in _NUMBERS else self._size(value)
+
+    def _size(self, value: Any) -> int:
+        return 64 + 32 * len(value)
+
     def shorten(self, values: list[Any]) -> list[Any]:
         """A few values with the same result."""
         raise NotImplementedError
@@ -149,6 +157,9 @@ class _Extreme(Fold):
             return value
         _order(value)
         return _values.decode(_values.encode(value))
+
+    def _size(self, value: Any) -> int:
+        return 64 + (len(value) if type(value) is str else 8 * len(repr(value)))
 
     def shorten(self, values: list[Any]) -> list[Any]:
         choose = min if self is Min else max

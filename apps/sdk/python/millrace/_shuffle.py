@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import array
-import itertools
 
 from . import _keys, _protocol, _values
 from ._folds import Fold
@@ -22,7 +21,7 @@ _VALUE_BYTES = 32
 
 _RECORD_BYTES = 64 << 10  # more values of a key become several records
 _MESSAGE_BYTES = 256 << 10
-_KEYS_PER_STEP = 512  # their values are decoded or encoded together
+_SMALL = frozenset((int, float, bool, type(None)))  # immutable, and the same after JSON
 
 
 def as_pair(item: Any, source: str) -> tuple[Any, Any]:
@@ -35,7 +34,7 @@ class Collector:
     """A record for the engine is the key's bytes, and the text KEY TAB VALUE,VALUE,… in JSON.
 
     Values are copied when they arrive, because the job may change an object after it has yielded
-    it. Without a fold, the copy is an int or JSON text.
+    it. If neither combine() nor a fold needs the values, the copy is an int or JSON text.
     """
 
     def __init__(
@@ -44,6 +43,14 @@ class Collector:
         self._host = host
         self._combine = combine
         self._fold = fold
+        # Returns a copy of a value and its size. Values of the type _plain need no copy.
+        self._copy: Callable[[Any], tuple[Any, int]] = _as_text
+        self._plain: type | None = int
+        if combine is not None:
+            self._copy = _as_decoded
+        elif fold is not None:
+            self._copy = fold.prepare_sized
+            self._plain = None if fold.ignores_values else int
         self._held: dict[Any, list[Any]] = {}
         self._keys: list[tuple[bytes, str]] = []  # encoded, in the order of _held
         self._room = _HELD_BYTES
@@ -54,9 +61,8 @@ class Collector:
 
     def add(self, pairs: Iterable[Any]) -> None:
         # This loop runs for each pair, so it keeps everything in local variables.
-        fold = self._fold if self._combine is None else None
-        copy = _values.encode if fold is None else fold.prepare
-        plain = None if fold is not None and fold.ignores_values else int
+        copy, plain, is_small = self._copy, self._plain, _SMALL.issuperset
+        short = tuple if self._combine is not None else None  # the usual value, such as (sum, 1)
         held, room, add_key, encode_key = self._held, self._room, self._keys.append, _keys.encode
         find = held.get
         for pair in pairs:
@@ -65,8 +71,12 @@ class Collector:
             else:
                 key, value = as_pair(pair, "map")
             if type(value) is not plain:
-                value = copy(value)
-                room -= value.__sizeof__()
+                if type(value) is short and is_small(map(type, value)):
+                    value = list(value)
+                    room -= 64 + 32 * len(value)
+                else:
+                    value, size = copy(value)
+                    room -= size
             try:
                 values = find(key)
             except TypeError:  # a list; or a key that is refused here
@@ -87,17 +97,14 @@ class Collector:
 
     def flush(self) -> None:
         position = self._host.position
-        record, position[0] = position[0], _protocol.IN_COMBINE if self._combine else -1
-        held = iter(self._held.values())
-        for begin in range(0, len(self._keys), _KEYS_PER_STEP):
-            keys = self._keys[begin : begin + _KEYS_PER_STEP]
-            groups = list(itertools.islice(held, len(keys)))
-            if self._combine is not None:
-                self._write(self._combined(self._combine, keys, groups))
-            elif self._fold is not None:
-                self._write(zip(keys, _folded(self._fold, groups)))
-            else:
-                self._write(_joined(keys, groups))
+        record = position[0]
+        position[0] = _protocol.NOWHERE if self._combine is None else _protocol.IN_COMBINE
+        if self._combine is not None:
+            self._write(self._combined(self._combine))
+        elif self._fold is not None:
+            self._write(zip(self._keys, _folded(self._fold, self._held.values())))
+        else:
+            self._write(_joined(self._keys, self._held.values()))
         self._send()
         self._held.clear()
         self._keys.clear()
@@ -105,18 +112,12 @@ class Collector:
         position[0] = record
 
     def _combined(
-        self,
-        combine: Callable[[Any, Any], Any],
-        keys: list[tuple[bytes, str]],
-        groups: list[list[Any]],
+        self, combine: Callable[[Any, Any], Any]
     ) -> Iterator[tuple[tuple[bytes, str], str]]:
-        """combine() gets keys and values in the same form as reduce()."""
-        texts = [f"{key[1]},[{_join(values)}]" for key, values in zip(keys, groups)]
-        decoded = iter(_values.decode("[%s]" % ",".join(texts)))
         encode, fold = _values.encode, self._fold
-        for encoded, key, values in zip(keys, decoded, decoded):
-            if type(key) is list:
-                key = tuple(key)
+        for encoded, (key, values) in zip(self._keys, self._held.items()):
+            if type(key) is _Unhashable:
+                key = _values.as_tuples(_values.decode(encoded[1]))
             self.combining = (key,)
             pairs = combine(key, iter(values))
             for pair in () if pairs is None else pairs:
@@ -163,11 +164,26 @@ class _Unhashable:
         return isinstance(other, _Unhashable) and self.encoded[0] == other.encoded[0]
 
 
+def _as_text(value: Any) -> tuple[str, int]:
+    text = _values.encode(value)
+    return text, 56 + len(text)
+
+
+def _as_decoded(value: Any) -> tuple[Any, int]:
+    """What reduce() would get: tuples have become lists, and the keys of dicts text."""
+    if type(value) in _SMALL:
+        return value, 0
+    if type(value) is str:
+        return value, value.__sizeof__()
+    text = _values.encode(value)
+    return _values.decode(text), 200 + len(text) + 64 * text.count(",")
+
+
 def _join(values: list[Any]) -> str:
     return str(values[0]) if len(values) == 1 else ",".join(map(str, values))
 
 
-def _folded(fold: Fold, groups: list[list[Any]]) -> Iterator[str]:
+def _folded(fold: Fold, groups: Iterable[list[Any]]) -> Iterator[str]:
     encode, shorten = _values.encode, fold.shorten
     for values in groups:
         if len(values) > 1:
@@ -177,7 +193,7 @@ def _folded(fold: Fold, groups: list[list[Any]]) -> Iterator[str]:
 
 
 def _joined(
-    keys: list[tuple[bytes, str]], groups: list[list[Any]]
+    keys: list[tuple[bytes, str]], groups: Iterable[list[Any]]
 ) -> Iterator[tuple[tuple[bytes, str], str]]:
     for key, values in zip(keys, groups):
         text = _join(values)

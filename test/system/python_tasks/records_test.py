@@ -1,0 +1,122 @@
+"""What map() gets and what the output has, in the engine and with --inline."""
+
+import bz2
+import gzip
+import json
+import lzma
+import os
+import shutil
+import subprocess
+import unittest
+
+from support import JobTest
+
+ECHO = "def map(self, record): yield ascii(record)"
+TEXT = b"\xef\xbb\xbfa,Oslo\r\n\nb\x0c\xe2\x80\xa8\xff\nlast"
+LINES = ["a,Oslo", "", "b\x0c\u2028\udcff", "last"]
+
+
+def shown(records):
+    return [ascii(record) for record in records]
+
+
+class Records(JobTest):
+    def write_compressed(self):
+        self.write("in/plain", TEXT)
+        self.write("in/a.gz", gzip.compress(TEXT))
+        self.write("in/deeper/b.bz2", bz2.compress(TEXT))
+        self.write("in/c.xz", lzma.compress(TEXT))
+        self.write("in/_hidden", "no")
+
+    def test_directories_line_ends_and_compressions(self):
+        self.job(ECHO)
+        self.write_compressed()
+        tools = [tool for tool in ("zstd", "lz4") if shutil.which(tool)]
+        for tool in tools:
+            self.write(f"in/{tool}", subprocess.check_output([tool, "-c"], input=TEXT))
+        self.assertCountEqual(self.both("in"), shown(LINES) * (4 + len(tools)))
+
+    def test_inline_without_an_engine(self):
+        self.job(ECHO)
+        self.write_compressed()
+        alone = {"env": {**os.environ, "PATH": "/nonexistent"}}
+        self.assertCountEqual(self.inline("in", **alone), shown(LINES) * 4)
+        self.assertEqual(self.inline(input=TEXT, **alone), shown(LINES))
+        self.inline("in", "--input-format", "csv", code=2, **alone)
+        self.assertIn("--input-format needs mrsubmit", self.errors)
+
+    def test_input_formats(self):
+        self.job(ECHO)
+        long = "é" * 200_000
+        for form, text, records in (
+            ("csv", 'a,"two\nlines"\nb,one\n', ['a,"two\nlines"', "b,one"]),
+            ("stanzas", "a\nb\n\nc\nd\n", ["a\nb", "c\nd"]),
+            ("whole", "a\n\nb\n", ["a\n\nb\n"]),
+            ("blocks", "a\nb\n", ["a\nb\n"]),
+            ("fixed:2", "a\nbc", ["a\n", "bc"]),
+            ("delimited:;", "a;b\n;c", ["a", "b\n", "c"]),
+            ("lines", f"{long}\n\nx\n", [long, "", "x"]),
+        ):
+            with self.subTest(form):
+                self.write("in", text)
+                self.assertEqual(self.both("in", "--input-format", form), shown(records))
+
+    def test_bytes_and_options_of_reading(self):
+        self.job("text = False\n" + ECHO)
+        self.write("in.jsonl", '{"t":"title"}\n{"t":"é"}\n{"t":"a\\nb"}\n')
+        lines = self.both("in.jsonl", "--columns", "t", "--skip-header", "1")
+        self.assertEqual(lines, shown([b"\xc3\xa9", b"a\nb"]))
+
+
+class Output(JobTest):
+    def test_print_goes_to_the_log(self):
+        self.job("""
+            def setup(self): print("starting")
+            def map(self, line):
+                os.write(1, b"below Python\\n")
+                yield line, None
+            def reduce(self, key, values):
+                print("reducing", key)
+                yield key""")
+        self.write("in", "b\na\nb\n")
+        self.assertEqual(self.both("in", "-r", "1"), ["a", "b"])
+        self.assertIn("reducing a", self.errors)
+        log = self.command(["mrsubmit", "logs", "L1"])
+        for text in ("starting", "below Python", "reducing b"):
+            self.assertIn(text, log)
+
+    def test_fields(self):
+        self.write("in", "x\n")
+        self.job("""
+            def map(self, line):
+                yield "u1", None, 5, None
+                yield "key", None
+                yield None, "value"
+                yield (1, "é"), True, 0.5, b"\\xff", {"a": None}
+                yield "a line"
+                yield {"a": [1]}""")
+        lines = ["u1\t\t5\t", "key", "value", '[1, "é"]\ttrue\t0.5\t\udcff\t{"a": null}', "a line"]
+        self.assertEqual(self.both("in"), [*lines, '{"a": [1]}'])
+
+    def test_a_line_break_in_a_field_needs_json(self):
+        self.write("in", "x\n")
+        self.job('def map(self, line): yield line, "two\\nlines"')
+        self.assertIn("--output-format jsonl", self.line(self.fails("in"), "error"))
+        (line,) = self.both("in", "--output-format", "jsonl")
+        self.assertEqual(json.loads(line), {"key": "x", "value": "two\nlines"})
+
+    def test_parameters_counters_and_environment(self):
+        self.write("in", "x\n")
+        self.write("side", "from the side")
+        self.job("""
+            def map(self, line):
+                self.count(None, "lines", 2)
+                yield self.param("job"), self.param("other", "unset"), open(self.side("s")).read()
+                yield os.environ["OMP_NUM_THREADS"], os.environ["mapreduce_map_input_file"][-3:]""")
+        lines = self.engine("in", "-P", "job=mine", "-f", "s=side", "--slots-per-task", "2", slots=2)
+        self.assertEqual(lines, ["mine\tunset\tfrom the side", "2\t/in"])
+        self.assertIn("J.lines 2", self.report)
+
+
+if __name__ == "__main__":
+    unittest.main()
