@@ -15,7 +15,7 @@ from support import JobTest
 NUMBERS = [0, 1, -1, 2, 10, 255, 2**53, 2**53 + 1, 2**53 - 1, 2**64, 10**30, 10**400, 10**400 + 1]
 PIECES = ["", "a", "b", "s", "\0", "\1", "\2", "\t", "\n", '"', "\\", "é", "\U0001f600", "\udcff"]
 # Text that no input gives: its bytes would be those of "é", or it has none.
-ODD_PIECES = ["\udcc3\udca9", "\ud800"]
+ODD_PIECES = ["\udcc3\udca9", "\ud800!"]
 UTC = datetime.timezone.utc
 TIMES = [
     datetime.date(2026, 1, 1),
@@ -130,7 +130,9 @@ class Values(unittest.TestCase):
             return [(key, value) for value in seen[-1]]
 
         for each in (None, combine):
-            results(lambda self, key, given: seen.append(list(given)), [(0, v) for v in values], each)
+            results(
+                lambda self, key, given: seen.append(list(given)), [(0, v) for v in values], each
+            )
         self.assertEqual(seen, [expected] * 3)
 
     def test_a_value_may_change_after_it_was_yielded(self):
@@ -161,7 +163,9 @@ class Values(unittest.TestCase):
         for item in ("ab", ("a", 1, 2), {"a": 1, "b": 2}, 7):
             with self.assertRaises(millrace.Fatal) as caught:
                 results(millrace.Sum, [item])
-            self.assertIn(f"must yield pairs (key, value), but yielded {item!r}", str(caught.exception))
+            self.assertIn(
+                f"must yield pairs (key, value), but yielded {item!r}", str(caught.exception)
+            )
 
 
 class NamedReduces(JobTest):

@@ -47,6 +47,7 @@ class Records(JobTest):
 
     def test_input_formats(self):
         self.job(ECHO)
+        whole = "--split-size", "1M"
         long = "é" * 200_000
         for form, text, records in (
             ("csv", 'a,"two\nlines"\nb,one\n', ['a,"two\nlines"', "b,one"]),
@@ -59,7 +60,7 @@ class Records(JobTest):
         ):
             with self.subTest(form):
                 self.write("in", text)
-                self.assertEqual(self.both("in", "--input-format", form), shown(records))
+                self.assertEqual(self.both("in", "--input-format", form, *whole), shown(records))
 
     def test_bytes_and_options_of_reading(self):
         self.job("text = False\n" + ECHO)
@@ -113,7 +114,9 @@ class Output(JobTest):
                 self.count(None, "lines", 2)
                 yield self.param("job"), self.param("other", "unset"), open(self.side("s")).read()
                 yield os.environ["OMP_NUM_THREADS"], os.environ["mapreduce_map_input_file"][-3:]""")
-        lines = self.engine("in", "-P", "job=mine", "-f", "s=side", "--slots-per-task", "2", slots=2)
+        lines = self.engine(
+            "in", "-P", "job=mine", "-f", "s=side", "--slots-per-task", "2", slots=2
+        )
         self.assertEqual(lines, ["mine\tunset\tfrom the side", "2\t/in"])
         self.assertIn("J.lines 2", self.report)
 

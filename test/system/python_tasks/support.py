@@ -18,6 +18,7 @@ class JobTest(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(directory.name)
+        os.environ["XDG_STATE_HOME"] = directory.name + "/state"  # the first job is L1
 
     def write(self, name, content):
         path = Path(name)

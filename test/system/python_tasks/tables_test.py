@@ -78,7 +78,7 @@ class Rows(TableTest):
         rows = [json.loads(each["row"]) for each in self.both_rows("in.jsonl")]
         self.assertEqual(rows[2], {"any": 10**30, "repo.name": None, "n": None, "typo": None})
         self.assertEqual(rows[1], {"any": [1], "repo.name": "b", "n": 2.5, "typo": None})
-        self.assertIn("has the column 'typo'", self.command(["mrsubmit", "logs", "L3"]))
+        self.assertIn("has the column 'typo'", self.command(["mrsubmit", "logs", "L2"]))
 
     def test_malformed_json_names_its_row(self):
         self.write("in.jsonl", '{"a":[1]}\n{"a":[1,,]}\n{"a":\n{"a":[4]}\n')
@@ -88,9 +88,14 @@ class Rows(TableTest):
         self.assertEqual(self.engine(*options, "--skip-bad-records", "2"), ["1\t1", "4\t1"])
 
     def test_one_job_reads_all_formats(self):
-        self.job('columns = ["id"]\ndef map(self, row): yield (*row,), row["id"]\nreduce = millrace.Sum')
+        self.job(
+            'columns = ["id"]\ndef map(self, row): yield (*row,), row["id"]\nreduce = millrace.Sum'
+        )
         self.assertEqual(self.both("in.parquet", "in.jsonl", "in.csv"), [f"id\t{210 + 10 + 3}"])
-        self.job('columns = ["repo.name"]\ndef map(self, row): yield *row.values(), 1\nreduce = millrace.Sum')
+        self.job("""
+            columns = ["repo.name"]
+            def map(self, row): yield row["repo.name"], 1
+            reduce = millrace.Sum""")
         self.assertEqual(self.both("in.parquet", "-r", "1"), ["14", "x\t7"])
 
     def test_keep_leaves_rows_as_they_are(self):
@@ -170,7 +175,8 @@ class Batches(TableTest):
             def map_batch(self, batch):
                 import pyarrow as pa
                 names = batch["repo.name"]
-                return pa.table({"a": names.dictionary_encode(), "b": names.cast(pa.large_string())})
+                large = names.cast(pa.large_string())
+                return pa.table({"a": names.dictionary_encode(), "b": large})
             """)
         names = [row["a"] for row in self.both_rows("in.jsonl") if row["a"] == row["b"]]
         self.assertEqual(names, ["a", "b", None, "a"])
@@ -188,7 +194,8 @@ class Batches(TableTest):
             columns = ["id"]
             def map_batch(self, batch):
                 import pyarrow as pa
-                return pa.table({"id": batch["id"].cast("str" if batch["id"][0].as_py() else "int64")})
+                ids = batch["id"]
+                return pa.table({"id": ids.cast("str") if ids[0].as_py() else ids})
             """)
         error = self.line(self.fails("in.parquet", "--split-size", "1M"), "error")
         self.assertIn("the type string for 'id', but the first batch had int64", error)

@@ -123,7 +123,7 @@ def _exact_terms(numbers: Sequence[float]) -> list[float]:
     whole = sum([each for each in numbers if type(each) is int]) if len(reals) < len(numbers) else 0
     if not all(map(math.isfinite, reals)):
         return [sum(each for each in reals if not math.isfinite(each))]
-    if max(map(abs, reals)) > 1e290:  # fsum() could overflow on the way
+    if max(max(reals), -min(reals)) > 1e290:  # fsum() could overflow on the way
         whole += sum(map(int, reals))
         reals = [math.modf(each)[0] for each in reals]
     # fsum() rounds only once, so what it leaves out is the sum of the numbers and its negative.

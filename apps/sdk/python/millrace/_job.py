@@ -107,7 +107,15 @@ def _variable(name: str) -> str:
 def param_variable(name: str) -> str:
     """The environment variable that carries a parameter to the tasks."""
     variable = _variable(name)
-    is_the_plugins = variable in ("PYTHON", "JOB", "ARGV", "PATH", "VERSIONS", "MR_COLUMNS", "MR_JSON")
+    is_the_plugins = variable in (
+        "PYTHON",
+        "JOB",
+        "ARGV",
+        "PATH",
+        "VERSIONS",
+        "MR_COLUMNS",
+        "MR_JSON",
+    )
     return ("MR_USER_PARAM_" if is_the_plugins else "MR_PARAM_") + variable
 
 

@@ -6,7 +6,6 @@ decoded, because 1, 1.0 and True have the same ones: the key itself travels with
 
 from __future__ import annotations
 
-import json.encoder
 import struct
 import sys
 
@@ -17,7 +16,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-_quote = json.encoder.encode_basestring_ascii
+_quote = _values.quote
 _pack_double = struct.Struct(">d").pack
 _INVERTED = bytes(range(255, -1, -1))
 _EXACT = b"\x80"  # follows a number that a double holds exactly

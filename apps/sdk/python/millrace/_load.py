@@ -89,7 +89,8 @@ def load_job() -> type[Job]:
 @functools.lru_cache(maxsize=None)
 def _compiled(path: str) -> types.CodeType:
     with open(path, "rb") as file:
-        return compile(file.read(), path, "exec", dont_inherit=True)
+        code: types.CodeType = compile(file.read(), path, "exec", dont_inherit=True)
+    return code
 
 
 def _run_script(path: str, module_name: str) -> None:

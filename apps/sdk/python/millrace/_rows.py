@@ -7,6 +7,7 @@ import datetime
 import decimal
 import itertools
 import sys
+import typing
 
 from . import _arrow, _protocol, _values
 from ._job import Fatal
@@ -33,7 +34,7 @@ _FORMATS = {
     datetime.datetime: "tsu:UTC",
     decimal.Decimal: "d:38,18",
 }
-_NONE = type(None)
+_NONE: type = type(None)
 _IMMUTABLE = frozenset((*_FORMATS, _NONE))
 _EPOCH = datetime.datetime(1970, 1, 1)
 
@@ -126,8 +127,8 @@ def _declared(kind: Any, path: str) -> Any:
         return {name: _declared(each, _member(path, name)) for name, each in kind.items()}
     if isinstance(kind, list) and len(kind) == 1:
         return [_declared(kind[0], path + "[]")]
-    if getattr(kind, "__origin__", None) is list:
-        return _declared(list(kind.__args__), path)
+    if typing.get_origin(kind) is list:
+        return _declared(list(typing.get_args(kind)), path)
     if isinstance(kind, type) and kind in _FORMATS:
         return _FORMATS[kind]
     known = ", ".join(each.__name__ for each in _FORMATS)
@@ -143,7 +144,7 @@ def _member(path: str, name: Any) -> str:
 def _inferred(values: list[Any], path: str) -> Any:
     """The first value decides, and _array() refuses the others. Only nulls: text."""
     present = [value for value in values if value is not None]
-    kind = type(present[0]) if present else str
+    kind: type = type(present[0]) if present else str
     present = [value for value in present if type(value) is kind]
     if kind is dict:
         names = dict.fromkeys(itertools.chain.from_iterable(present))

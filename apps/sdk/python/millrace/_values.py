@@ -12,6 +12,9 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
 
+_encoder: Any = json.encoder
+quote: Callable[[str], str] = _encoder.encode_basestring_ascii
+
 _TAG = "\0millrace"
 _TAG_TEXT = '{"\\u0000millrace":'
 
@@ -25,13 +28,12 @@ def brief(value: object) -> str:
 def make_encoder(default: Callable[[Any], Any], is_ascii: bool) -> Callable[[Any], str]:
     """A function that writes compact JSON. json.dumps() takes five times as long for a small
     value, because it builds its encoder anew for each call."""
-    make = getattr(json.encoder, "c_make_encoder", None)
-    if make is None:  # not CPython
+    if _encoder.c_make_encoder is None:  # not CPython
         return json.JSONEncoder(
             separators=(",", ":"), default=default, ensure_ascii=is_ascii
         ).encode
-    quote = json.encoder.encode_basestring_ascii if is_ascii else json.encoder.encode_basestring
-    chunks = make(None, default, quote, None, ":", ",", False, False, True)
+    text = quote if is_ascii else _encoder.encode_basestring
+    chunks = _encoder.c_make_encoder(None, default, text, None, ":", ",", False, False, True)
     join = "".join
     return lambda value: join(chunks(value, 0))
 
@@ -78,7 +80,9 @@ def _untag(members: dict[str, Any]) -> Any:
         return decimal.Decimal(content)
     import datetime
 
-    return (datetime.date if kind == "date" else datetime.datetime).fromisoformat(content)
+    if kind == "date":
+        return datetime.date.fromisoformat(content)
+    return datetime.datetime.fromisoformat(content)
 
 
 def as_tuples(value: Any) -> Any:
