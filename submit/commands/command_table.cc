@@ -274,6 +274,7 @@ std::vector<CommandSpec> JobCommands() {
          "output with that in the job"},
         {"gdb", 0, kFlag, "", "run it in gdb, which stops right before the record or group"},
         {"valgrind", 0, kFlag, "", "run it in valgrind"},
+        {"pdb", 0, kFlag, "", "for a Python job: stop in Python's debugger at the exception"},
         {"plugin", 0, kValue, "NEW.so", "use this plugin instead of the job's"},
         {"rebuild", 0, kFlag, "",
          "for a reduce: if map outputs are gone, first run their map tasks again"},

@@ -44,6 +44,10 @@ Result<Choices> ReadChoices(const Invocation& in) {
   if (choices.tool == Tool::kNone && !choices.tool_arguments.empty())
     return Fail(kUsage, StrCat("unexpected argument '", choices.tool_arguments.front(),
                                "': only --gdb and --valgrind take arguments"));
+  if (settings.Flag("pdb")) {
+    if (gdb || valgrind) return Fail(kUsage, "--pdb cannot be combined with --gdb or --valgrind");
+    choices.tool = Tool::kPdb;
+  }
   choices.range.all = settings.Flag("all");
   if (settings.Has("record")) {
     if (choices.range.all) return Fail(kUsage, "--record and --all cannot be combined");
@@ -169,9 +173,13 @@ Status CheckForValgrind(Env& env, const Capsule& capsule) {
 
 int Debug(Invocation& in, const Choices& choices, Capsule& capsule) {
   const std::optional<wire::Failure>& failure = capsule.order.failure;
-  if (failure && failure->lacks_lines)
-    in.console.Warn(StrCat(capsule.order.assignment.config.plugin_name,
-                           " was built without -g, so the debugger shows no source lines"));
+  const std::string& plugin = capsule.order.assignment.config.plugin_name;
+  if (choices.tool == Tool::kPdb && BaseName(plugin) != "python.so") {
+    return UsageStop(in, StrCat("--pdb is for Python jobs, but this task belongs to ", plugin,
+                                "; for a plugin, use --gdb"));
+  }
+  if (choices.tool != Tool::kPdb && failure && failure->lacks_lines)
+    in.console.Warn(StrCat(plugin, " was built without -g, so the debugger shows no source lines"));
   if (choices.tool == Tool::kValgrind) {
     if (const Status fits = CheckForValgrind(in.env, capsule); !fits)
       return StopWith(in, fits.error());

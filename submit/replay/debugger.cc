@@ -160,6 +160,9 @@ Result<int> RunTool(Env& env, Capsule& capsule, Tool tool, const std::string& so
     MR_RETURN_IF_ERROR(ReplaceFile(env, script, GdbScript(capsule.order, sources)));
     command = GdbCommand(program);
     command.insert(command.end(), {"-x", script});
+  } else if (tool == Tool::kPdb) {
+    // The Python child of python.so sees the variable, and starts the debugger itself.
+    command = {"/usr/bin/env", "MR_PYTHON_PDB=1"};
   } else {
     MR_ASSIGN_OR_RETURN(const std::string program, InstalledProgram("valgrind"));
     command = {program, "--error-exitcode=1", "-q"};

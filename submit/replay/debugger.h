@@ -1,4 +1,4 @@
-// Runs a capsule under gdb or valgrind.
+// Runs a capsule under gdb, valgrind or pdb.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace mr::submit {
 
-enum class Tool : uint8_t { kNone, kGdb, kValgrind };
+enum class Tool : uint8_t { kNone, kGdb, kValgrind, kPdb };
 
 // The commands that gdb executes first. They run the program into the user's function, with
 // the order's last record or group, and make it stop at exceptions. `sources`: a command for people

@@ -268,12 +268,17 @@ std::string BuildNote(const wire::PluginBuild& build) {
   return notes.empty() ? "" : StrCat(" (", Join(notes, ", "), ")");
 }
 
+// python.so runs all of them, so its own names and its build say nothing to their authors.
+bool IsPythonJob(const wire::JobView& job) { return job.plugin_name == "python.so"; }
+
 std::string WhereLine(const wire::JobView& job, const wire::Failure& failure,
                       const ReportContext& context) {
   std::string text;
   if (!failure.function.empty()) {
-    text = StrCat(Label("in"), failure.function, "() of job ", job.job_name, ", ", job.plugin_name,
-                  BuildNote(context.build), "\n");
+    const std::string owner =
+        IsPythonJob(job) ? StrCat(job.name, ", in Python")
+                         : StrCat(job.job_name, ", ", job.plugin_name, BuildNote(context.build));
+    text = StrCat(Label("in"), failure.function, "() of job ", owner, "\n");
   }
   const std::string frames =
       FrameLines(Label("stack"), failure.stack) + FrameLines("  thrown at ", failure.thrown_at);
@@ -340,8 +345,10 @@ std::string ReplayLine(const wire::JobView& job) {
   if (!wire::IsFromUserCode(failure.cause)) return "";
   const bool reduce = task.phase == Phase::kReduce;
   std::string text = StrCat("mrsubmit replay ", ToString(task), "    repeat the failure here");
-  // gdb would not follow into the commands of a streaming job.
-  if (!wire::IsStreamingJob(job.job_name))
+  // gdb would not follow into the child of a Python job, or into the commands of a streaming job.
+  if (IsPythonJob(job))
+    text += "; --pdb stops at an exception";
+  else if (!wire::IsStreamingJob(job.job_name))
     text += failure.at_record ? "; --gdb stops before it" : "; add --gdb to debug it";
   // Map outputs of a local run are kept with it.
   if (reduce && !task.job.local() && job.kept_until_unix_ms > 0)
@@ -381,9 +388,13 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
                          reduce ? " -P reduce=" : " -P map=", "COMMAND -o ", OutputOf(job),
                          "    again, with a fixed command\n");
   }
-  text += job.kept_maps > 0 ? ResumeLine(job, " PLUGIN")
-                            : StrCat("mrsubmit run --like ", id, " PLUGIN -o ", OutputOf(job),
-                                     "    again, after a fix\n");
+  if (IsPythonJob(job)) {
+    text += "after a fix, run the script or the cell again\n";
+  } else {
+    text += job.kept_maps > 0 ? ResumeLine(job, " PLUGIN")
+                              : StrCat("mrsubmit run --like ", id, " PLUGIN -o ", OutputOf(job),
+                                       "    again, after a fix\n");
+  }
   return RecordIsToBlame(*job.failure) ? text + SkipHint(job) : text;
 }
 
