@@ -119,7 +119,9 @@ void ProgressDisplay::Update(const wire::JobView& job, Now now) {
   phase_ = PhaseOf(job);
   next_line_ = now.mono + options_.interval;
   PlainLine(ProgressLine(job, meter_, now.unix_ms));
-  if (options_.mode == ProgressMode::kJson) JsonLine(ProgressJson(job, meter_.pace(), now.unix_ms));
+  if (options_.mode == ProgressMode::kJson ||
+      (options_.mode == ProgressMode::kPlain && tells_json()))
+    JsonLine(ProgressJson(job, meter_.pace(), now.unix_ms));
 }
 
 std::vector<std::string> ProgressDisplay::Frame(const FrameOptions& options) const {
