@@ -1,0 +1,106 @@
+"""Runs a job as the commands of 'mrsubmit stream', for the options that only commands can follow.
+
+A line between the commands has three fields: the key's bytes in hexadecimal, which sort like the
+key; one value; and the key. The last two are JSON. So --sort-fields sees key and value as fields
+1 and 2.
+"""
+
+from __future__ import annotations
+
+import array
+import itertools
+import os
+import shutil
+import sys
+from typing import IO, Any, Iterable, Iterator, Sequence
+
+from . import _failure, _protocol, _values
+from ._attempt import Attempt
+from ._job import Context, Job
+
+_BATCH_BYTES = 256 << 10
+_BATCH_VALUES = 1024
+
+
+class _Reporter(Context):
+    def status(self, text: str) -> None:
+        print("reporter:status:" + " ".join(text.split()), file=sys.stderr)
+
+    def send_counters(self) -> None:
+        for (group, name), by in self.counters.items():
+            print(f"reporter:counter:{group},{name},{by}", file=sys.stderr)
+
+
+class _Pipes(_protocol.Host):
+    def __init__(self, output: IO[bytes]) -> None:
+        self.position = [_protocol.NOWHERE]
+        self._output = output
+        self._open_group: Iterator[list[bytes]] = iter(())
+
+    def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
+        if kind != _protocol.PAIRS:
+            self._output.writelines(parts)
+            return
+        sizes = array.array("I", parts[0])
+        for code, text in zip(_cut(parts[1], sizes[:count]), _cut(parts[2], sizes[count:])):
+            key, _, values = text.decode().partition("\t")
+            texts = map(_values.encode, _values.decode(f"[{values}]"))
+            self._output.write("".join(f"{code.hex()}\t{each}\t{key}\n" for each in texts).encode())
+
+    def more_values(self) -> tuple[str, bool]:
+        values = self._take_values()
+        return f"[{b','.join(values).decode()}]", len(values) == _BATCH_VALUES
+
+    def map(self, attempt: Attempt) -> None:
+        while lines := sys.stdin.buffer.readlines(_BATCH_BYTES):
+            text = b"".join(lines).replace(b"\r\n", b"\n")
+            text = text[:-1] if text.endswith(b"\n") else text
+            attempt.handle(_protocol.LINES, len(lines), memoryview(text))
+
+    def reduce(self, attempt: Attempt) -> None:
+        rows = (line.rstrip(b"\n").split(b"\t") for line in sys.stdin.buffer)
+        for _, group in itertools.groupby(rows, lambda fields: fields[0]):
+            first = next(group)
+            self._open_group = group  # noqa: B031 - it is read only once
+            values = self._take_values()
+            kind = _protocol.OPEN_GROUP if len(values) == _BATCH_VALUES else _protocol.GROUPS
+            text = b"[%b,[%b]]" % (first[2], b",".join([first[1], *values]))
+            attempt.handle(kind, 1, memoryview(text))
+
+    def _take_values(self) -> list[bytes]:
+        return [fields[1] for fields in itertools.islice(self._open_group, _BATCH_VALUES)]
+
+
+def _cut(data: bytes, sizes: Iterable[int]) -> list[bytes]:
+    ends = list(itertools.accumulate(sizes, initial=0))
+    return [data[begin:end] for begin, end in zip(ends, ends[1:])]
+
+
+def run_as_command(job_class: type[Job], role: str) -> int:
+    """`role` is --as-map, --as-combine or --as-reduce. Returns the exit code."""
+    # From here on, whatever the job prints goes to the log, as does text that print() still holds.
+    with open(os.dup(1), "wb") as output:
+        os.dup2(2, 1)
+        sys.stdout.flush()
+        sys.stdout = sys.stderr
+        if role == "--as-combine":  # the mapper has called combine()
+            shutil.copyfileobj(sys.stdin.buffer, output)
+            return 0
+        is_map = role == "--as-map"
+        shuffles = is_map and os.environ.get("mapreduce_job_reduces") != "0"
+        pipes, reporter = _Pipes(output), _Reporter()
+        job = job_class()
+        job._context = reporter
+        attempt = Attempt(job, pipes, is_map)
+        try:
+            job.setup()
+            attempt.open_output(_protocol.TO_SHUFFLE if shuffles else _protocol.TO_TSV)
+            (pipes.map if is_map else pipes.reduce)(attempt)
+            attempt.finish()
+        except Exception as error:
+            _, name, message = _failure.describe(error, attempt.place())
+            print(f"{name}: {message}", file=sys.stderr)  # the report shows the last line
+            return 1
+        finally:
+            reporter.send_counters()
+    return 0

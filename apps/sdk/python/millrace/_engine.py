@@ -1,0 +1,116 @@
+"""Finds mrsubmit, runs it, and reads what it prints. The module has no other way to the engine."""
+
+from __future__ import annotations
+
+import importlib.util
+import json
+import os
+import selectors
+import subprocess
+from typing import IO, Any, Iterator, Sequence
+
+# Runs a command that gets SIGHUP if the standard input ends without a line, which means that
+# Python has died. mrsubmit then does the same as when its terminal is closed.
+_HANG_UP_WITH_PYTHON = (
+    'exec 3<&0 </dev/null; { read -r _ <&3 || kill -HUP $$; } >/dev/null 2>&1 & exec "$@" 3<&-'
+)
+_BLOCK_BYTES = 4 << 20
+
+
+def find_mrsubmit() -> str | None:
+    """The mrsubmit of the wheel, or else the first on PATH."""
+    spec = importlib.util.find_spec("millrace_engine")
+    if spec and spec.origin:
+        return os.path.join(os.path.dirname(spec.origin), "bin", "mrsubmit")
+    for directory in os.get_exec_path():
+        path = os.path.join(directory, "mrsubmit")
+        if os.path.isfile(path) and os.access(path, os.X_OK):
+            return path
+    return None
+
+
+def require_mrsubmit() -> str:
+    path = find_mrsubmit()
+    if path is None:
+        raise FileNotFoundError(
+            "mrsubmit is not installed here (or not on PATH); --inline and millrace.run() run a "
+            "job without it"
+        )
+    return path
+
+
+class Command:
+    """A running mrsubmit.
+
+    It has its own session, so that Ctrl-C reaches only Python, which knows the job that is meant.
+    """
+
+    def __init__(
+        self, arguments: Sequence[str], descriptors: Sequence[int], outlives_python: bool
+    ) -> None:
+        command = [require_mrsubmit(), *arguments]
+        if not outlives_python:
+            command = ["/bin/sh", "-c", _HANG_UP_WITH_PYTHON, "sh", *command]
+        self._process = subprocess.Popen(
+            command,
+            bufsize=0,
+            stdin=subprocess.DEVNULL if outlives_python else subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            pass_fds=descriptors,
+            start_new_session=True,
+        )
+
+    def lines(self) -> Iterator[dict[str, Any] | str]:
+        """Yields each line until the command ends: JSON as a dict, and text for people as it is."""
+        with selectors.DefaultSelector() as selector:
+            for stream in (self._process.stdout, self._process.stderr):
+                assert stream is not None
+                selector.register(stream, selectors.EVENT_READ, bytearray())
+            while selector.get_map():
+                for key, _ in selector.select():
+                    pending: bytearray = key.data
+                    piece = os.read(key.fd, 1 << 16)
+                    pending += piece
+                    end = pending.rfind(b"\n") + 1 if piece else len(pending)
+                    yield from map(_parse_line, pending[:end].splitlines())
+                    del pending[:end]
+                    if not piece:
+                        selector.unregister(key.fileobj)
+
+    def interrupt(self) -> None:
+        self._process.terminate()
+
+    def wait(self) -> int:
+        """Returns the exit code, in the form that a shell gives to a death by a signal."""
+        code = self._process.wait()
+        self._process.communicate(b"\n" if self._process.stdin else None)  # closes the pipes
+        return code if code >= 0 else 128 - code
+
+
+def _parse_line(line: bytearray) -> dict[str, Any] | str:
+    text = line.decode("utf-8", "replace")
+    if text.startswith('{"v":'):
+        try:
+            return dict(json.loads(text))
+        except ValueError:
+            pass  # a task has printed it, and --echo passes it on
+    return text
+
+
+def read_lines(path: str) -> Iterator[bytes]:
+    """Yields the text of an output or a file in blocks of whole lines, wherever it is stored."""
+    import tempfile
+
+    command = [require_mrsubmit(), "cat", "--quiet", "--", path]
+    with tempfile.TemporaryFile() as errors:
+        with subprocess.Popen(
+            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors
+        ) as process:
+            text: IO[bytes] | None = process.stdout
+            assert text is not None
+            while block := text.read(_BLOCK_BYTES):
+                yield block if block.endswith(b"\n") else block + text.readline()
+        if process.returncode != 0:
+            errors.seek(0)
+            raise OSError(errors.read().decode("utf-8", "replace").strip())

@@ -1,0 +1,81 @@
+"""The command line of Job.main()."""
+
+from __future__ import annotations
+
+import os
+import sys
+
+from ._engine import require_mrsubmit
+from ._job import Job
+from ._submission import Attachments, Submission, split_option
+
+_ROLES = ("--as-map", "--as-combine", "--as-reduce")
+# Only 'mrsubmit stream' has these. They are about commands and the text between them.
+_STREAM_OPTIONS = frozenset(
+    "-m --map --combine --reduce --key-fields --sort-fields --partition-fields --separator "
+    "--output-separator --as-hadoop --trailing-tab --no-trailing-tab --split-per-file "
+    "--accept-exit --reporter-prefix -D --define -input -output -mapper -combiner -reducer "
+    "-numReduceTasks -file -files -archives -cacheFile -cacheArchive -cmdenv -jobconf "
+    "-inputformat -outputformat -partitioner -io".split()
+)
+_HELP = """\
+usage: {script} INPUT... -o OUTPUT [--local] [OPTION...]
+       {script} --inline [INPUT...] [OPTION...]
+{about}
+  --local[=N]         run on this machine instead of the cluster, on N slots
+  --inline            run in this process, and print the output
+  -o, --output DIR    write the result to this directory, or with - to standard output
+  -P NAME=VALUE       set a parameter, which the job reads with self.param(NAME)
+  -f NAME=PATH        give a side file, which the job finds with self.side(NAME)
+  --python PATH       the interpreter on the workers (default: {python})
+  --reuse             run nothing if the output is up to date
+
+All other options of 'mrsubmit run --help' and 'mrsubmit stream --help' work too."""
+
+
+def main(job: type[Job], arguments: list[str]) -> int:
+    """Returns an exit code, unless mrsubmit replaces this process."""
+    options = arguments[: arguments.index("--")] if "--" in arguments else arguments
+    if arguments and arguments[0] in _ROLES:
+        from ._commands import run_as_command
+
+        return run_as_command(job, arguments[0])
+    if "-h" in options or "--help" in options:
+        print(_help(job))
+        return 0
+    if "--inline" in options:
+        from . import _inline
+
+        arguments.remove("--inline")
+        return _inline.main(job, arguments)
+    with Attachments() as attachments:
+        try:
+            command = _command_line(job, arguments, options, attachments)
+            program = require_mrsubmit()
+        except (TypeError, ValueError, ImportError, OSError) as error:
+            print(f"{os.path.basename(sys.argv[0])}: {error}", file=sys.stderr)
+            return 1 if isinstance(error, OSError) else 2
+        for descriptor in attachments.descriptors():
+            os.set_inheritable(descriptor, True)
+        sys.stdout.flush()
+        sys.stderr.flush()
+        os.execv(program, [program, *command])
+
+
+def _command_line(
+    job: type[Job], arguments: list[str], options: list[str], attachments: Attachments
+) -> list[str]:
+    pythons, words = split_option(arguments, "--python")
+    pairs, words = split_option(words, "-P", "--param")
+    parameters = {name: value for name, _, value in (pair.partition("=") for pair in pairs)}
+    submission = Submission(job, words, parameters, pythons[-1] if pythons else None, attachments)
+    names = {word[:2] if word[:2] == "-D" else word.partition("=")[0] for word in options}
+    if names.isdisjoint(_STREAM_OPTIONS):
+        return submission.as_plugin(arguments)
+    return submission.as_commands()
+
+
+def _help(job: type[Job]) -> str:
+    about = (job.__doc__ or getattr(sys.modules.get(job.__module__), "__doc__", "") or "").strip()
+    script = os.path.basename(sys.argv[0])
+    return _HELP.format(script=script, about=about and f"\n{about}\n", python=sys.executable)

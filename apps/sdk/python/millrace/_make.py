@@ -1,0 +1,171 @@
+"""millrace.make(): runs a class, a plugin or a pipeline, unless its output is up to date."""
+
+from __future__ import annotations
+
+import os
+from typing import Any, Iterable, Iterator, Mapping, Union
+
+from . import _load
+from ._engine import Command, require_mrsubmit
+from ._job import Fatal, Job
+from ._progress import Monitor, choose_display
+from ._result import JobFailed, Result
+from ._submission import Attachments, Submission
+
+__all__ = ["JobFailed", "Result", "make"]
+
+Path = Union[str, "os.PathLike[str]"]
+Paths = Union[Path, Iterable[Path]]
+
+_SWITCHES = ("audit", "backup", "combiner")  # for which False means "off", not the default
+_NOT_FOR_MAKE = {
+    "detach": "use wait=False",
+    "json": "make() returns a Result instead",
+    "help": "'mrsubmit run --help' lists the options",
+    "version": "run 'mrsubmit --version'",
+}
+_ARGUMENT_BYTES_MAX = 100_000  # more inputs than this go through a file
+
+
+def make(
+    job: type[Job] | Path,
+    inputs: Paths | Mapping[str, Paths],
+    output: Path,
+    *,
+    wait: bool = True,
+    progress: bool = True,
+    params: Mapping[str, object] | None = None,
+    files: Mapping[str, Path] | None = None,
+    python: Path | None = None,
+    **options: object,
+) -> Result:
+    """Runs a job, unless `output` was made by the same code from the same inputs and options.
+
+    job       a subclass of Job, or the name or path of a plugin or a pipeline
+    inputs    a file, directory, pattern, URL or Result; a list of these; or a dict, by tag
+    wait      False: return at once. The job also continues if Python ends
+    progress  False: print nothing
+    params    the job's parameters, as for -P NAME=VALUE
+    files     its side files, as for -f NAME=PATH
+    python    the interpreter on the workers; by default, the path of this one
+    options   those of 'mrsubmit run' or 'mrsubmit make', with _ for -: local=True, reducers=8,
+              env={"TZ": "UTC"}, ship=["stopwords.txt"]
+
+    Raises JobFailed with the report of a failure. Ctrl-C kills the job.
+    """
+    _load.stop_if_defined()
+    if _load.is_loading():
+        raise Fatal(
+            "a task has reached millrace.make() while it imported the job's code; put the call "
+            'below `if __name__ == "__main__":`'
+        )
+    for name, advice in _NOT_FOR_MAKE.items():
+        if options.get(name):
+            raise TypeError(f"make() has no option {name}: {advice}")
+    target = os.fspath(output)
+    if target in ("", "-"):
+        raise ValueError(f"make() needs an output directory, but got {target!r}")
+    values = {**_as_mapping("param", options.pop("param", {})), **(params or {})}
+    parameters = {name: _parameter_text(value) for name, value in values.items()}
+    is_quiet = bool(options.get("quiet"))
+    is_dry_run = bool(options.get("dry_run"))
+    # The engine keeps no recipe for a chain, or for a job that takes over the maps of another.
+    reuses = options.pop("reuse", not (options.get("then") or options.get("resume")))
+    words = [*_option_words(options), *_option_words({"file": files, "output": target})]
+
+    with Attachments() as attachments:
+        command = _command_for(job, words, parameters, python, attachments)
+        if command[0] == "run" and reuses:
+            command.append("--reuse")
+        command += _input_words(inputs, attachments)
+        display = choose_display(progress, in_background=not wait)
+        # A plan is meant for people, and so is not asked for as JSON.
+        watching = ["--color=never", "--progress=plain", *([] if is_dry_run else ["--json"])]
+        if display.is_live:
+            watching.append("--progress-interval=200ms")
+        running = Command(watching + command, attachments.descriptors(), outlives_python=not wait)
+    result = Result(target, running, Monitor(display, is_quiet), is_dry_run)
+    return result.wait() if wait else result
+
+
+def _command_for(
+    job: type[Job] | Path,
+    words: list[str],
+    parameters: dict[str, str],
+    python: Path | None,
+    attachments: Attachments,
+) -> list[str]:
+    words = ["--on-interrupt=kill", *words]
+    if isinstance(job, type) and issubclass(job, Job):
+        interpreter = None if python is None else os.fspath(python)
+        submission = Submission(job, words, parameters, interpreter, attachments)
+        return [*submission.as_plugin(), "--env=MR_PYTHON_MARK_TEXT=1"]
+    if not isinstance(job, (str, os.PathLike)):
+        raise TypeError(
+            f"make() takes a subclass of millrace.Job, a plugin or a pipeline, but got {job!r}"
+        )
+    if python is not None:
+        raise TypeError(f"python= is for a subclass of millrace.Job, not for {job}")
+    name = os.fspath(job)
+    if name.startswith("-"):
+        name = os.path.join(".", name)
+    verb = "make" if _is_pipeline(name) else "run"
+    return [verb, name, *_option_words({"param": parameters}), *words]
+
+
+def _is_pipeline(name: str) -> bool:
+    if name.endswith(".toml"):
+        return True
+    if "/" in name or os.path.isfile(name):
+        return False
+    # A bundled pipeline has priority over the plugin of the same name, which holds its stages.
+    prefix = os.path.dirname(os.path.dirname(os.path.realpath(require_mrsubmit())))
+    folders = ("plugins", "lib/millrace/plugins")
+    return any(os.path.isfile(os.path.join(prefix, each, name + ".toml")) for each in folders)
+
+
+def _option_words(options: Mapping[str, object]) -> Iterator[str]:
+    for name, value in options.items():
+        option = "--" + name.replace("_", "-")
+        if isinstance(value, bool) and name in _SWITCHES:
+            yield f"{option}={'auto' if value else 'off'}"
+        elif value is True:
+            yield option
+        elif isinstance(value, Mapping):
+            yield from (f"{option}={key}={_text(each)}" for key, each in value.items())
+        elif isinstance(value, (list, tuple)):
+            yield from (f"{option}={_text(each)}" for each in value)
+        elif value is not None and value is not False and value != "":
+            yield f"{option}={_text(value)}"
+
+
+def _input_words(inputs: Paths | Mapping[str, Paths], attachments: Attachments) -> list[str]:
+    tagged = inputs.items() if isinstance(inputs, Mapping) else [("", inputs)]
+    pairs = [
+        (tag, os.fspath(path))
+        for tag, paths in tagged
+        for path in ([paths] if isinstance(paths, (str, os.PathLike)) else paths)
+    ]
+    if sum(len(path) for _, path in pairs) > _ARGUMENT_BYTES_MAX:
+        entries = (f"{tag}\t{path}\0" if tag else path + "\0" for tag, path in pairs)
+        return ["--input-list0=" + attachments.add(os.fsencode("".join(entries)))]
+    with_tags = [f"--input={tag}={path}" for tag, path in pairs if tag]
+    return [*with_tags, "--", *(path for tag, path in pairs if not tag)]
+
+
+def _as_mapping(name: str, value: object) -> Mapping[str, Any]:
+    if not isinstance(value, Mapping):
+        raise TypeError(f"{name} must be a dict, but is {value!r}")
+    return value
+
+
+def _parameter_text(value: object) -> str:
+    if isinstance(value, (list, tuple)):
+        return ",".join(map(_text, value))
+    return _text(value)
+
+
+def _text(value: object) -> str:
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    return os.fsdecode(value) if isinstance(value, (bytes, os.PathLike)) else str(value)

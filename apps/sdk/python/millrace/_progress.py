@@ -1,0 +1,172 @@
+"""Shows a job's progress in a terminal, a notebook or a log, and collects its report."""
+
+from __future__ import annotations
+
+import html
+import os
+import re
+import sys
+from typing import Any
+
+_TIMED_LINE = re.compile(r"\d\d:\d\d:\d\d ")  # a line of --progress plain
+_BAR_CELLS = 20
+
+
+class Display:
+    """For a log, which keeps every line. Other displays have one line that changes."""
+
+    is_live = False
+
+    def say(self, text: str) -> None:
+        encoding = getattr(sys.stderr, "encoding", None) or "utf-8"
+        sys.stderr.write(text.encode(encoding, "replace").decode(encoding) + "\n")
+        sys.stderr.flush()
+
+    def progress(self, name: str, fraction: float, details: str) -> None:
+        """Replaces the changing line."""
+
+    def close(self, report: str) -> None:
+        """Replaces the changing line with the report, which may be empty."""
+        if report:
+            self.say(report)
+
+
+class _Silent(Display):
+    def say(self, text: str) -> None:
+        pass
+
+
+class _Terminal(Display):
+    is_live = True
+
+    def say(self, text: str) -> None:
+        self._draw("")
+        super().say(text)
+
+    def progress(self, name: str, fraction: float, details: str) -> None:
+        bar = ("#" * int(fraction * _BAR_CELLS)).ljust(_BAR_CELLS, "-")
+        width = os.get_terminal_size(sys.stderr.fileno()).columns or 80
+        self._draw(f"{name} [{bar}] {details}"[: width - 1])
+
+    def close(self, report: str) -> None:
+        self._draw("")
+        super().close(report)
+
+    def _draw(self, line: str) -> None:
+        sys.stderr.write(f"\r{line}\x1b[K")
+        sys.stderr.flush()
+
+
+class _Notebook(Display):
+    is_live = True
+
+    def __init__(self) -> None:
+        # The place is taken now, because a later cell may be running when the job makes progress.
+        display = sys.modules["IPython.display"].display
+        self._place = display({"text/plain": ""}, raw=True, display_id=True)
+        self._said: list[str] = []
+
+    def say(self, text: str) -> None:
+        self._said.append(text)
+        self._draw("", "")
+
+    def progress(self, name: str, fraction: float, details: str) -> None:
+        bar = f'<progress value="{fraction:.3f}"></progress>'
+        self._draw(f"{name} {details}", f"{html.escape(name)} {bar} {html.escape(details)}")
+
+    def close(self, report: str) -> None:
+        self._draw(report, html.escape(report))
+
+    def _draw(self, plain: str, markup: str) -> None:
+        said = "".join(line + "\n" for line in self._said)
+        content = {
+            "text/plain": said + plain,
+            "text/html": f"<pre>{html.escape(said)}{markup}</pre>",
+        }
+        self._place.update(content, raw=True)
+
+
+def choose_display(is_wanted: bool, in_background: bool) -> Display:
+    if not is_wanted:
+        return _Silent()
+    if "ipykernel" in sys.modules and "IPython.display" in sys.modules:
+        if hasattr(sys.modules["IPython"].get_ipython(), "kernel"):
+            return _Notebook()
+    # A changing line would overwrite what the program prints meanwhile.
+    if not in_background and sys.stderr.isatty() and os.environ.get("TERM") != "dumb":
+        return _Terminal()
+    return Display()
+
+
+class Monitor:
+    """Turns the lines of `mrsubmit --json --progress plain` into a display and a report."""
+
+    def __init__(self, display: Display, is_quiet: bool) -> None:
+        self._display = display
+        self._is_quiet = is_quiet
+        self._name = ""
+        self._stage = ""
+        self._report: list[str] = []
+        self._shown = 0  # lines of the report
+
+    def take(self, line: dict[str, Any] | str) -> None:
+        if isinstance(line, str):
+            self._take_text(line)
+            return
+        kind = line.get("type")
+        if kind == "note":
+            self._take_note(line["message"])
+        elif kind == "warning":
+            # A log has the warnings of a job among its timed lines.
+            if "job" not in line or self._display.is_live:
+                self._display.say("warning: " + line["message"])
+        elif kind == "error":
+            code = f"   [{line['code']}]" if line["code"] else ""
+            self._report.append(line["message"] + code)
+        elif kind == "reuse" and line["up_to_date"]:
+            self._take_note(f"{line['output']} is up to date; no job was started")
+        elif kind == "reuse" and line["reason"] != "no output yet":
+            self._take_note(f"{line['output']} is not up to date: {line['reason']}")
+        elif kind == "pipeline_stage":
+            self._stage = line["name"]
+        elif kind == "submitted" and not self._is_quiet:
+            self._name = f"{line['job']} {self._stage or line['name']}"
+            self._display.progress(self._name, 0, "submitted")
+        elif kind == "progress" and not self._is_quiet:
+            self._display.progress(self._name, *_summarize(line))
+
+    def finish(self, has_succeeded: bool) -> str:
+        """Returns the report. After a failure, the exception shows it instead of the display."""
+        self._display.close("\n".join(self._report[self._shown :]) if has_succeeded else "")
+        return "\n".join(self._report).strip()
+
+    def _take_note(self, text: str) -> None:
+        if not self._is_quiet and not _TIMED_LINE.match(text):
+            self._display.say(text)
+
+    def _take_text(self, text: str) -> None:
+        if not _TIMED_LINE.match(text):
+            self._report.append(text)
+            return
+        # The job goes on, so the text before this line cannot wait: it may say why the job pauses.
+        for earlier in self._report[self._shown :]:
+            self._display.say(earlier)
+        self._shown = len(self._report)
+        if not self._is_quiet and not self._display.is_live:
+            self._display.say(text)
+
+
+def _summarize(progress: dict[str, Any]) -> tuple[float, str]:
+    """The share of the current phase that is done, and a text for the whole job."""
+    phases = {name: progress["phases"][name] for name in ("map", "reduce")}
+    maps, reduces = phases.values()
+    current = reduces if reduces["total"] and maps["done"] == maps["total"] else maps
+    fraction = max(
+        current["bytes_done"] / max(current["bytes_total"], 1),
+        current["done"] / max(current["total"], 1),
+    )
+    parts = [f"{name} {of['done']}/{of['total']}" for name, of in phases.items() if of["total"]]
+    if progress["eta_s"] is not None:
+        minutes, seconds = divmod(round(progress["eta_s"]), 60)
+        parts.append(f"{minutes}:{seconds:02} left")
+    return min(fraction, 1), "   ".join(parts)
