@@ -12,7 +12,7 @@ function(mr_bench_program NAME SOURCE)
 endfunction()
 add_custom_target(bench_programs)
 add_dependencies(bench_programs mrcoordinator mrworker mrtask mrsubmit plugin_wordcount plugin_terasort plugin_indexer
-  plugin_grep plugin_topk)
+  plugin_grep plugin_topk plugin_python)
 mr_bench_program(peer_word_count peers/word_count.cc)
 mr_bench_program(peer_word_count_tuned peers/word_count_tuned.cc)
 mr_bench_program(peer_record_sort peers/record_sort.cc Boost::headers)

@@ -76,10 +76,32 @@ before_tiny_job_warm() { rm -rf "$work/tiny"; }
 tiny_job_warm() { "$bin/mrsubmit" run --no-config -q -c "$endpoint" wordcount "$work/one" -o "$work/tiny" </dev/null; }
 tiny_job_mawk() { mawk '{ c[$1]++ } END { for (w in c) print w "\t" c[w] }' "$work/one" >"$work/tiny.mawk"; }
 
+# tiny_python_job: samples the call of millrace.make() in a new interpreter, with the imports that it needs.
+tiny_python_job() {
+  local seconds
+  rm -rf "$work/tiny"
+  cat >"$work/tiny_job.py" <<'PY'
+import os, time, millrace
+class Words(millrace.Job):
+    def map(self, line):
+        yield line, 1
+    reduce = millrace.Sum
+if __name__ == "__main__":
+    start = time.perf_counter()
+    millrace.make(Words, "one", "tiny", local=True, no_config=True, progress=False)
+    print(f"{time.perf_counter() - start:.6f}")
+PY
+  prepare_machine
+  seconds=$(cd "$work" && PATH=$bin:$PATH PYTHONPATH=$root/apps/sdk/python python3 tiny_job.py) ||
+    stop 'tiny_job: millrace.make() failed' 1
+  sample tiny_job python "$seconds"
+}
+
 row_tiny_job() {
-  local times=$((runs * 4))
+  local times=$((runs * 4)) round
   printf 'a' >"$work/one"
   alternate tiny_job "$times" cold mawk
+  for ((round = 0; round < times; ++round)); do tiny_python_job; done
   start_coordinator
   start_worker w1 --slots 2
   before_tiny_job_warm
@@ -88,6 +110,7 @@ row_tiny_job() {
   stop_cluster
   report_value tiny_job 'tiny job, run --local, cold' s cold '<= 0.035'
   report_value tiny_job 'tiny job, warm cluster' s warm '<= 0.01'
+  report_value tiny_job 'tiny job, millrace.make, local' s python '< 0.3'
   report_value tiny_job '(mawk on the same byte)' s mawk ''
 }
 
