@@ -41,6 +41,7 @@ class Attempt {
     const std::vector<std::string> environment = Environment();
     child_ = std::move(idle_);
     if (!child_) child_ = std::make_unique<Interpreter>(Program(), environment);
+    child_->control().status[0] = '\0';
     AppendField(std::filesystem::current_path().string());
     for (const std::string& variable : environment) AppendField(variable);
     Call(Kind::kBegin, task_.is_map ? 1 : 0);
@@ -186,7 +187,7 @@ class Attempt {
     child_->Send(kind, count);
     for (;;) {
       const std::optional<Interpreter::Message> message = child_->Receive(kLookEveryMs);
-      FollowChild();
+      FollowChild(message.has_value());
       if (!message) {
         if (const std::optional<int>& end = child_->end()) FailAtEnd(*end);
         continue;
@@ -198,12 +199,12 @@ class Attempt {
   }
 
   // Keeps the engine's position current, for the case that the worker kills this process at a time
-  // or memory limit. Another record or a call of status() counts as progress.
-  void FollowChild() {
+  // or memory limit. Another record, a message or a call of status() counts as progress.
+  void FollowChild(bool has_answered) {
     const ControlPage& control = child_->control();
     const std::pair now(control.position.load(), control.status_calls.load());
     if (records_ != nullptr) PointAtRecord(*records_, now.first, where_);
-    if (std::exchange(seen_, now) != now)
+    if (std::exchange(seen_, now) != now || has_answered)
       task_.status(View(control.status, ::strnlen(control.status, sizeof control.status)));
   }
 

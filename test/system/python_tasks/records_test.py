@@ -82,7 +82,7 @@ class Output(JobTest):
         self.write("in", "b\na\nb\n")
         self.assertEqual(self.both("in", "-r", "1"), ["a", "b"])
         self.assertIn("reducing a", self.errors)
-        log = self.command(["mrsubmit", "logs", "L1"])
+        log = self.command(["mrsubmit", "logs", "L1", "--all-attempts"])
         for text in ("starting", "below Python", "reducing b"):
             self.assertIn(text, log)
 

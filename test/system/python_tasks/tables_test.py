@@ -78,7 +78,9 @@ class Rows(TableTest):
         rows = [json.loads(each["row"]) for each in self.both_rows("in.jsonl")]
         self.assertEqual(rows[2], {"any": 10**30, "repo.name": None, "n": None, "typo": None})
         self.assertEqual(rows[1], {"any": [1], "repo.name": "b", "n": 2.5, "typo": None})
-        self.assertIn("has the column 'typo'", self.command(["mrsubmit", "logs", "L2"]))
+        self.assertIn(
+            "has the column 'typo'", self.command(["mrsubmit", "logs", "L2", "--all-attempts"])
+        )
 
     def test_malformed_json_names_its_row(self):
         self.write("in.jsonl", '{"a":[1]}\n{"a":[1,,]}\n{"a":\n{"a":[4]}\n')

@@ -42,7 +42,10 @@ class Attempt:
         elif self._plan.method == "map_batch":
             from . import _batches
 
-            self.map_batch(_batches.read(data, self._plan.columns))
+            if kind == _protocol.BATCH:
+                self.map_batch(_batches.read(data, self._plan.columns))
+            else:  # the beginning of the file has shown no columns
+                self.map_batch(_batches.of_rows(self.decode(kind, count, data, None)))
         else:
             self.map(self.decode(kind, count, data, self._plan.columns))
         self._host.position[0] = _protocol.NOWHERE

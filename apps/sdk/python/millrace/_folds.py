@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
     from typing import Any
 
-_NUMBERS = frozenset((int, float))
+NUMBERS = frozenset((int, float))
 _CHUNK_VALUES = 4096
 
 
@@ -42,7 +42,7 @@ class Fold:
     def prepare_sized(self, value: Any) -> tuple[Any, int]:
         """Also estimates the bytes of the copy."""
         value = self.prepare(value)
-        return value, 0 if type(value) in _NUMBERS else self._size(value)
+        return value, 0 if type(value) in NUMBERS else self._size(value)
 
     def _size(self, value: Any) -> int:
         return 64 + 32 * len(value)
@@ -66,14 +66,14 @@ class Fold:
 class _Sum(Fold):
     def prepare(self, value: Any) -> Any:
         kind = type(value)
-        if kind in _NUMBERS or (kind is tuple and _NUMBERS.issuperset(map(type, value))):
+        if kind in NUMBERS or (kind is tuple and NUMBERS.issuperset(map(type, value))):
             return value
         if isinstance(value, (tuple, list)):
             return tuple(_as_number(part, value) for part in value)
         return _as_number(value, value)
 
     def shorten(self, values: list[Any]) -> list[Any]:
-        if type(values[0]) in _NUMBERS:
+        if type(values[0]) in NUMBERS:
             return _exact_terms(values)
         columns = [_exact_terms(column) for column in _columns(values)]
         return list(itertools.zip_longest(*columns, fillvalue=0)) or [()]
@@ -83,7 +83,7 @@ class _Sum(Fold):
             return 0
         if len(values) == 1:
             return values[0]
-        if type(values[0]) in _NUMBERS:
+        if type(values[0]) in NUMBERS:
             return _rounded_sum(values)
         return [_rounded_sum(column) for column in _columns(values)]
 

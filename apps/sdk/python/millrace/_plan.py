@@ -15,7 +15,7 @@ class Plan:
         name = job.__name__
         methods = [each for each in ("keep", "map_batch") if hasattr(job, each)]
         if job.map is not Job.map:
-            methods.insert(0, "map")
+            methods = ["map"]  # beside it, methods with these names are the job's own helpers
         if len(methods) != 1:
             found = " and ".join(methods) or "none"
             raise TypeError(f"{name} needs one of map(), keep() and map_batch(), but has {found}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import array
 
 from . import _keys, _protocol, _values
-from ._folds import Fold
+from ._folds import NUMBERS, Fold
 from ._job import Fatal
 
 TYPE_CHECKING = False
@@ -43,14 +43,13 @@ class Collector:
         self._host = host
         self._combine = combine
         self._fold = fold
-        # Returns a copy of a value and its size. Values of the type _plain need no copy.
-        self._copy: Callable[[Any], tuple[Any, int]] = _as_text
-        self._plain: type | None = int
+        self._copy: Callable[[Any], tuple[Any, int]] = _as_text  # gives the copy and its size
+        self._small: frozenset[type] = frozenset()  # types that need no copy, also in a tuple
+        self._counts = combine is None and fold is not None and fold.ignores_values
         if combine is not None:
-            self._copy = _as_decoded
+            self._copy, self._small = _as_decoded, _SMALL
         elif fold is not None:
-            self._copy = fold.prepare_sized
-            self._plain = None if fold.ignores_values else int
+            self._copy, self._small = fold.prepare_sized, NUMBERS
         self._held: dict[Any, list[Any]] = {}
         self._keys: list[tuple[bytes, str]] = []  # encoded, in the order of _held
         self._room = _HELD_BYTES
@@ -61,8 +60,8 @@ class Collector:
 
     def add(self, pairs: Iterable[Any]) -> None:
         # This loop runs for each pair, so it keeps everything in local variables.
-        copy, plain, is_small = self._copy, self._plain, _SMALL.issuperset
-        short = tuple if self._combine is not None else None  # the usual value, such as (sum, 1)
+        copy, small, all_small = self._copy, self._small, self._small.issuperset
+        plain = None if self._counts else int
         held, room, add_key, encode_key = self._held, self._room, self._keys.append, _keys.encode
         find = held.get
         for pair in pairs:
@@ -70,8 +69,13 @@ class Collector:
                 key, value = pair
             else:
                 key, value = as_pair(pair, "map")
-            if type(value) is not plain:
-                if type(value) is short and is_small(map(type, value)):
+            kind = type(value)
+            if kind is not plain:
+                if plain is None:
+                    value = 1
+                elif kind in small:
+                    pass
+                elif kind is tuple and small and all_small(map(type, value)):
                     value = list(value)
                     room -= 64 + 32 * len(value)
                 else:
@@ -171,8 +175,6 @@ def _as_text(value: Any) -> tuple[str, int]:
 
 def _as_decoded(value: Any) -> tuple[Any, int]:
     """What reduce() would get: tuples have become lists, and the keys of dicts text."""
-    if type(value) in _SMALL:
-        return value, 0
     if type(value) is str:
         return value, value.__sizeof__()
     text = _values.encode(value)
