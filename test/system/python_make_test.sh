@@ -177,13 +177,13 @@ if __name__ == "__main__":
 PY
   echo tea >in.txt
 }
-task_runs() { leftovers | grep -q 'millrace._child'; }
+task_runs() { [[ $(leftovers) == *millrace._child* ]]; }
 
 case_ctrl_c_kills_the_job() {
   bare_python
   write_endless_script
   two_workers
-  on_a_terminal "TERM=xterm $python endless.py"
+  on_a_terminal "env --default-signal=INT TERM=xterm $python endless.py"
   on_screen 'j1 Endless \[-+\] map 0/[0-9]'
   wait_for 20 'the task runs' task_runs
   printf '\003' >&9
@@ -277,8 +277,7 @@ count_tokens() {
   wait_for 500 'the script ends' grep -q '^exit ' script.log
   says '^exit 0' script.log
   same <(sorted_parts there) <(sort expected.txt)
-  expect 0 mr events j1
-  says 'lost'
+  says 'worker w[12] was lost.* map output' script.log
   stop_cluster
 }
 

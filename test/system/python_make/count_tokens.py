@@ -1,24 +1,29 @@
-"""usage: count_tokens.py plain FILE…       trains tokenizer.json, and counts with a plain loop
+"""usage: count_tokens.py plain FILE…       writes tokenizer.json, and counts with a plain loop
 count_tokens.py SPLIT_SIZE FILE…  counts on a cluster; a late task waits for the file "gate"
 """
 
 import json
 import os
+import re
+import string
 import sys
 import time
 from collections import Counter
 
 import millrace
-from tokenizers import Tokenizer, models, pre_tokenizers, trainers
+from tokenizers import Tokenizer, models, pre_tokenizers
 
 mode, *files = sys.argv[1:]
 rows = [json.loads(line) for path in files for line in open(path, "rb")]
 if mode == "plain":
-    tokenizer = Tokenizer(models.BPE())
-    tokenizer.pre_tokenizer = pre_tokenizers.ByteLevel()
-    trainer = trainers.BpeTrainer(vocab_size=2000, show_progress=False)
-    tokenizer.train_from_iterator((row["text"] for row in rows[::10]), trainer)
-    tokenizer.save("tokenizer.json")
+    words = Counter(word for row in rows[::10] for word in re.findall(r"\w+", row["text"]))
+    pieces = ["[UNK]", *string.printable, *("##" + each for each in string.printable)]
+    pieces += [word for word, _ in words.most_common(5000) if len(word) > 1]
+    vocabulary = {piece: number for number, piece in enumerate(pieces)}
+    definition = Tokenizer(models.WordPiece(vocabulary))
+    definition.pre_tokenizer = pre_tokenizers.BertPreTokenizer()
+    definition.save("tokenizer.json")
+    tokenizer = definition.compile()
     counts = Counter(token for row in rows for token in tokenizer.encode(row["text"]).ids)
     print(*(f"{token}\t{count}" for token, count in counts.items()), sep="\n")
     sys.exit()
@@ -31,8 +36,8 @@ class Tokens(millrace.Job):
     reduce = millrace.Sum
 
     @millrace.once
-    def load(self):
-        self.tokenizer = Tokenizer.from_file(self.side("tokenizer"))
+    def setup(self):
+        self.tokenizer = Tokenizer.from_file(self.side("tokenizer")).compile()
 
     def map(self, row):
         while row["id"] == late_id and not os.path.exists(f"{here}/gate"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Counts the tokens in the column `text` of Parquet or JSON lines, with the package tokenizers:
+"""Counts the tokens in the column `text` of Parquet or JSON lines, with the package tokenizers 1.0:
 python3 tokens.py --local documents/ -f tokenizer=tokenizer.json -o out"""
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ class Tokens(millrace.Job):
     reduce = millrace.Sum
 
     @millrace.once
-    def load(self) -> None:
-        self.tokenizer = Tokenizer.from_file(self.side("tokenizer"))
+    def setup(self) -> None:
+        self.tokenizer = Tokenizer.from_file(self.side("tokenizer")).compile()
 
     def map(self, row: dict[str, Any]) -> Iterator[tuple[int, int]]:
         yield from Counter(self.tokenizer.encode(row["text"]).ids).items()
