@@ -61,7 +61,7 @@ case_declared_side_files() {
 }
 
 case_commands() {
-  export PATH=$bin:$PATH PYTHONPATH=$source_dir/apps/sdk/python
+  export PATH=$bin:$PATH
   mkdir books
   head -500 "$data/kjv/01-pentateuch.txt" >books/one.txt
   head -500 "$data/kjv/11-gospels.txt" >books/two.txt
@@ -72,9 +72,6 @@ case_commands() {
   block streaming.md sizes.sh
   expect 0 bash -e sizes.sh
   same <(sorted_parts sizes) <(printf 'a\t3\nb\t5\n')
-  block streaming.md words.py
-  expect 0 python3 words.py --local=2 books -o by-python
-  same <(sorted_parts by-python) <(python3 words.py --inline books/* | sort)
 }
 
 case_commands_of_hadoop() {

@@ -2,8 +2,8 @@
 # Submitting from Python: millrace.make(), the command line of Job.main(), and what travels with a job.
 # shellcheck disable=SC2119  # start_coordinator takes no options here
 full=${MR_FULL:-}  # lib.sh unsets it
-# shellcheck source=test/system/lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=test/system/s3_lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/s3_lib.sh"
 
 sdk=$source_dir/apps/sdk/python
 scripts=$source_dir/test/system/python_make
@@ -13,7 +13,7 @@ tools=$source_dir/build/tools
 bare_python() {
   command -v python3 >/dev/null || skip 'python3 is not installed'
   python=$(python3 -c 'import sys; print(sys.executable)')
-  export PATH=$bin:$PATH PYTHONPATH=$sdk PYTHONDONTWRITEBYTECODE=1
+  export PATH=$bin:$PATH PYTHONPATH=$sdk PYTHONPYCACHEPREFIX=$build_dir/test/pycache
 }
 full_python() {
   bare_python
@@ -164,6 +164,29 @@ case_code_that_travels() {
 case_notebook() {
   full_python
   expect 0 "$python" "$scripts/notebook_test.py"
+}
+
+case_result_in_a_store() {
+  full_python
+  start_s3
+  # Only this file knows the server.
+  printf '[s3]\nendpoint = "%s"\n' "$MR_S3_ENDPOINT" >store.toml
+  unset MR_S3_ENDPOINT
+  echo 'tea milk tea' >in.txt
+  cat >job.py <<'PY'
+import millrace
+class Rows(millrace.Job):
+    schema = {"word": str, "n": int}
+    def map(self, line):
+        word, n = line.split()
+        yield word, int(n)
+if __name__ == "__main__":
+    options = dict(local=1, config="store.toml", progress=False)
+    words = millrace.make("wordcount", "in.txt", "s3://box/words", reducers=1, **options)
+    print(words.files, millrace.make(Rows, words, "s3://box/rows", **options).to_arrow().to_pydict())
+PY
+  expect 0 "$python" job.py
+  same out.txt <(echo "['s3://box/words/part-r-00000'] {'word': ['milk', 'tea'], 'n': [1, 2]}")
 }
 
 write_endless_script() {

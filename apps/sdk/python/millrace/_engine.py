@@ -98,11 +98,11 @@ def _parse_line(line: bytearray) -> dict[str, Any] | str:
     return text
 
 
-def read_lines(path: str) -> Iterator[bytes]:
+def read_lines(path: str, options: Sequence[str]) -> Iterator[bytes]:
     """Yields the text of an output or a file in blocks of whole lines, wherever it is stored."""
     import tempfile
 
-    command = [require_mrsubmit(), "cat", "--quiet", "--", path]
+    command = [require_mrsubmit(), "cat", "--quiet", *options, "--", path]
     with tempfile.TemporaryFile() as errors:
         with subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors

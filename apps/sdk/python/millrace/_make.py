@@ -66,7 +66,9 @@ def make(
     if target in ("", "-"):
         raise ValueError(f"make() needs an output directory, but got {target!r}")
     values = {**_as_mapping("param", options.pop("param", {})), **(params or {})}
-    parameters = {name: _parameter_text(value) for name, value in values.items()}
+    parameters = {
+        name: _parameter_text(value) for name, value in values.items() if value is not None
+    }
     is_quiet = bool(options.get("quiet"))
     is_dry_run = bool(options.get("dry_run"))
     # The engine keeps no recipe for a chain, or for a job that takes over the maps of another.
@@ -84,7 +86,8 @@ def make(
         if display.is_live:
             watching.append("--progress-interval=200ms")
         running = Command(watching + command, attachments.descriptors(), outlives_python=not wait)
-    result = Result(target, running, Monitor(display, is_quiet), is_dry_run)
+    configuration = [word for word in words if word.startswith(("--config=", "--no-config"))]
+    result = Result(target, running, Monitor(display, is_quiet), configuration, is_dry_run)
     return result.wait() if wait else result
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import threading
@@ -9,6 +10,10 @@ from typing import Any, Iterator
 
 from ._engine import Command, read_lines
 from ._progress import Monitor
+
+_PART_PREFIXES = ("part-m-", "part-r-")
+# A task counts this name, followed by a field's number, if the field is text that looks like JSON.
+_TEXT_MARK = "python.text_field_"
 
 
 class JobFailed(Exception):
@@ -38,7 +43,16 @@ class Result:
     A result is also a path, and so an input or a side file of another job.
     """
 
-    def __init__(self, output: str, command: Command, monitor: Monitor, is_dry_run: bool) -> None:
+    def __init__(
+        self,
+        output: str,
+        command: Command,
+        monitor: Monitor,
+        configuration: list[str],
+        is_dry_run: bool,
+    ) -> None:
+        """`configuration`: the options with which mrsubmit finds the settings of stores."""
+        self._read = functools.partial(read_lines, options=configuration)
         self._output = output
         self._directory = os.getcwd()
         self._command = command
@@ -89,18 +103,18 @@ class Result:
     @property
     def up_to_date(self) -> bool:
         """Whether no job had to run."""
-        return self.wait()._job is None and "committed_at" in self._read_receipt()
+        return self.wait()._job is None and "committed_at" in self._await_receipt()
 
     @property
     def files(self) -> list[str]:
         """The paths of the output's parts, without named outputs."""
-        names = [file["name"] for file in self._read_receipt()["files"]]
+        names = [file["name"] for file in self._await_receipt()["files"]]
         return [os.path.join(self.output, name) for name in names if name[:7] in _PART_PREFIXES]
 
     @property
     def counters(self) -> dict[str, float]:
         """The job's own counters, and those of the engine, whose names begin with 'mr.'."""
-        counters = self._read_receipt()["counters"]
+        counters = self._await_receipt()["counters"]
         own = {name: n for name, n in counters["user"].items() if not name.startswith(_TEXT_MARK)}
         return {**own, **{"mr." + name: n for name, n in counters["engine"].items()}}
 
@@ -132,14 +146,21 @@ class Result:
                 + self.output,
                 name=error.name,
             ) from error
-        names = self._read_receipt()["counters"]["user"]
+        names = self._await_receipt()["counters"]["user"]
         texts = {int(name[len(_TEXT_MARK) :]) for name in names if name.startswith(_TEXT_MARK)}
-        return open_output(self.output, self.files, texts, fits_in_memory)
+        return open_output(self._read, self.output, self.files, texts, fits_in_memory)
 
-    def _read_receipt(self) -> dict[str, Any]:
+    def _await_receipt(self) -> dict[str, Any]:
         self.wait()
         assert self._receipt is not None
         return self._receipt
+
+    def _load_receipt(self) -> dict[str, Any]:
+        path = os.path.join(self.output, "_SUCCESS")
+        if "://" in path:
+            return dict(json.loads(b"".join(self._read(path))))
+        with open(path, "rb") as file:
+            return dict(json.load(file))
 
     def _follow(self, monitor: Monitor) -> None:
         try:
@@ -156,7 +177,7 @@ class Result:
                 report = report or f"mrsubmit ended with exit code {code}"
                 self._error = JobFailed(report, code, self._job, self._failure)
             elif self._receipt is None:
-                self._receipt = _load_receipt(self.output)
+                self._receipt = self._load_receipt()
         except Exception as error:  # wait() raises it in the caller's thread
             self._error = error
         finally:
@@ -170,16 +191,3 @@ class Result:
             self._job, self._failure = line["job"], line["failure"]
         elif kind == "pipeline_result":
             self._output = line["output"]  # with `until`, that of an earlier stage
-
-
-_PART_PREFIXES = ("part-m-", "part-r-")
-# A task counts this name, followed by a field's number, if the field is text that looks like JSON.
-_TEXT_MARK = "python.text_field_"
-
-
-def _load_receipt(output: str) -> dict[str, Any]:
-    path = os.path.join(output, "_SUCCESS")
-    if "://" in output:
-        return dict(json.loads(b"".join(read_lines(path))))
-    with open(path, "rb") as file:
-        return dict(json.load(file))

@@ -41,7 +41,9 @@ class Script:
                 own = _assigned_names([node]) | {e.arg for e in _walk([node]) if type(e) is ast.arg}
                 read |= {each.id for each in _walk([node]) if isinstance(each, ast.Name)} - own
         top_level |= read
-        definitions: list[ast.stmt] = [each for each in self._rest if isinstance(each, ast.FunctionDef)]
+        definitions: list[ast.stmt] = [
+            each for each in self._rest if isinstance(each, ast.FunctionDef)
+        ]
         return bool(assigned & read or _changed_objects(self._guards + definitions) & top_level)
 
     def reads_arguments(self) -> bool:

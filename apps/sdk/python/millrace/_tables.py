@@ -10,19 +10,20 @@ from typing import Any, Callable, Dict, Iterable, Iterator, List
 
 import pyarrow
 
-from ._engine import read_lines
-
+Reader = Callable[[str], Iterator[bytes]]  # gives blocks of lines for a path
 Columns = Dict[str, List[Any]]
 _CSV_NAME = re.compile(r"\.[ct]sv(\.\w+)?$")
 _ARROW_ERRORS = (pyarrow.ArrowException, OverflowError, UnicodeError)
 
 
-def open_output(directory: str, files: list[str], texts: set[int], fits_in_memory: bool) -> Any:
+def open_output(
+    read_lines: Reader, directory: str, files: list[str], texts: set[int], fits_in_memory: bool
+) -> Any:
     """Returns a pyarrow.RecordBatchReader. `texts`: the numbers of fields known to be text."""
     if files and files[0].endswith(".parquet") and "://" not in directory:
         return _open_parquet(files)
     if files and _CSV_NAME.search(files[0]):
-        return _open_csv(files)
+        return _open_csv(read_lines, files)
     if not files or fits_in_memory:
         blocks = list(read_lines(directory)) if files else []
         return _open_text(lambda: blocks, texts)
@@ -49,7 +50,7 @@ def _open_parquet(files: list[str]) -> Any:
     return pyarrow.RecordBatchReader.from_batches(schema, batches())
 
 
-def _open_csv(files: list[str]) -> Any:
+def _open_csv(read_lines: Reader, files: list[str]) -> Any:
     """The parts that a filter writes for CSV: each has the header of its input."""
     from pyarrow import csv
 
