@@ -140,6 +140,35 @@ class ShippingTest(unittest.TestCase):
             run("import pack.jobs; show(pack.jobs.Outer.Inner)", **path), ["False icedtea"]
         )
 
+    def test_module_of_another_directory_stays_but_is_watched(self):
+        script = """
+            import sys
+            sys.path.insert(0, "lib")
+            import marks
+            class Marks(millrace.Job):
+                def map(self, line):
+                    yield line + marks.MARK
+            show(Marks)
+        """
+        for mark in "!", "??":
+            write("lib/marks.py", f"MARK = {mark!r}")
+            self.assertEqual(run(script), ["False tea" + mark])
+
+    def test_script_as_windows_saves_it(self):
+        script = """
+            class Marks(millrace.Job):
+                def map(self, line):
+                    import os, \\
+                        marks
+                    yield line + marks.MARK
+            if __name__ == "__main__":
+                show(Marks)
+        """
+        write("marks.py", "MARK = '!'")
+        text = HEAD + textwrap.dedent(script)
+        Path("job.py").write_bytes(text.replace("\n", "\r\n").encode("utf-8-sig"))
+        self.assertEqual(run(), ["False tea!"])
+
     def test_pickle_is_the_same_in_each_process(self):
         script = """
             import dataclasses, enum, re

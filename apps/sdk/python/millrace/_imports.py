@@ -10,12 +10,13 @@ import importlib.util
 import os
 import re
 import sys
+import zlib
 from importlib.machinery import all_suffixes
 from typing import Iterable, Iterator
 
 # Also matches in strings and comments, which at worst adds a module that is not needed.
 _IMPORT = re.compile(
-    r"(?:^|[;:])[ \t]*(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+((?:[\w., \t]|\\\n)+))",
+    r"(?:^|[;:])[ \t]*(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+([\w., \t]+))",
     re.MULTILINE,
 )
 _STANDARD_LIBRARY = os.path.dirname(os.__file__)
@@ -27,16 +28,21 @@ class Imports:
     def __init__(self, local_roots: Iterable[str]) -> None:
         self.files: dict[str, str] = {}  # to ship: the path for each name
         self.packages: dict[str, str] = {}  # the version of each distribution
+        # Modules that neither travel nor have a version, with a checksum of their code.
+        self.checksums: dict[str, int] = {}
         self.roots: set[str] = set()  # the directories of the modules that do not travel
         self._local_roots = {os.path.realpath(root) for root in local_roots}
         self._seen = {"__main__", "millrace"}
 
-    def add_source(self, path: str) -> None:
-        with open(path, encoding="utf-8-sig", errors="replace") as file:
-            statements = _IMPORT.findall(file.read())
-        for package, names in statements:
-            for name in [package] if package else names.replace("\\\n", " ").split(","):
+    def add_source(self, path: str) -> bytes:
+        """Adds what the file imports, and returns its content."""
+        with open(path, "rb") as file:
+            source = file.read()
+        text = re.sub(r"\r\n?", "\n", source.decode("utf-8-sig", "replace")).replace("\\\n", " ")
+        for package, names in _IMPORT.findall(text):
+            for name in [package] if package else names.split(","):
                 self.add_module("".join(name.split()[:1]))
+        return source
 
     def add_loaded_modules(self) -> None:
         """Adds the local modules that the program has imported by a computed name."""
@@ -55,14 +61,20 @@ class Imports:
             if is_standard(root):
                 continue
             versions = _distributions_with(name, root)
-            if versions or root not in self._local_roots:
+            travels = root in self._local_roots and not versions
+            if not travels:
                 self.packages.update(versions)
                 self.roots.add(root)
+            if versions or is_site_directory(root):
                 continue
             for shipped, path in module_files(location):
-                self.files[shipped] = path
-                if path.endswith(".py"):
-                    self.add_source(path)
+                if travels:
+                    self.files[shipped] = path
+                if not path.endswith(".py"):
+                    continue
+                source = self.add_source(path)
+                if not travels:
+                    self.checksums[name] = zlib.crc32(source, self.checksums.get(name, 0))
 
 
 def locations_of(name: str) -> list[str]:

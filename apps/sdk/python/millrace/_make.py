@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 from typing import Any, Iterable, Iterator, Mapping, Union
 
@@ -25,6 +26,7 @@ _NOT_FOR_MAKE = {
     "version": "run 'mrsubmit --version'",
 }
 _ARGUMENT_BYTES_MAX = 100_000  # more inputs than this go through a file
+_calls = itertools.count()
 
 
 def make(
@@ -99,9 +101,10 @@ def _command_for(
     attachments: Attachments,
 ) -> list[str]:
     words = ["--on-interrupt=kill", *words]
+    is_first = next(_calls) == 0
     if isinstance(job, type) and issubclass(job, Job):
         interpreter = None if python is None else os.fspath(python)
-        submission = Submission(job, words, parameters, interpreter, attachments)
+        submission = Submission(job, words, parameters, interpreter, attachments, is_first)
         return [*submission.as_plugin(), "--env=MR_PYTHON_MARK_TEXT=1"]
     if not isinstance(job, (str, os.PathLike)):
         raise TypeError(

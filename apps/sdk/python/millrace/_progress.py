@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 import os
 import re
 import sys
@@ -72,18 +71,24 @@ class _Notebook(Display):
 
     def progress(self, name: str, fraction: float, details: str) -> None:
         bar = f'<progress value="{fraction:.3f}"></progress>'
-        self._draw(f"{name} {details}", f"{html.escape(name)} {bar} {html.escape(details)}")
+        self._draw(f"{name} {details}", f"{_escape(name)} {bar} {_escape(details)}")
 
     def close(self, report: str) -> None:
-        self._draw(report, html.escape(report))
+        self._draw(report, _escape(report))
 
     def _draw(self, plain: str, markup: str) -> None:
         said = "".join(line + "\n" for line in self._said)
         content = {
             "text/plain": said + plain,
-            "text/html": f"<pre>{html.escape(said)}{markup}</pre>",
+            "text/html": f"<pre>{_escape(said)}{markup}</pre>",
         }
         self._place.update(content, raw=True)
+
+
+def _escape(text: str) -> str:
+    import html  # slow, and only notebooks need it
+
+    return html.escape(text)
 
 
 def choose_display(is_wanted: bool, in_background: bool) -> Display:

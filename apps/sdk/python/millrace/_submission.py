@@ -14,7 +14,6 @@ from ._job import Job, param_variable
 from ._plan import Plan
 
 _PICKLE_NAME = "millrace-job.pickle"
-_has_called_make = False
 
 
 class Attachments:
@@ -74,7 +73,8 @@ def split_option(words: Sequence[str], *names: str) -> tuple[list[str], list[str
 
 
 class Submission:
-    """`words`: the user's options and inputs. `python`: the workers' interpreter, if given."""
+    """`words`: the user's options and inputs. `python`: the workers' interpreter, if given.
+    `is_first`: whether the program has not submitted anything before."""
 
     def __init__(
         self,
@@ -83,7 +83,9 @@ class Submission:
         parameters: dict[str, str],
         python: str | None,
         attachments: Attachments,
+        is_first: bool = True,
     ) -> None:
+        self._is_first = is_first
         self._job = job
         self._words = list(words)
         self._parameters = parameters
@@ -164,17 +166,17 @@ class Submission:
 
     def _can_run_script(self, path: str) -> bool:
         """Whether running the script gives tasks the class in its present state."""
-        global _has_called_make
         from ._script import Script
 
-        is_first_call, _has_called_make = not _has_called_make, True
         script = Script(path)
         if not script.defines(self._job.__qualname__):
             return False
         # Without a guard, each task would repeat everything that precedes the first call. That is
         # the last resort, for when there can be no pickle.
         needs_source = self._python is not None or not locations_of("cloudpickle")
-        if script.changes_state() or not (script.is_in_guard() or (is_first_call and needs_source)):
+        if script.changes_state() or not (
+            script.is_in_guard() or (self._is_first and needs_source)
+        ):
             return False
         if script.reads_arguments():
             self._arguments = sys.argv[1:]
@@ -217,7 +219,8 @@ class Submission:
 
     def _versions(self) -> str:
         python = ".".join(map(str, sys.version_info[:3]))
-        return json.dumps({"python": python, "packages": self._imports.packages}, sort_keys=True)
+        versions = {"python": python, "packages": self._imports.packages}
+        return json.dumps({**versions, "checksums": self._imports.checksums}, sort_keys=True)
 
     def _search_path(self) -> list[str]:
         """The entries of sys.path that the job needs, but the interpreter alone would not have."""
@@ -226,7 +229,8 @@ class Submission:
         given = os.environ.get("PYTHONPATH", "").split(os.pathsep)
         wanted = self._imports.roots | {os.path.realpath(each) for each in given if each}
         own = tuple(os.path.realpath(each) + "/" for each in (sys.prefix, sys.base_prefix))
-        entries = dict.fromkeys(os.path.realpath(each) for each in sys.path)
+        # A notebook may have left the directory from which it has imported a module.
+        entries = dict.fromkeys(os.path.realpath(e) for e in sys.path + sorted(self._imports.roots))
         return [
             each
             for each in entries
