@@ -24,6 +24,8 @@ class JobFailed(Exception):
     failure    the failed task with its error and record, as in 'mrsubmit status --json'; or None
     """
 
+    __module__ = "millrace"  # for tracebacks
+
     def __init__(
         self,
         report: str,

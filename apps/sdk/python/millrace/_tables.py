@@ -60,7 +60,7 @@ def _open_csv(read_lines: Reader, files: list[str]) -> Any:
         parsing = csv.ParseOptions(
             delimiter=max(",\t;|", key=header.count), newlines_in_values=True
         )
-        converting = csv.ConvertOptions(column_types=types)
+        converting = csv.ConvertOptions(column_types=types, null_values=[""])
         if not text:
             return pyarrow.table({})
         return csv.read_csv(io.BytesIO(text), parse_options=parsing, convert_options=converting)
