@@ -296,8 +296,8 @@ class Attempt {
       text += ", in records " + std::to_string(records_->first_no + 1) + " to " +
               std::to_string(records_->first_no + records_->count) + " of its split";
     }
-    const bool engine_knows = where_.phase == MR_PHASE_MAP || where_.phase == MR_PHASE_REDUCE;
-    if (!engine_knows && !place.empty()) text.append(", at ").append(place);
+    // The engine shows a record, but it knows only the encoding of a key.
+    if (where_.phase != MR_PHASE_MAP && !place.empty()) text.append(", at ").append(place);
     mr::detail::Report(task_.abi(), static_cast<int>(kind), type, text);
     throw mr::detail::Failed{};
   }

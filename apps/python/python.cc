@@ -97,7 +97,8 @@ class PythonJob final : public mr::detail::JobEntry {
     def_.flags = flags;
     def_.name = name;
     def_.help = help;
-    def_.key_type = def_.value_type = "string";
+    def_.key_type = "tuple<bytes1,string>";  // for reports: a letter for the type, and the key
+    def_.value_type = "string";
     def_.input_format = input;
     def_.output_format = output;
     def_.params = kParams;

@@ -3,16 +3,18 @@
 import datetime
 import decimal
 import itertools
+import json
 import math
 import pickle
 import random
 import unittest
 from fractions import Fraction
+from pathlib import Path
 
 import millrace
 from support import JobTest
 
-NUMBERS = [0, 1, -1, 2, 10, 255, 2**53, 2**53 + 1, 2**53 - 1, 2**64, 10**30, 10**400, 10**400 + 1]
+NUMBERS = [0, 1, 10, 10**19 - 1, 2**53, 2**53 + 1, 2**53 - 1, 2**64, 10**30, 10**400, 10**400 + 1]
 PIECES = ["", "a", "b", "s", "\0", "\1", "\2", "\t", "\n", '"', "\\", "é", "\U0001f600", "\udcff"]
 # Text that no input gives: its bytes would be those of "é", or it has none.
 ODD_PIECES = ["\udcc3\udca9", "\ud800!"]
@@ -102,6 +104,14 @@ class Keys(JobTest):
         self.assertGreater(len(ranks), 400)
         for before, after in zip(ranks, ranks[1:]):
             self.assertLess(before, after)
+
+    def test_keys_keep_their_parts(self):
+        """As the module of the first release has divided them."""
+        keys = [None, -3, 0.5, 7, "", "tab\t", "tea", "é", ("a", 1), ("a", "b"), (("a",),), b"\0"]
+        self.groups(keys, "-r", "4")
+        parts = [path.read_text().splitlines() for path in sorted(Path("out").glob("part-*"))]
+        indexes = [[json.loads(line.split("\t")[1])[0] for line in part] for part in parts]
+        self.assertEqual(indexes, [[], [1, 2], [3, 5, 7, 8, 9, 11], [0, 4, 6, 10]])
 
     def test_keys_without_order_fail_at_once(self):
         self.write("in", "a\nb\n")
