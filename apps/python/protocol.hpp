@@ -47,7 +47,7 @@ enum class Target : std::uint32_t { kTsv, kJsonLines, kRows, kShuffle };
 // The count of kFailed is an MR_FAIL_*, or this: the worker lacks an interpreter or a module.
 constexpr std::uint32_t kFailWorker = 4;
 
-// Positions that are no index of a record or group.
+// Positions that are no index of a record or group. Other negative ones have no meaning here.
 constexpr std::int64_t kNowhere = -1;
 constexpr std::int64_t kInCombine = -2;
 

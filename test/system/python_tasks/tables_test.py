@@ -100,6 +100,10 @@ class Rows(TableTest):
             reduce = millrace.Sum""")
         self.assertEqual(self.both("in.parquet", "-r", "1"), ["14", "x\t7"])
 
+    def test_a_missing_column_is_named(self):
+        self.job('columns = ["id", "typo"]\ndef map(self, row): yield row')
+        self.assertIn("has no column 'typo'; it has id, name", self.fails("in.csv"))
+
     def test_keep_leaves_rows_as_they_are(self):
         self.job('columns = ["id"]\ndef keep(self, row): return row["id"] % 2 == 0')
         self.submit("in.parquet")

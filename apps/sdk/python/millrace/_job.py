@@ -17,9 +17,13 @@ if TYPE_CHECKING:
 class BadRecord(Exception):
     """The current record is the cause of the failure; --skip-bad-records may leave it out."""
 
+    __module__ = "millrace"
+
 
 class Fatal(Exception):
     """Fails the job at once, without another attempt."""
+
+    __module__ = "millrace"
 
 
 class Context:

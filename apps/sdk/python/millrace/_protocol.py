@@ -23,7 +23,7 @@ TO_TSV, TO_JSON_LINES, TO_ROWS, TO_SHUFFLE = range(4)
 FAIL_EXCEPTION, FAIL_BAD_RECORD, FAIL_FATAL, FAIL_MEMORY, FAIL_WORKER = range(5)
 
 # Positions that are no index of a record or group.
-NOWHERE, IN_COMBINE = -1, -2
+NOWHERE, IN_COMBINE, IN_BUFFER = -1, -2, -3  # the last: results of earlier records
 
 
 class Host:

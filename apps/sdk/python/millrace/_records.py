@@ -90,6 +90,8 @@ def _read_here(plan: Plan, arguments: list[str]) -> Iterator[Message]:
             if not plan.reads_rows:
                 yield _protocol.LINES, len(lines), memoryview(b"\n".join(lines))
             elif rows := [line for line in lines if line.strip()]:
+                if not all(row.lstrip().startswith(b"{") for row in rows):
+                    raise CannotRead(f"{path} has a line that is not a JSON object")
                 yield _protocol.JSON_ROWS, len(rows), memoryview(b",\n".join(rows))
 
 

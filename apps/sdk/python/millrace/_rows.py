@@ -105,7 +105,7 @@ class RowOutput:
 
     def _send_rows(self) -> None:
         position = self._host.position
-        record, position[0] = position[0], _protocol.NOWHERE  # any of the rows may be wrong
+        record, position[0] = position[0], _protocol.IN_BUFFER
         if self._schema is not None and not isinstance(self._schema, dict):
             self._send(self._batch_writer().arrays_of_rows(self._rows))
         else:

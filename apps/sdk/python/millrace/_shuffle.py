@@ -102,7 +102,7 @@ class Collector:
     def flush(self) -> None:
         position = self._host.position
         record = position[0]
-        position[0] = _protocol.NOWHERE if self._combine is None else _protocol.IN_COMBINE
+        position[0] = _protocol.IN_BUFFER if self._combine is None else _protocol.IN_COMBINE
         if self._combine is not None:
             self._write(self._combined(self._combine))
         elif self._fold is not None:
