@@ -80,6 +80,8 @@ tiny_job_mawk() { mawk '{ c[$1]++ } END { for (w in c) print w "\t" c[w] }' "$wo
 tiny_python_job() {
   local seconds
   rm -rf "$work/tiny"
+  # A copy beside the script gets compiled files, as an installed module has.
+  [[ -d $work/millrace ]] || cp -r "$root/apps/sdk/python/millrace" "$work"
   cat >"$work/tiny_job.py" <<'PY'
 import os, time, millrace
 class Words(millrace.Job):
@@ -92,7 +94,7 @@ if __name__ == "__main__":
     print(f"{time.perf_counter() - start:.6f}")
 PY
   prepare_machine
-  seconds=$(cd "$work" && PATH=$bin:$PATH PYTHONPATH=$root/apps/sdk/python python3 tiny_job.py) ||
+  seconds=$(cd "$work" && PATH=$bin:$PATH PYTHONDONTWRITEBYTECODE='' python3 tiny_job.py) ||
     stop 'tiny_job: millrace.make() failed' 1
   sample tiny_job python "$seconds"
 }
