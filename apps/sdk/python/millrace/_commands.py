@@ -1,8 +1,8 @@
 """Runs a job as the commands of 'mrsubmit stream', for the options that only commands can follow.
 
-A line between the commands has three fields: the key's bytes in hexadecimal, which sort like the
-key; one value; and the key. The last two are JSON. So --sort-fields sees key and value as fields
-1 and 2.
+A line between the commands has three fields: the key's bytes, which sort like the key and have no
+tab or line end; one value; and the key. The last two are JSON. So --sort-fields sees key and value
+as fields 1 and 2.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class _Pipes(_protocol.Host):
         for code, text in zip(_cut(parts[1], sizes[:count]), _cut(parts[2], sizes[count:])):
             key, _, values = text.decode().partition("\t")
             texts = map(_values.encode, _values.decode(f"[{values}]"))
-            self._output.write("".join(f"{code.hex()}\t{each}\t{key}\n" for each in texts).encode())
+            self._output.write(b"".join(code + f"\t{each}\t{key}\n".encode() for each in texts))
 
     def more_values(self) -> tuple[str, bool]:
         values = self._take_values()
