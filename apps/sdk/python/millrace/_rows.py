@@ -144,7 +144,7 @@ def _member(path: str, name: Any) -> str:
 def _inferred(values: list[Any], path: str) -> Any:
     """The first value decides, and _array() refuses the others. Only nulls: text."""
     present = [value for value in values if value is not None]
-    kind: type = type(present[0]) if present else str
+    kind: Any = type(present[0]) if present else str
     present = [value for value in present if type(value) is kind]
     if kind is dict:
         names = dict.fromkeys(itertools.chain.from_iterable(present))
