@@ -75,6 +75,8 @@ class _Sum(Fold):
     def shorten(self, values: list[Any]) -> list[Any]:
         if type(values[0]) in NUMBERS:
             return _exact_terms(values)
+        if totals := _integer_totals(values):
+            return [totals]
         columns = [_exact_terms(column) for column in _columns(values)]
         return list(itertools.zip_longest(*columns, fillvalue=0)) or [()]
 
@@ -85,7 +87,7 @@ class _Sum(Fold):
             return values[0]
         if type(values[0]) in NUMBERS:
             return _rounded_sum(values)
-        return [_rounded_sum(column) for column in _columns(values)]
+        return _integer_totals(values) or [_rounded_sum(each) for each in _columns(values)]
 
 
 def _as_number(number: Any, value: Any) -> float:
@@ -107,6 +109,15 @@ def _columns(values: list[Any]) -> Iterable[Sequence[float]]:
     except TypeError:
         pass
     raise _differ()
+
+
+def _integer_totals(values: list[Any]) -> list[Any] | None:
+    """The fast way for tuples. None if they have a float."""
+    try:
+        totals = list(map(sum, _columns(values)))
+    except OverflowError:
+        return None
+    return None if float in map(type, totals) else totals
 
 
 def _exact_terms(numbers: Sequence[float]) -> list[float]:

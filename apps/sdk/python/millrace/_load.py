@@ -96,7 +96,10 @@ def _compiled(path: str) -> types.CodeType:
 def _run_script(path: str, module_name: str) -> None:
     module = sys.modules[module_name] = types.ModuleType(module_name)
     module.__file__ = path
-    sys.argv = [path, *json.loads(os.environ.get("MR_PARAM_ARGV") or "[]")]
+    # By default, the argument that a script had as a command of 'mrsubmit stream'.
+    role = ["--as-" + os.environ.get("MR_PHASE", "map")] if module_name == "__main__" else []
+    given = os.environ.get("MR_PARAM_ARGV")
+    sys.argv = [path, *(json.loads(given) if given else role)]
     exec(_compiled(path), vars(module))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import array
+import itertools
 
 from . import _keys, _protocol, _values
 from ._folds import NUMBERS, Fold
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
 _HELD_BYTES = 64 << 20
 _KEY_BYTES = 400
 _VALUE_BYTES = 32
+_PAIRS_PER_STEP = 512  # are charged together
 
 _RECORD_BYTES = 64 << 10  # more values of a key become several records
 _MESSAGE_BYTES = 256 << 10
@@ -59,45 +61,54 @@ class Collector:
         self.combining: Any = None  # the key of the current call of combine(), in a tuple
 
     def add(self, pairs: Iterable[Any]) -> None:
-        # This loop runs for each pair, so it keeps everything in local variables.
+        rest = iter(pairs)
+        while self._add_some(itertools.islice(rest, _PAIRS_PER_STEP)):
+            self._room -= _PAIRS_PER_STEP * _VALUE_BYTES
+            if self._room < 0:
+                self.flush()
+
+    def _add_some(self, pairs: Iterable[Any]) -> bool:
+        """Returns whether there was a pair. The usual one is an int for a known key."""
         copy, small, all_small = self._copy, self._small, self._small.issuperset
         plain = None if self._counts else int
-        held, room, add_key, encode_key = self._held, self._room, self._keys.append, _keys.encode
+        held, add_key, encode_key = self._held, self._keys.append, _keys.encode
         find = held.get
+        nothing = object()
+        pair: Any = nothing
         for pair in pairs:
-            if type(pair) is tuple and len(pair) == 2:
-                key, value = pair
-            else:
-                key, value = as_pair(pair, "map")
-            kind = type(value)
-            if kind is not plain:
-                if plain is None:
-                    value = 1
-                elif kind in small:
-                    pass
-                elif kind is tuple and small and all_small(map(type, value)):
-                    value = list(value)
-                    room -= 64 + 32 * len(value)
-                else:
-                    value, size = copy(value)
-                    room -= size
+            if type(pair) is not tuple:
+                pair = as_pair(pair, "map")
             try:
+                key, value = pair
                 values = find(key)
-            except TypeError:  # a list; or a key that is refused here
+            except (TypeError, ValueError):  # no pair; a list in the key; or a refused key
+                key, value = as_pair(pair, "map")
                 key = _Unhashable(key)
                 values = find(key)
+            if type(value) is plain:
+                if values is not None:
+                    values.append(value)
+                    continue
+                size = 0
+            elif plain is None:
+                value, size = 1, 0
+            elif type(value) in small:
+                size = 0
+            elif type(value) is tuple and small and all_small(map(type, value)):
+                value, size = list(value), 64 + 32 * len(value)
+            else:
+                value, size = copy(value)
             if values is None:
                 encoded = key.encoded if type(key) is _Unhashable else encode_key(key)
                 add_key(encoded)
                 held[key] = [value]
-                room -= _KEY_BYTES + 3 * len(encoded[0])
+                size += _KEY_BYTES + 3 * len(encoded[0])
             else:
                 values.append(value)
-                room -= _VALUE_BYTES
-            if room < 0:
+            self._room -= size
+            if self._room < 0:
                 self.flush()
-                room = _HELD_BYTES
-        self._room = room
+        return pair is not nothing
 
     def flush(self) -> None:
         position = self._host.position
