@@ -1,5 +1,5 @@
 # pip builds in a fresh clone or an unpacked archive, where scripts/setup has not put Apache Arrow.
-# It also hides the build's messages, so nobody would notice a wheel without Parquet.
+# It also hides the build's messages, so no one would notice a wheel without Parquet.
 if(NOT MR_ARROW_DIR OR MR_ARROW_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/tools/arrow")
   # pip hides itself from the build through PYTHONPATH. An active environment may have no pip at all.
   foreach(SEARCH_PATH "$ENV{PATH}" "/usr/bin:$ENV{PATH}")

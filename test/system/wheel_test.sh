@@ -33,6 +33,12 @@ counts_words() {
   same <(wordcount_oracle "$text") <(sorted_parts words)
 }
 
+counts_words_in_python() {
+  echo 'to be or not to be' >text
+  expect 0 "$@" text -o by-python
+  same <(wordcount_oracle text) <(sorted_parts by-python)
+}
+
 has_parquet() { [[ -e $build_dir/lib/millrace/parquet/parquet.so ]]; }
 
 # write_example DIRECTORY: a job that reads Parquet, with its input and a check of its result.
@@ -91,8 +97,7 @@ case_cluster() {
   use "$venv"
   start_coordinator --http off
   start_worker w1
-  expect 0 python "$engine/share/millrace/python/examples/words.py" "$text" -o by-python
-  says "^GNU$tab$(grep -ow GNU "$text" | wc -l)\$" <(sorted_parts by-python)
+  counts_words_in_python python "$engine/share/millrace/python/examples/words.py"
   [[ $(readlink "/proc/$worker/exe") == "$engine/bin/mrworker" ]] || fail 'the launcher has stayed'
   stop_cluster
 }
@@ -209,8 +214,7 @@ case_module_alone() {
   expect 0 install_in env "$source_dir/apps/sdk/python"
   same <(cd env/lib/python*/site-packages && echo *) <(echo "millrace millrace_mr_sdk-$(cut -d- -f2 <<<"${wheel##*/}").dist-info")
   same <(ls -I __pycache__ "$source_dir/apps/sdk/python/millrace") <(ls env/lib/python*/site-packages/millrace)
-  PATH=$bin:$PATH expect 0 env/bin/python "$source_dir/apps/sdk/python/examples/words.py" --local "$text" -o out
-  says "^GNU$tab" <(sorted_parts out)
+  PATH=$bin:$PATH counts_words_in_python env/bin/python "$source_dir/apps/sdk/python/examples/words.py" --local
 }
 
 case_missing_library() {
