@@ -2,7 +2,7 @@
 # The wheel: made from the build at hand, installed in a new virtual environment, and used. With MR_FULL,
 # pip also builds it from a repository, and it is used in a bare Debian 12 with three versions of Python.
 full=${MR_FULL:-}
-own_home=("HOME=$HOME" "XDG_CONFIG_HOME=${XDG_CONFIG_HOME:-$HOME/.config}")
+own_home=("HOME=$HOME" "XDG_CONFIG_HOME=${XDG_CONFIG_HOME:-$HOME/.config}" ${LC_ALL+"LC_ALL=$LC_ALL"})
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=test/system/bare_lib.sh
@@ -13,7 +13,8 @@ unset PYTHONPATH
 export PYTHONDONTWRITEBYTECODE=1
 
 # A case has an empty home directory, but pip, ccache and micromamba need the user's settings and caches.
-at_home() { env "${own_home[@]}" "$@"; }
+# ccache also shares nothing between locales.
+at_home() { env -u LC_ALL "${own_home[@]}" "$@"; }
 
 # install_in DIRECTORY ARGUMENT…: makes a virtual environment, and runs `pip install` for it.
 install_in() {
