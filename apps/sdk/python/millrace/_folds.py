@@ -114,7 +114,7 @@ def _columns(values: list[Any]) -> Iterable[Sequence[float]]:
 def _integer_totals(values: list[Any]) -> list[Any] | None:
     """The fast way for tuples. None if they have a float."""
     try:
-        totals = list(map(sum, _columns(values)))
+        totals = [sum(column) for column in _columns(values)]
     except OverflowError:
         return None
     return None if float in map(type, totals) else totals
