@@ -52,6 +52,12 @@ add_dependencies(programs plugin_python)
 install(TARGETS plugin_python LIBRARY DESTINATION lib/millrace/plugins
   COMPONENT runtime)
 install(FILES sdk/python/pyproject.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python COMPONENT python)
+if(NOT SKBUILD)
+  install(FILES sdk/python/millrace.py DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python COMPONENT python)
+endif()
+# A copy of millrace.py finds the package relative to mrsubmit, also in the build directory.
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/millrace)
+file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/sdk/python ${CMAKE_BINARY_DIR}/share/millrace/python SYMBOLIC)
 install(DIRECTORY sdk/python/millrace sdk/python/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/python
   COMPONENT python PATTERN __pycache__ EXCLUDE)
 

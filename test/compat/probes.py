@@ -38,7 +38,7 @@ def plugin(sh, notes, path):
     target = f"{sh.dir}/{path.stem}.so" if runs else f"{sh.dir}/{path.stem}"
     more = {"SITE_SETTING": "1"}
     if path.suffix == ".py":
-        more["PYTHONPATH"] = ":".join(str(p.parent) for p in RUN.glob("python/millrace*"))
+        more["PYTHONPATH"] = ":".join(str(p.parent) for p in RUN.glob("python/millrace.py"))
     elif path.name == "simple.cpp":
         cmake = shutil.which("cmake")
         built = sh.run(
@@ -681,8 +681,6 @@ def observe(build, source, notes):
     if (module := Path(source) / "apps/sdk/python/millrace.py").exists():
         (RUN / "python").mkdir()
         shutil.copy(module, RUN / "python")
-    elif (package := module.with_suffix("")).exists():
-        shutil.copytree(package, RUN / "python/millrace")
     shutil.copy(
         next(
             p

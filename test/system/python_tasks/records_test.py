@@ -8,7 +8,10 @@ import os
 import shutil
 import subprocess
 import unittest
+from pathlib import Path
+from unittest import mock
 
+import millrace
 from support import JobTest
 
 ECHO = "def map(self, record): yield ascii(record)"
@@ -119,6 +122,32 @@ class Output(JobTest):
         )
         self.assertEqual(lines, ["mine\tunset\tfrom the side", "2\t/in"])
         self.assertIn("J.lines 2", self.report)
+
+    def test_a_job_may_report_on_standard_error(self):
+        self.write("in", "x\ny\n")
+        self.job("""
+            def map(self, line):
+                import sys
+                sys.stderr.write("reporter:counter:")
+                sys.stderr.flush()
+                print("old,lines,3", file=sys.stderr)
+                sys.stderr.buffer.write(b"reporter:status:busy\\nreporter:counter:wrong\\n")""")
+        self.submit("in")
+        self.assertIn("old.lines 6", self.report)
+        log = self.command(["mrsubmit", "logs", "L1", "--all-attempts"])
+        self.assertNotIn("busy", log)
+        self.assertIn("reporter:counter:wrong", log)
+
+
+class CopiedModule(JobTest):
+    def test_a_copy_of_the_one_file_finds_the_package(self):
+        shutil.copy(Path(millrace.__file__).parent.with_suffix(".py"), ".")
+        self.write("in", "x\n")
+        self.job(ECHO)
+        with mock.patch.dict(os.environ, PYTHONPATH=""):
+            self.assertEqual(self.engine("in", "--ship", "millrace.py"), ["'x'"])
+            self.inline("in", code=1, env={"PATH": "/nonexistent"})
+        self.assertIn("needs the package millrace", self.errors)
 
 
 if __name__ == "__main__":

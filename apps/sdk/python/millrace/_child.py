@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import faulthandler
 import gc
+import io
 import json
 import mmap
 import os
@@ -93,11 +94,54 @@ class _TaskContext(Context):
         self.counters.clear()
 
 
+class _ErrorStream(io.RawIOBase):
+    """Standard error, on which a job may count and report like a streaming command."""
+
+    name = "<stderr>"
+
+    def __init__(self, context: _TaskContext) -> None:
+        self._context = context
+        self._line = b""  # the beginning of what may become a report
+
+    def writable(self) -> bool:
+        return True
+
+    def fileno(self) -> int:
+        return 2
+
+    def isatty(self) -> bool:
+        return os.isatty(2)
+
+    def write(self, data: Any) -> int:
+        *lines, self._line = (self._line + bytes(data)).split(b"\n")
+        log = b"".join([line + b"\n" for line in lines if not self._take_report(line)])
+        if not b"reporter:".startswith(self._line[:9]):
+            log, self._line = log + self._line, b""
+        while log:
+            log = log[os.write(2, log) :]
+        return len(data)
+
+    def _take_report(self, line: bytes) -> bool:
+        if line.startswith(b"reporter:status:"):
+            self._context.status(line[16:].decode("utf-8", "replace"))
+            return True
+        if not line.startswith(b"reporter:counter:"):
+            return False
+        try:
+            group, name, amount = line[17:].decode("utf-8", "replace").rsplit(",", 2)
+            total = self._context.counters.get((group, name), 0) + int(amount)
+        except ValueError:
+            return False
+        if group and name:
+            self._context.counters[group, name] = total
+        return bool(group and name)
+
+
 class _Server:
-    def __init__(self, channel: _Channel) -> None:
+    def __init__(self, channel: _Channel, context: _TaskContext) -> None:
         self._channel = channel
         self._environment: dict[bytes, bytes] = {}  # as the last attempt got it
-        self._context = _TaskContext(channel)
+        self._context = context
         self.attempt: Attempt | None = None
 
     def serve(self) -> None:
@@ -145,13 +189,15 @@ def main() -> None:
     if version != _protocol.VERSION:
         sys.exit(f"the module in {os.path.dirname(__file__)} is of another release of Millrace")
     channel = _Channel(*descriptors)
+    context = _TaskContext(channel)
+    sys.stderr = io.TextIOWrapper(io.BufferedWriter(_ErrorStream(context)))
     stream: Any
     for stream in (sys.stdout, sys.stderr):
         stream.reconfigure(encoding="utf-8", errors="backslashreplace", line_buffering=True)
     faulthandler.enable()  # a crash leaves the Python stack in the log
     # A batch is thousands of live containers, which the default of 700 would scan again and again.
     gc.set_threshold(20_000)
-    server = _Server(channel)
+    server = _Server(channel, context)
     try:
         server.serve()
     except BaseException as error:

@@ -129,7 +129,7 @@ def side_variable(name: str) -> str:
 
 
 # For each call of a method with @once: its result, and the attributes that it has assigned. The key
-# has the names of the class and the method, because each attempt defines the class anew.
+# has the names of the class and the method, because each attempt defines the class again.
 _once_results: dict[Any, tuple[Any, dict[str, Any]]] = {}
 
 

@@ -47,7 +47,7 @@ def stop_if_defined() -> None:
 
 
 def load_job() -> type[Job]:
-    """Runs the job's code anew, so that no attempt sees the global variables of an earlier one.
+    """Runs the job's code again, so that no attempt sees the global variables of an earlier one.
     Installed packages stay loaded."""
     global _wanted
     source = os.environ["MR_PARAM_JOB"]

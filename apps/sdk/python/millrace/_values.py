@@ -27,7 +27,7 @@ def brief(value: object) -> str:
 
 def make_encoder(default: Callable[[Any], Any], is_ascii: bool) -> Callable[[Any], str]:
     """A function that writes compact JSON. json.dumps() takes five times as long for a small
-    value, because it builds its encoder anew for each call."""
+    value, because it builds its encoder again for each call."""
     if _encoder.c_make_encoder is None:  # not CPython
         return json.JSONEncoder(
             separators=(",", ":"), default=default, ensure_ascii=is_ascii
