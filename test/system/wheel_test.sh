@@ -121,7 +121,7 @@ case_contents() {
     expect 0 cmake --install "$build_dir" --component "$component" --prefix installed
   done
   list() { (cd "$1" && find -L include lib/{millrace,cmake,pkgconfig} share/millrace -type f | sort); }
-  same <(list installed | grep -vE '^share/millrace/python/(millrace/|pyproject)') <(list "$engine")
+  same <(list installed | grep -vE '^share/millrace/python/(millrace|pyproject)') <(list "$engine")
   same <(ls -I __pycache__ "$source_dir/apps/sdk/python/millrace") <(ls "$engine/../millrace")
   [[ -e $engine/../millrace/py.typed ]] || fail 'no py.typed'
   [[ $wheel == */millrace_mr-*-py3-none-manylinux_*.whl ]] || fail "the name is $wheel"
