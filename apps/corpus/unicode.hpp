@@ -1,0 +1,101 @@
+// Decodes UTF-8, and looks characters up in the committed Unicode table. No result depends on the
+// locale or on a library's version.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+#include <iterator>
+#include <vector>
+
+#include "unicode_table.hpp"
+
+namespace corpus {
+
+enum class CharacterKind : std::uint8_t {
+  kSeparator,  // punctuation, symbols, and bytes that are not UTF-8
+  kLetter,
+  kDigit,
+  kUnspaced,  // a letter of a script without spaces
+  kIgnored,   // an accent, or an invisible character such as the soft hyphen
+  kSpace,
+};
+
+inline constexpr std::size_t kMaxFoldedBytes = 8;
+
+struct Utf8Character {
+  char32_t code = 0;
+  std::uint32_t bytes = 0;
+};
+
+// Decodes the character at `at`, which must be before `end`. A byte that begins no well-formed
+// sequence is U+FFFD, with a length of 1.
+inline Utf8Character DecodeUtf8(const char* at, const char* end) {
+  const auto byte = [at](int i) -> char32_t { return static_cast<unsigned char>(at[i]); };
+  const auto follows = [&](int i) { return end - at > i && (byte(i) & 0xc0) == 0x80; };
+  const char32_t lead = byte(0);
+  if (lead < 0x80) return {lead, 1};
+  if (lead >= 0xc2 && follows(1)) {
+    if (lead < 0xe0) return {(lead & 0x1f) << 6 | (byte(1) & 0x3f), 2};
+    if (follows(2)) {
+      const char32_t rest = (byte(1) & 0x3f) << 6 | (byte(2) & 0x3f);
+      if (lead < 0xf0) {
+        const char32_t code = (lead & 0x0f) << 12 | rest;
+        if (code >= 0x800 && (code < 0xd800 || code > 0xdfff)) return {code, 3};
+      } else if (follows(3)) {
+        const char32_t code = (lead & 0x0f) << 18 | rest << 6 | (byte(3) & 0x3f);
+        if (code >= 0x10000 && code <= 0x10ffff) return {code, 4};
+      }
+    }
+  }
+  return {0xfffd, 1};
+}
+
+// The committed table, expanded to one entry for each code point (0.5 MB).
+class Unicode {
+ public:
+  struct Folded {
+    char text[kMaxFoldedBytes] = {};
+    std::uint8_t bytes = 0;
+  };
+
+  static const Unicode& Get() {
+    static const Unicode unicode;
+    return unicode;
+  }
+
+  CharacterKind Kind(char32_t code) const {
+    return static_cast<CharacterKind>(Entry(code) & ((1 << kKindBits) - 1));
+  }
+
+  // The character in lower case and without accents, or null if that is the character itself.
+  const Folded* Fold(char32_t code) const {
+    const std::size_t number = Entry(code) >> kKindBits;
+    return number == 0 ? nullptr : &folds_[number - 1];
+  }
+
+ private:
+  // An entry has the kind in its low bits, and above them a position in folds_, counted from 1.
+  static constexpr int kKindBits = 3;
+
+  Unicode() : entries_(unicode_table::kEnd + 1) {
+    using unicode_table::kFolds, unicode_table::kKinds;
+    for (std::size_t i = 0; i < std::size(kKinds); ++i) {
+      const char32_t next = i + 1 < std::size(kKinds) ? kKinds[i + 1] >> 4 : unicode_table::kEnd;
+      std::fill(&entries_[kKinds[i] >> 4], &entries_[next], kKinds[i] & 15);
+    }
+    for (const char *at = kFolds, *end = std::end(kFolds) - 1; at != end; ++at) {
+      const Utf8Character character = DecodeUtf8(at, end);
+      Folded& folded = folds_.emplace_back();
+      for (at += character.bytes; *at != ' '; ++at) folded.text[folded.bytes++] = *at;
+      entries_[character.code] |= static_cast<std::uint16_t>(folds_.size() << kKindBits);
+    }
+  }
+
+  std::uint16_t Entry(char32_t code) const { return entries_[std::min(code, unicode_table::kEnd)]; }
+
+  std::vector<std::uint16_t> entries_;
+  std::vector<Folded> folds_;
+};
+
+}  // namespace corpus
