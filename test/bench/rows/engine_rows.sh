@@ -3,15 +3,15 @@
 # file. Each engine is installed on request, into the cache. What cannot be installed or does not
 # run is left out, with the reason. The programs are in test/bench/peers/engines.
 
-engine_names=(chdb polars duckdb datafusion spark hadoop dask ray pyarrow)  # the fastest first
+engine_names=(chdb polars duckdb datafusion spark hadoop dask ray pyarrow daft datatrove)  # the fastest first
 declare -A engine_versions=(
   [chdb]=4.5.1 [polars]=2.2.0 [duckdb]=2.0.1 [datafusion]=55.0.0 [spark]=4.3.0 [hadoop]=3.4.2 [dask]=2026.11.0 [ray]=2.61.0
-  [pyarrow]=27.0.0
+  [pyarrow]=27.0.0 [daft]=0.7.26 [datatrove]=0.10.1
   [tpchgen-cli]=4.0.0  # generates the tables of TPC-H, and is installed like an engine
 )
 declare -A engine_titles=(
   [chdb]='ClickHouse (chDB)' [polars]=Polars [duckdb]=DuckDB [datafusion]=DataFusion [spark]=Spark [hadoop]=Hadoop
-  [dask]=Dask [ray]=Ray [pyarrow]=pyarrow
+  [dask]=Dask [ray]=Ray [pyarrow]=pyarrow [daft]=Daft [datatrove]=datatrove
 )
 engine_sources=$root/test/bench/peers/engines
 engine_measures=(wall processor memory)
@@ -44,6 +44,11 @@ write_text    tables    copy     1.20  pyarrow             copying text to Parqu
 write_numbers tables    copy     1.20  pyarrow             copying numbers to Parquet with zstd
 table_join    pipelines q3       0.70  polars,duckdb       TPC-H query 3 on CSV, as a pipeline
 pagerank      pipelines pagerank 0.90  duckdb              ten rounds of PageRank
+dedup         corpus    dedup    0.0166 datatrove          removing duplicates
+dedup_spaces  corpus    spaces   0.10  datatrove           removing duplicates, the peer with words split at spaces
+dedup_daft    corpus    minhash  1.50  daft                removing duplicates, the peer only normalize and minhash
+dedup_gzip    corpus    gzip     -     datatrove           dedup_spaces with gzip on both sides
+quality       corpus    quality  0.02  datatrove           the Gopher rules
 TEXT
 }
 mapfile -t engine_row_names < <(engine_rows | cut -d' ' -f1)
@@ -55,7 +60,7 @@ find_engine_rows() { engine_rows | awk -v name="$1" '$1 == name || $2 == name { 
 # ---- installing ----------------------------------------------------------------------------------
 
 # Debian's Python, because version managers put scripts before theirs, which cost time in each run.
-install_from_pypi() { /usr/bin/python3 -m venv "$1" && "$1/bin/pip" install --no-cache-dir --disable-pip-version-check "$2"; }
+install_from_pypi() { /usr/bin/python3 -m venv "$1" && "$1/bin/pip" install --no-cache-dir --disable-pip-version-check "${@:2}"; }
 
 # install_from_maven DIR PROGRAM GROUP VERSION ARTIFACT…
 install_from_maven() {
@@ -75,6 +80,7 @@ install_engine() {
     spark) install_from_maven "$2" SparkPeer org.apache.spark "$version" spark-core_2.13 ;;
     hadoop) install_from_maven "$2" HadoopPeer org.apache.hadoop "$version" hadoop-client hadoop-mapreduce-examples ;;
     dask) install_from_pypi "$2" "distributed==$version" ;;
+    datatrove) install_from_pypi "$2" "datatrove[processing]==$version" spacy orjson ;;
     *) install_from_pypi "$2" "$1==$version" ;;
   esac
 }
@@ -125,6 +131,7 @@ run_engine() {
       run_candidate "$1" "$2" java --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED \
         "-Djava.io.tmpdir=$work" "-Dhadoop.tmp.dir=$work" -cp "$dir/classes:$dir/jars/*" "${2^}Peer" "${arguments[@]}"
       ;;
+    daft | datatrove) run_on_sample "$1" "$2" ;;
     *) run_candidate "$1" "$2" "$dir/bin/python" "$engine_sources/$2_peer.py" "${arguments[@]}" ;;
   esac
 }
@@ -149,7 +156,9 @@ parts_of() { if [[ -d $1 ]]; then cat "$1"/part-*; else cat "$1"; fi; }
 
 # same_result ENGINE: the order of the lines matters only after a sort.
 same_result() {
-  if [[ $query == sort ]]; then
+  if [[ -n $peer_sample ]]; then
+    return 0  # see corpus_rows.sh
+  elif [[ $query == sort ]]; then
     cmp -s <(parts_of "$work/ours") <(parts_of "$work/theirs-$1")
   elif [[ $query == pagerank ]]; then
     "$bin/mrsubmit" cat "$work/ours" --columns id,rank | sed -E 's/^\{"id":(.*),"rank":(.*)\}$/\1\t\2/' >"$work/ours.tsv"
@@ -218,14 +227,14 @@ summarize_row() {
     ratio=$(ratio_of "$1" "ours.$measure" "$engine.$measure")
     [[ $2 == - || $measure == memory || $(judge "$ratio" "<= $2") == yes ]] || met=no
     ours+=" $(with_unit "$(median_of "$1" "ours.$measure")" "${engine_units[$measure]}") |"
-    ratios+=" $(awk -v ratio="$ratio" 'BEGIN { printf (ratio > 1 ? "**%.2f**" : "%.2f"), ratio }') ${engine_titles[$engine]% (*} |"
+    ratios+=" $(awk -v ratio="$ratio" 'BEGIN { printf (ratio > 1 ? "**%.2f**" : ratio < 0.02 ? "%.3f" : "%.2f"), ratio }') ${engine_titles[$engine]% (*} |"
   done
   engine_summary+=("| \`${1#engines_}\` |$ours$ratios $target | $met |")
 }
 
 # compare_with_engines ROW: with those of $engines that have a program for it.
 compare_with_engines() {
-  local row=engines_$1 query target able title engine round rivals=() inputs=() our_commands=''
+  local row=engines_$1 query target able title engine round rivals=() inputs=() our_commands='' peer_sample=''
   read -r _ _ query target able title < <(engine_rows | grep "^$1 ")
   for engine in "${engines[@]}"; do
     if [[ ,$able, == *,$engine,* ]] && need_engine "$engine"; then rivals+=("$engine"); fi
