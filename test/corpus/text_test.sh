@@ -33,7 +33,7 @@ make_documents() {
   {
     echo '{"body": ""}'
     cat good.jsonl
-    echo "{\"body\": \"$prose\\n$prose\"}"
+    printf '{"body": "%s\\n%s"}\n' "$prose" "$prose"
     echo "{\"body\": \"${prose/the and/der und}\"}"
   } >documents.jsonl
 }
