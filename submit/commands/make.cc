@@ -217,6 +217,11 @@ Status SelectStages(const Settings& settings, MakePlan& plan) {
   for (const RunnableStage& stage : plan.stages) graph.push_back(stage.node);
   KeepOnlyUntil(plan.goal, graph);
   for (size_t i = 0; i < graph.size(); ++i) {
+    // A summary is shown whenever the stages that it describes are wanted.
+    if (plan.pipeline.stages[i].is_summary && !graph[i].after.empty()) {
+      graph[i].is_wanted = std::ranges::all_of(
+          graph[i].after, [&](size_t earlier) { return graph[earlier].is_wanted; });
+    }
     plan.stages[i].node = graph[i];
     if (graph[i].is_wanted || !plan.stages[i].is_forced) continue;
     return Fail(kUsage, StrCat("--force ", plan.stages[i].name, ": --until ", settings.Get("until"),
@@ -386,6 +391,21 @@ int ShowForecast(RunSite& site, const MakePlan& plan, RecipeOutputs& outputs) {
 
 // ---- the run
 
+std::vector<SummaryEntry> ReadSummaries(const RunSite& site, const MakePlan& plan,
+                                        const RecipeOutputs& outputs) {
+  constexpr size_t kSummaryBytesMax = 64 << 10;
+  const std::string directory = RealPath(AbsolutePath(".").value_or("/"));
+  std::vector<SummaryEntry> all;
+  for (size_t i = 0; i < plan.file_stages; ++i) {
+    if (!plan.pipeline.stages[i].is_summary || !plan.stages[i].node.is_wanted) continue;
+    const Result<std::string> text = outputs.ReadText(i, kSummaryBytesMax);
+    if (!text) site.in.console.Warn(StrCat("the pipeline succeeded, but ", text.error().text));
+    for (SummaryEntry& entry : ParseSummary(text.value_or(""), directory))
+      all.push_back(std::move(entry));
+  }
+  return all;
+}
+
 void CleanWorkDirectory(const RunSite& site, const MakePlan& plan) {
   std::set<std::string> names;
   for (size_t i = 0; i + 1 < plan.stages.size(); ++i) names.insert(plan.stages[i].name);
@@ -417,6 +437,7 @@ int MakeCommand(Invocation& invocation) {
   PipelineDisplay display(invocation.console, *display_options, pipeline.name, names);
   const int exit_code =
       RunStages(site, pipeline.whole, plan->stages, outputs, RunMode::kRun, &display).exit_code;
+  if (exit_code == kExitDone) display.SetSummary(ReadSummaries(site, *plan, outputs));
   if (exit_code == kExitDone && invocation.settings.Flag("clean")) CleanWorkDirectory(site, *plan);
   display.Finish(exit_code, plan->setups[plan->goal].shown,
                  std::min(plan->goal, plan->file_stages - 1));

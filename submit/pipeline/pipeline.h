@@ -67,6 +67,8 @@ struct Stage {
   std::optional<StageRepeat> repeat = {};
   bool incremental = false;
   std::optional<uint64_t> batch_bytes = {};  // none: the default
+  bool is_summary = false;                   // the command prints its output at the end
+  bool unique_inputs = false;  // no file may be given twice, and no input may contain the output
   // For messages: where each key is, also as "params.NAME" and "file.NAME". For a parameter whose
   // value is from [params], "value.NAME" is that line, or "-P OTHER_NAME".
   std::map<std::string, std::string> origins = {};

@@ -113,6 +113,7 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
   const Stage& described = pipeline_.stages[stage];
   const StageSetup& setup = setups_[stage];
   StageRecord& record = records_[stage];
+  if (described.unique_inputs) MR_RETURN_IF_ERROR(sources_.CheckUniqueInputs(described.job));
   if (described.repeat) MR_RETURN_IF_ERROR(sources_.ListOwnInputs(described.repeat->later));
   MR_ASSIGN_OR_RETURN(ResolvedJob job, Resolve(stage));
   record.options = job.options;
@@ -488,6 +489,17 @@ std::string RecipeOutputs::WhyGivenUp(size_t stage) const {
     if (round <= repeat.at_most)
       text +=
           StrCat("\n  round ", round, ": ", Printable(repeat.until_zero), " ", CounterText(value));
+  }
+  return text;
+}
+
+Result<std::string> RecipeOutputs::ReadText(size_t stage, size_t bytes_max) const {
+  std::string text;
+  for (const RecipeFile& part : PartsOf(sources_.OutputOf(stage))) {
+    MR_ASSIGN_OR_RETURN(const auto file, env_.OpenForRead(part.file.path));
+    std::string bytes(std::min<uint64_t>(part.file.size_bytes, bytes_max - text.size()), '\0');
+    MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, bytes));
+    text.append(bytes, 0, got);
   }
   return text;
 }

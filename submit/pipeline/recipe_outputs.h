@@ -65,6 +65,8 @@ class RecipeOutputs final : public StageOutputs {
   std::string WhyGivenUp(size_t stage) const override;
 
   StageForecast Forecast(size_t stage) const;
+  // The beginning of the main output of a stage that is complete, and not incremental.
+  Result<std::string> ReadText(size_t stage, size_t bytes_max) const;
   // Checks that the last stage could replace what the output directory holds.
   Status CheckLastOutput();
 

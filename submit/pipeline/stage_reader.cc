@@ -78,6 +78,10 @@ class StageTableReader {
     MR_ASSIGN_OR_RETURN(stage_.job, ReadJobOfStage());
     MR_RETURN_IF_ERROR(ReadRepeat());
     MR_RETURN_IF_ERROR(ReadIncremental());
+    MR_ASSIGN_OR_RETURN(stage_.unique_inputs, ReadFlag("unique-inputs"));
+    MR_ASSIGN_OR_RETURN(stage_.is_summary, ReadFlag("summary"));
+    if (stage_.is_summary && stage_.incremental)
+      return Wrong(*Find("summary"), "a summary cannot be incremental. Remove one of the keys");
     after_.erase(index_);
     stage_.after.assign(after_.begin(), after_.end());
     return std::move(stage_);
@@ -350,8 +354,8 @@ class StageTableReader {
 
   // The stage's own options. What refers to other stages, and all inputs, go to `job` instead.
   Result<Layer> ReadOwnLayer(StageJob& job) {
-    static const std::vector<std::string> stage_keys = {"params", "repeat", "incremental",
-                                                        "batch-size"};
+    static const std::vector<std::string> stage_keys = {"params",     "repeat",  "incremental",
+                                                        "batch-size", "summary", "unique-inputs"};
     TomlTable table = table_.table;
     for (const std::string& key : stage_keys) {
       if (key != "params") table.erase(key);
@@ -511,12 +515,17 @@ class StageTableReader {
     return {};
   }
 
+  Result<bool> ReadFlag(const std::string& key) const {
+    const TomlNode* const node = Find(key);
+    if (node == nullptr) return false;
+    MR_ASSIGN_OR_RETURN(const std::string text, ScalarOf(*node, key));
+    if (IsChoice("true|false", text)) return text == "true";
+    return Wrong(*node, StrCat(key, " is true or false, not '", Printable(text), "'"));
+  }
+
   Status ReadIncremental() {
     if (const TomlNode* const node = Find("incremental")) {
-      MR_ASSIGN_OR_RETURN(const std::string text, ScalarOf(*node, "incremental"));
-      if (!IsChoice("true|false", text))
-        return Wrong(*node, StrCat("incremental is true or false, not '", Printable(text), "'"));
-      stage_.incremental = text == "true";
+      MR_ASSIGN_OR_RETURN(stage_.incremental, ReadFlag("incremental"));
       if (stage_.incremental && stage_.repeat)
         return Wrong(*node, "a stage cannot have both incremental and repeat. Remove one of them");
       if (stage_.incremental && is_last()) {

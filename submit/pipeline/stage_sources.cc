@@ -1,6 +1,7 @@
 #include "submit/pipeline/stage_sources.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "common/base/counter_values.h"
 #include "common/base/strings.h"
@@ -83,6 +84,37 @@ Status StageSources::ListOwnInputs(const StageJob& job) {
       ++at;
     else
       MR_RETURN_IF_ERROR(List(TakeOwnInputs(job.inputs, at)));
+  }
+  return {};
+}
+
+Status StageSources::CheckUniqueInputs(const StageJob& job) {
+  const std::string output = RealPath(output_dir_);
+  std::unordered_map<std::string, std::string> seen;  // by real path
+  for (size_t at = 0; at < job.inputs.size();) {
+    if (job.inputs[at].output) {
+      ++at;
+      continue;
+    }
+    const std::vector<InputPattern> patterns = TakeOwnInputs(job.inputs, at);
+    for (const InputPattern& pattern : patterns) {
+      const Result<std::string> path = OutputPath(pattern.text);
+      if (!path || !IsWithin(output, RealPath(*path))) continue;
+      return Refuse(kCodeOutputExists, ErrorCode::kInvalidArgument,
+                    StrCat("the output ", output_dir_, " lies in the input ", pattern.text,
+                           ", so whoever reads that directory later would get the data twice. "
+                           "Choose an -o outside of it"));
+    }
+    MR_ASSIGN_OR_RETURN(const auto* const files, List(patterns));
+    for (const RecipeFile& each : *files) {
+      const std::string& path = each.file.path;
+      const auto [first, is_new] = seen.emplace(RealPath(path), path);
+      if (is_new) continue;
+      return Refuse(kCodePipeline, ErrorCode::kInvalidArgument,
+                    StrCat("the input ", path, " is given twice",
+                           first->second == path ? "" : StrCat(", also as ", first->second),
+                           ". Name each file only once"));
+    }
   }
   return {};
 }

@@ -42,6 +42,9 @@ class StageSources {
   // Lists the files that the job names itself. Each list is made once, so all stages and rounds get
   // the same files, and a job fails if one of them has changed since.
   Status ListOwnInputs(const StageJob& job);
+  // Checks that the job names no file twice, also through a symbolic link or with another tag, and
+  // no directory that contains the pipeline's output.
+  Status CheckUniqueInputs(const StageJob& job);
   // Checks that no other command has replaced an output that the job has as a side file. Call it
   // after the job's recipe is made, which looks at these directories by itself.
   Status CheckSideOutputs(const StageJob& job) const;

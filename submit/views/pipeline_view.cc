@@ -225,6 +225,25 @@ std::string StageTroubleLines(const PipelineView& pipeline, const Style& style) 
          SomeSummaryLines("finding", findings);
 }
 
+// "✓ NAME   HEADLINE   OUTPUT", and a line for each other entry.
+std::string OwnSummaryLines(const PipelineView& pipeline, const std::string& output,
+                            const Style& style) {
+  size_t width = 0;
+  for (const SummaryEntry& entry : pipeline.summary)
+    width = std::max(width, DisplayWidth(Printable(entry.label)) + 2);
+  std::string head = StrCat(style.Green(style.ok()), " ", Printable(pipeline.name)), lines;
+  for (const SummaryEntry& entry : pipeline.summary) {
+    if (entry.label.empty()) {
+      head += StrCat("   ", SummaryEntryText(entry, 2));
+      continue;
+    }
+    const std::string label = PadRight(Printable(entry.label), width);
+    lines += StrCat("  ", entry.label == "warning" ? style.Yellow(label) : label,
+                    SummaryEntryText(entry, width + 2), "\n");
+  }
+  return StrCat(head, "   ", InOneLine(output), "\n", lines);
+}
+
 Json StageJsonObject(const StageView& stage) {
   Json object = {{"name", stage.name},
                  {"state", StateNamesOf(stage).json},
@@ -340,6 +359,35 @@ std::vector<std::string> RenderPipelineFrame(const PipelineView& pipeline,
   return lines;
 }
 
+std::vector<SummaryEntry> ParseSummary(std::string_view lines, const std::string& directory) {
+  constexpr size_t kLinesMax = 40;
+  const std::string prefix = directory + "/";
+  std::vector<SummaryEntry> entries;
+  size_t count = 0;
+  for (const std::string_view line : Split(lines, '\n')) {
+    if (line.empty() || ++count > kLinesMax) continue;
+    const size_t tab = line.find('\t');
+    std::string text(tab == line.npos ? line : line.substr(tab + 1));
+    for (size_t at = 0; (at = text.find(prefix, at)) != text.npos; ++at) {
+      if (at == 0 || text[at - 1] == ' ' || text[at - 1] == '\'') text.erase(at, prefix.size());
+    }
+    if (tab == 0 && !entries.empty()) {
+      entries.back().text += StrCat("\n", text);
+    } else {
+      entries.push_back({std::string(line.substr(0, tab == line.npos ? 0 : tab)), std::move(text)});
+    }
+  }
+  return entries;
+}
+
+std::string SummaryEntryText(const SummaryEntry& entry, size_t indent) {
+  constexpr size_t kLineBytesMax = 2000;
+  std::vector<std::string> lines;
+  for (const std::string_view line : Split(entry.text, '\n'))
+    lines.push_back(Printable(line, kLineBytesMax));
+  return Join(lines, "\n" + std::string(indent, ' '));
+}
+
 std::string PipelineSummary(const PipelineView& pipeline, const PipelineEnd& end,
                             const Style& style) {
   using State = StageView::State;
@@ -368,6 +416,7 @@ std::string PipelineSummary(const PipelineView& pipeline, const PipelineEnd& end
   text += StageListLine("ran", ran) + ReusedLine(pipeline);
   text += StageListLine("not run", StagesIn(pipeline, State::kWaiting));
   text += StageTroubleLines(pipeline, style);
+  if (!pipeline.summary.empty()) return text + OwnSummaryLines(pipeline, end.output, style);
   if (const std::string counters = UserCounters(last.counters, style);
       last_ran && !counters.empty())
     text += SummaryLine("counters", counters);
@@ -394,6 +443,8 @@ std::string PipelineResultJson(const PipelineView& pipeline, const PipelineEnd& 
        {"elapsed_s", JsonSeconds(std::max<int64_t>(end.unix_ms - pipeline.started_unix_ms, 0))},
        {"output", end.output},
        {"stages", stages}});
+  for (const SummaryEntry& entry : pipeline.summary)
+    line["summary"].push_back({{"label", entry.label}, {"text", entry.text}});
   return DumpJson(line);
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -50,10 +51,22 @@ struct StageView {
   std::vector<wire::Finding> findings = {};  // the first of each code
 };
 
+// A part of what a stage with `summary = true` has written.
+struct SummaryEntry {
+  std::string label;  // empty for the headline
+  std::string text;   // may have several lines
+};
+// Each line is LABEL TAB TEXT. With an empty label it continues the entry before it, and without a
+// TAB it is a headline. Paths below `directory` become relative.
+std::vector<SummaryEntry> ParseSummary(std::string_view lines, const std::string& directory);
+// Safe for a terminal. Lines after the first are indented.
+std::string SummaryEntryText(const SummaryEntry& entry, size_t indent);
+
 struct PipelineView {
   std::string name;
   std::vector<StageView> stages;
   int64_t started_unix_ms = 0;
+  std::vector<SummaryEntry> summary = {};
 };
 
 // Adds what an ended job has done to its stage.

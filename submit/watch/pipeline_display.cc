@@ -69,6 +69,10 @@ void PipelineDisplay::Finish(int exit_code, const std::string& output, size_t ou
   if (tells_json()) JsonLine(PipelineResultJson(pipeline_, end));
   if (!only_json() && (exit_code != kExitDone || !console_.quiet()))
     console_.Err(PipelineSummary(pipeline_, end, console_.err_style()));
+  if (only_json() || !console_.quiet()) return;
+  for (const SummaryEntry& entry : pipeline_.summary) {
+    if (entry.label == "warning") console_.Warn(SummaryEntryText(entry, 2));
+  }
 }
 
 // ---- jobs ---------------------------------------------------------------------------------------

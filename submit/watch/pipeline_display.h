@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/clock.h"
@@ -34,6 +35,8 @@ class PipelineDisplay final : public WatchDisplay {
   void Done(size_t stage);
   // The stage has failed although none of its jobs has. The caller prints the reason.
   void Failed(size_t stage);
+  // What the pipeline itself says about its result.
+  void SetSummary(std::vector<SummaryEntry> entries) { pipeline_.summary = std::move(entries); }
   // Prints the summary. `output`: the directory that `output_stage` writes, as the user wrote it.
   void Finish(int exit_code, const std::string& output, size_t output_stage);
 

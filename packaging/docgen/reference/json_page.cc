@@ -204,7 +204,9 @@ std::vector<JsonExample> JobExamples() {
         {"exit_code", "of `mrsubmit`; see [exit codes](exit-codes.md)"}}},
       {"`mrsubmit make`",
        "The lines of each job, as from `mrsubmit run`. A `pipeline_stage` precedes each job, and "
-       "follows the end of each stage. The last line is `pipeline_result`. With `--dry-run`, each "
+       "follows the end of each stage. The last line is `pipeline_result`; if the pipeline has a "
+       "[summary](../guide/pipelines.md#summaries), `summary` lists the `label` and `text` of "
+       "each entry. With `--dry-run`, each "
        "stage has a `pipeline_plan` instead, with `stage`, `runs` and `reason`, and where they "
        "apply "
        "`files`, `files_to_run` and `first_round`.",
