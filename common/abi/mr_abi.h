@@ -266,6 +266,10 @@ typedef struct mr_side_callback {
   void* user;
   /* MR_OK: continue. Any other value ends read_side(), which returns it. */
   int (*take)(void* user, const mr_side_rows* rows);
+  /* Only if `size` covers it, and `column` is not NULL: the plugin needs only the rows in which this
+   * text column is between `lowest` and `highest`, inclusive. The host may leave out other rows. */
+  const char* column;
+  mr_bytes lowest, highest;
 } mr_side_callback;
 #define MR_ALL_PARTS 0xffffffffu
 
@@ -312,6 +316,9 @@ typedef struct mr_task {
   /* Since 1.2: bytes that the task's process may use, the engine's buffers included. The machine's
    * memory if no limit is set. */
   uint64_t memory_limit;
+  /* Only if `size` covers it: the budget of --task-memory. A host with this member also knows
+   * MR_PARAM_COLUMN and MR_PARAM_ID_COLUMN. */
+  uint64_t task_memory;
 } mr_task;
 
 /* ---- what the plugin provides ---------------------------------------------------------------- */
@@ -329,6 +336,10 @@ typedef struct mr_param_def {
   const char* default_text; /* NULL = required */
   const char* help;
 } mr_param_def;
+/* Types of a parameter that has the name of a declared input column. Its text is the name of that
+ * column in the files. An empty text means no column, so the declared one must be nullable. */
+#define MR_PARAM_COLUMN "column"
+#define MR_PARAM_ID_COLUMN "id-column" /* a declared text column also takes integers */
 
 /* A side file that the job reads (-f NAME=PATH). If a job declares any, the host refuses a job that
  * lacks a required one, or gets one with another name. */
@@ -388,6 +399,8 @@ typedef struct mr_tagged_schema {
 /* Since 1.2, for map-only jobs that read and write rows: the main output gets rows only from
  * mr_sink.keep(). Each input file has its own task. */
 #define MR_JOB_KEEPS_ROWS 512u
+/* The offset of a record must not depend on the splits, so no compressed file is split. */
+#define MR_JOB_EXACT_OFFSETS 1024u
 
 typedef struct mr_job_def {
   uint32_t size;

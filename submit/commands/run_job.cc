@@ -14,6 +14,7 @@
 #include "common/options/job_command.h"
 #include "common/output/place_mark.h"
 #include "common/store/hdfs_blocks.h"
+#include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
 #include "submit/errors/error_codes.h"
 #include "submit/local/child_process.h"
@@ -324,6 +325,11 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   if (const Status read = JudgeInputs(env, compression, *spec, &looks_like, &warnings); !read) {
     const bool is_parquet = looks_like == "Parquet" && !wire::ReadsTables(config);
     return refuse(is_parquet ? WithTextColumns(*spec, read.error()) : read.error(), looks_like);
+  }
+  // A file whose compression the worker has to find out is one split.
+  for (wire::InputFile& file : spec->inputs) {
+    if (job.exact_offsets && wire::HasBlocks(file.compression))
+      file.compression = wire::Compression::kAuto;
   }
   const Result<TableCheck> tables = CheckColumnsOf(site, options, job, inputs, *spec);
   if (!tables) return refuse(tables.error());

@@ -208,6 +208,8 @@ class StageConnector {
   Status ConnectInputs(size_t index, StageJob& job) {
     const PluginJob& plugin = jobs_[index];
     wire::JobConfig& config = job.options.config;
+    const auto params =
+        CheckParams(plugin, ParamsBeforeRun(job)).value_or(std::map<std::string, std::string>());
     bool is_uncompressed = true;
     for (const StageInput& input : job.inputs) {
       if (!input.output) {
@@ -219,8 +221,9 @@ class StageConnector {
       if (written.output_compression != wire::Compression::kNone) is_uncompressed = false;
       if (ReadsRows(plugin) && jobs_[output.stage].keeps_rows && config.csv_separator.empty())
         config.csv_separator = written.csv_separator;
-      const std::string columns = config.column.empty() ? InputColumnsOf(plugin, input.pattern.tag)
-                                                        : OneTextColumn(config.column);
+      const std::string columns = config.column.empty()
+                                      ? ChosenColumnsOf(plugin, input.pattern.tag, params)
+                                      : OneTextColumn(config.column);
       MR_RETURN_IF_ERROR(CheckColumns(index, input.origin, output, columns));
       if (!ReadsText(plugin) || !config.column.empty()) continue;
       if (const Stage* const writer = AskForText(output)) {
@@ -281,6 +284,14 @@ Status ConnectPipeline(std::span<const PluginJob> jobs, Pipeline& pipeline) {
       MR_RETURN_IF_ERROR(CheckStageTags(stages[i], jobs[i], *job));
     }
     MR_RETURN_IF_ERROR(StageConnector(jobs, stages).Connect(i));
+  }
+  for (size_t i = 0; i < stages.size(); ++i) {
+    if (!stages[i].is_summary || (!WritesRows(jobs[i]) && i + 1 < stages.size())) continue;
+    return RefuseAt(
+        OriginOfKey(stages[i], "summary"), stages[i].name,
+        WritesRows(jobs[i])
+            ? StrCat("a summary is lines of text, but ", jobs[i].name, " writes rows")
+            : "the last stage writes the output, so it cannot be a summary. Move it up");
   }
   // Only here are the formats final, because a stage's readers come after it.
   for (size_t i = 0; i < stages.size(); ++i) {

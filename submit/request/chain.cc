@@ -118,7 +118,9 @@ Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stag
     if (const Status tags = i > 0 ? CheckInputTags(job, {""}) : Status(); !tags)
       return Fail(tags.error().code, StrCat("stage ", i + 1, ": ", tags.error().text));
     if (writer) {
-      const std::string why = WhyColumnsDiffer(jobs[*writer].output_columns, job.input_columns);
+      const auto params = CheckParams(job, options.params);
+      const std::string why = WhyColumnsDiffer(jobs[*writer].output_columns,
+                                               params ? ChosenColumnsOf(job, "", *params) : "");
       if (!why.empty()) {
         return Refuse(kCodeTable, ErrorCode::kInvalidArgument,
                       StrCat("stage ", i + 1, " (", job.name, ") cannot read the output of stage ",

@@ -58,6 +58,8 @@ std::string WhyChildrenDiffer(const Json& written, const Json& declared, bool by
     if (at >= names.size()) return StrCat("has no column '", name, "'; it has ", Join(names, ", "));
     const Json& found = written[at];
     const std::string format = wanted.value("format", "");
+    if (wanted.value("takes_integers", false) && IsIntegerFormat(found.value("format", "")))
+      continue;
     if (!DeclaredFormatsMatch(found.value("format", ""), format)) {
       return StrCat("has column '", name, "' of type ", found.value("type", ""),
                     ", but the job reads it as ", wanted.value("type", ""));
@@ -217,7 +219,10 @@ Status CheckHasParquet(const wire::JobConfig& config) {
 }
 
 Result<TableCheck> CheckInputColumns(const PluginJob& job, const wire::JobSpec& spec) {
-  if (job.input_tags.empty()) return CheckTables(spec, job.input_columns);
+  const auto chosen = [&](std::string_view tag) {
+    return ChosenColumnsOf(job, tag, spec.config.params);
+  };
+  if (job.input_tags.empty()) return CheckTables(spec, chosen(""));
   std::set<std::string> tags;
   std::map<std::string, std::vector<wire::InputFile>> by_tag;  // "": tags without own columns
   for (const wire::InputFile& file : spec.inputs) {
@@ -229,8 +234,7 @@ Result<TableCheck> CheckInputColumns(const PluginJob& job, const wire::JobSpec& 
   TableCheck all;
   for (auto& [tag, files] : by_tag) {
     const std::string which = tag.empty() ? "" : StrCat("input ", tag, ": ");
-    const Result<TableCheck> check =
-        CheckTables({spec.config, std::move(files)}, InputColumnsOf(job, tag));
+    const Result<TableCheck> check = CheckTables({spec.config, std::move(files)}, chosen(tag));
     if (!check) return Fail(check.error().code, which + check.error().text);
     for (const std::string& warning : check->warnings) all.warnings.push_back(which + warning);
     all.has_parquet |= check->has_parquet;

@@ -16,6 +16,7 @@
 #include "worker/input/byte_source.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/table_formats.h"
+#include "worker/table/column_params.h"
 #include "worker/table/job_schemas.h"
 
 namespace mr::worker {
@@ -210,7 +211,8 @@ Result<std::unique_ptr<RecordReader>> OpenRecordsForJob(Env& env, const wire::Sp
   return reader;
 }
 
-Status SelectColumnsOfJob(const mr_job_def& job, const wire::InputFile& file, TableReader& reader) {
+Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobConfig& config,
+                          const wire::InputFile& file, TableReader& reader) {
   const bool stores_all = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
   const ArrowSchema* const schema = table::InputSchemaOf(job, file.tag);
   const auto is_tag = [](const mr_tagged_schema& entry) {
@@ -223,7 +225,8 @@ Status SelectColumnsOfJob(const mr_job_def& job, const wire::InputFile& file, Ta
                        "', for which the job has no columns; mrsubmit describe lists its tags"));
   }
   if (schema == nullptr) return reader.Select({.stores_all = stores_all});
-  MR_ASSIGN_OR_RETURN(const table::Column declared, table::ImportSchema(*schema));
+  MR_ASSIGN_OR_RETURN(const table::Column declared,
+                      table::ChosenColumns(job, *schema, config.params));
   MR_RETURN_IF_ERROR(table::CheckDeclarable(declared));
   return reader.Select({.declared = &declared, .stores_all = stores_all});
 }
@@ -238,7 +241,7 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
   MR_ASSIGN_OR_RETURN(auto reader, TableReader::Open(env, split, config, task_bytes));
   if (config.input_format != wire::InputFormat::kRows)
     return MakeColumnReader(std::move(reader), config);
-  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, split.file, *reader));
+  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, config, split.file, *reader));
   records.schema = &reader->schema();
   return reader;
 }

@@ -162,6 +162,8 @@ bool TypesMatch(const Column& declared, const Column& found) {
     case Kind::kFloat:
       return is_integer ? declared.width == 8
                         : found.kind == Kind::kFloat && found.width <= declared.width;
+    case Kind::kText:
+      return found.kind == Kind::kText || (is_integer && declared.takes_integers);
     case Kind::kFixed:
       return found.kind == Kind::kFixed && found.width == declared.width;
     case Kind::kDecimal:
@@ -180,7 +182,8 @@ struct ConversionStep {
   ValueConversion values;
   std::vector<ConversionStep> children;
 
-  std::unique_ptr<ColumnBuilder> nulls;  // if the file has no values for it
+  std::unique_ptr<ColumnBuilder> nulls;   // if the file has no values for it
+  std::unique_ptr<ColumnBuilder> digits;  // if the file has integers for this text
   ColumnBuffer buffer;
   BorrowedArray result;
 };
@@ -218,6 +221,10 @@ class ConversionPlanner {
       return {};
     }
     if (!TypesMatch(declared, found)) return RefuseType(step, found);
+    if (declared.kind == Kind::kText && found.kind != Kind::kText) {
+      step.digits = std::make_unique<ColumnBuilder>(declared);
+      return {};
+    }
     step.values = ConversionOf(declared, found);
 
     // Writers give the parts of lists and maps various names.
@@ -294,6 +301,7 @@ class PlannedConverter final : public BatchConverter {
         if (BadRow* row = NewBadRow(slice, at)) row->why = StrCat("column ", step.path, ": null");
     }
     if (step.nulls) return Nulls(step, slice.end - slice.array.offset);
+    if (step.digits) return Digits(step, slice);
 
     const int32_t list_size = slice.column.list_size;
     step.result.Reset(slice, declared, list_size >= 0 ? 1 : BufferCount(declared.kind));
@@ -337,6 +345,20 @@ class PlannedConverter final : public BatchConverter {
     while (nulls.length() < length) nulls.AppendNull();
     result = nulls.View();
     return &result;
+  }
+
+  static ArrowArray* Digits(ConversionStep& step, const ArraySlice& slice) {
+    ColumnBuilder& digits = *step.digits;
+    digits.Clear();
+    for (int64_t at = slice.array.offset; at < slice.end; ++at) {
+      if (at < slice.begin || IsNullAt(slice.array, at)) {
+        digits.AppendNull();
+      } else {
+        digits.AppendBytes(JsonValueText(slice.column, slice.array, at));
+      }
+    }
+    step.result.array = digits.View();
+    return &step.result.array;
   }
 
   // Null if the value at `position` is in no row, or in one that already has a reason.

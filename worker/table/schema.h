@@ -46,7 +46,8 @@ struct Column {
   uint32_t width = 0;  // bytes of a value, if all have the same size and are not bits
   int precision = 0;   // kDecimal
   int scale = 0;
-  int32_t list_size = -1;  // kList without offsets, only in files: the items of every list
+  int32_t list_size = -1;       // kList without offsets, only in files: the items of every list
+  bool takes_integers = false;  // a declared kText also reads integers, as their digits
 };
 
 // Errors: kInvalidArgument if the schema is malformed, or nested too deeply.

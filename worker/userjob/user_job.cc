@@ -126,6 +126,7 @@ void UserJob::Impl::FillTask() {
   task.read_side = ReadSide;
   task.memory_limit =
       context.memory_limit_bytes != 0 ? context.memory_limit_bytes : PhysicalMemoryBytes();
+  task.task_memory = std::min(assignment.config.task_memory_bytes, task.memory_limit);
 }
 
 // A failure of the table has no position, so no record is blamed or skipped for it.

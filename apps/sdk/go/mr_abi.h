@@ -146,6 +146,8 @@ typedef struct mr_side_callback {
   uint32_t size;
   void* user;
   int (*take)(void* user, const mr_side_rows* rows);
+  const char* column;
+  mr_bytes lowest, highest;
 } mr_side_callback;
 #define MR_ALL_PARTS 0xffffffffu
 #define MR_FAIL_EXCEPTION 0
@@ -174,6 +176,7 @@ typedef struct mr_task {
   void (*fail)(void* host, int kind, mr_bytes type, mr_bytes what);
   int (*read_side)(void* host, mr_bytes name, uint32_t part, const mr_side_callback* callback);
   uint64_t memory_limit;
+  uint64_t task_memory;
 } mr_task;
 #define MR_OK 0
 #define MR_FAILED 1
@@ -184,6 +187,8 @@ typedef struct mr_param_def {
   const char* default_text;
   const char* help;
 } mr_param_def;
+#define MR_PARAM_COLUMN "column"
+#define MR_PARAM_ID_COLUMN "id-column"
 #define MR_SIDE_FILE_OPTIONAL 1u
 typedef struct mr_side_file_def {
   uint32_t size;
@@ -215,6 +220,7 @@ typedef struct mr_tagged_schema {
 #define MR_JOB_FOLDS 128u
 #define MR_JOB_PREFIX_GROUPS 256u
 #define MR_JOB_KEEPS_ROWS 512u
+#define MR_JOB_EXACT_OFFSETS 1024u
 typedef struct mr_job_def {
   uint32_t size;
   uint32_t flags;

@@ -30,6 +30,7 @@ PluginJob ReadJob(const Json& entry) {
   job.range_partition = entry.value("range_partition", false);
   job.reads_header = entry.value("reads_header", false);
   job.splits_files = entry.value("splits_files", false);
+  job.exact_offsets = entry.value("exact_offsets", false);
   job.has_combine = entry.value("has_combine", false);
   job.has_reduce = entry.value("has_reduce", false);
   job.input_columns = DeclaredColumnsText(entry, "input_columns");
@@ -83,6 +84,28 @@ const std::string& InputColumnsOf(const PluginJob& job, std::string_view tag) {
     if (known.name == tag) return known.columns;
   }
   return job.input_columns;
+}
+
+std::string ChosenColumnsOf(const PluginJob& job, std::string_view tag,
+                            const std::map<std::string, std::string>& params) {
+  const std::string& declared = InputColumnsOf(job, tag);
+  if (declared.empty()) return declared;
+  Json chosen = Json::array();
+  for (Json column : ParseJson(declared)) {
+    const auto param = std::ranges::find(job.params, column.value("name", ""), &ParamInfo::name);
+    if (param != job.params.end() && (param->type == "column" || param->type == "id-column")) {
+      const auto given = params.find(param->name);
+      const std::string name =
+          given != params.end() ? given->second : param->default_value.value_or("");
+      if (name.empty() && column.value("nullable", false)) continue;
+      column["name"] = name;
+      // A column that the user has named must exist.
+      if (name != param->default_value) column["nullable"] = false;
+      column["takes_integers"] = param->type == "id-column";
+    }
+    chosen.push_back(std::move(column));
+  }
+  return DumpJson(chosen, -1);
 }
 
 std::string SideColumnsOf(const PluginJob& job, std::string_view name) {

@@ -47,8 +47,9 @@ struct PluginJob {
   bool map_only = false;
   bool range_partition = false;
   bool has_combine = false;
-  bool splits_files = false;  // can read a part of a file (MR_JOB_SPLITS_FILES)
-  bool reads_header = false;  // MR_JOB_HEAD_ROW
+  bool splits_files = false;   // can read a part of a file (MR_JOB_SPLITS_FILES)
+  bool reads_header = false;   // MR_JOB_HEAD_ROW
+  bool exact_offsets = false;  // MR_JOB_EXACT_OFFSETS
   bool has_reduce = false;
   bool own_combiner = false;  // the engine cannot compute it without the plugin's code
   std::map<std::string, std::string> contract;  // passed to the coordinator unchanged
@@ -66,6 +67,9 @@ struct PluginJob {
 
 // The columns with which the job reads an input that has this tag, or none. Empty if unknown.
 const std::string& InputColumnsOf(const PluginJob& job, std::string_view tag);
+// The same with the names that parameters of the types column and id-column choose.
+std::string ChosenColumnsOf(const PluginJob& job, std::string_view tag,
+                            const std::map<std::string, std::string>& params);
 // The columns of a side table. Empty if the job declares no such table.
 std::string SideColumnsOf(const PluginJob& job, std::string_view name);
 

@@ -308,7 +308,8 @@ class SampleMatcher {
       case Kind::kStruct:
         return kSawObject;
       default:
-        return is_csv_ ? ~uint32_t{0} : kSawStrings;
+        if (is_csv_) return ~uint32_t{0};
+        return declared.takes_integers ? kSawStrings | kSawIntegers : kSawStrings;
     }
   }
 

@@ -189,6 +189,8 @@ class JsonColumns final : public TextColumns {
   [[gnu::noinline]] bool ReadOtherForm(const JsonTarget& target, size_t entry) {
     const std::string_view raw = document_[entry].raw;
     if (raw[0] == 'n' || raw[0] == 'N') return ReadNull(target);
+    if (target.column->takes_integers && raw.find_first_not_of("-0123456789") == raw.npos)
+      return target.append(*target.column, raw, *target.out);
     if (target.column->kind == Kind::kFloat && raw[0] == '"') {
       const std::string_view word = document_.Text(entry);
       if (word == "NaN" || word == "Infinity" || word == "-Infinity")

@@ -12,6 +12,7 @@
 #include "worker/input/input_buffer.h"
 #include "worker/input/side_reader.h"
 #include "worker/table/batch_check.h"
+#include "worker/table/column_params.h"
 #include "worker/table/json_rows.h"
 #include "worker/table/text/text_columns.h"
 #include "worker/userjob/attempt_context.h"
@@ -41,7 +42,9 @@ std::shared_ptr<const ArrowArray> ParseTestRows(const ArrowSchema& schema,
     std::unique_ptr<table::TextColumns> parser;
   };
   const auto parsed = std::make_shared<Parsed>();
-  const table::Column declared = ValueOrThrow(table::ImportSchema(schema));
+  const table::Column declared =
+      ValueOrThrow(text.job != nullptr ? table::ChosenColumns(*text.job, schema, *text.params)
+                                       : table::ImportSchema(schema));
   parsed->parser =
       text.is_csv ? ValueOrThrow(table::TextColumns::ForCsv(
                         declared, {text.head, text.separator, text.exact_width}, text.input.name))

@@ -8,6 +8,7 @@
 #include "worker/input/row_reader.h"
 #include "worker/input/table_reader.h"
 #include "worker/table/arrays.h"
+#include "worker/table/column_params.h"
 #include "worker/table/job_schemas.h"
 #include "worker/table/json_rows.h"
 
@@ -119,7 +120,7 @@ Result<std::string> ConvertBeginning(Env& env, TableReader& reader, const wire::
     selection = {.stores_all = job != nullptr && (job->flags & MR_JOB_KEEPS_ROWS) != 0};
     const ArrowSchema* schema = job != nullptr ? table::InputSchemaOf(*job, file.tag) : nullptr;
     if (schema != nullptr) {
-      MR_ASSIGN_OR_RETURN(declared, table::ImportSchema(*schema));
+      MR_ASSIGN_OR_RETURN(declared, table::ChosenColumns(*job, *schema, config.params));
       selection.declared = &declared;
     }
   }

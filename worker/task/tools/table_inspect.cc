@@ -100,6 +100,7 @@ std::vector<Column> ColumnsOfJson(const Json& list) {
     columns.push_back(Column::Of(column.value("name", ""), column.value("format", ""),
                                  column.value("nullable", false),
                                  ColumnsOfJson(column.value("children", Json::array()))));
+    columns.back().takes_integers = column.value("takes_integers", false);
   }
   return columns;
 }

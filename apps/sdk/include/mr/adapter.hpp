@@ -415,6 +415,7 @@ class JobDef {
     def_.size = sizeof def_;
     def_.flags = (kMapOnly<T> ? MR_JOB_MAP_ONLY : 0) | (kHasHead<T> ? MR_JOB_HEAD_ROW : 0) |
                  (kSplitsFiles<T> ? MR_JOB_SPLITS_FILES : 0) | kRowFlag<T>;
+    if constexpr (requires { requires T::kExactOffsets; }) def_.flags |= MR_JOB_EXACT_OFFSETS;
     def_.name = name_.c_str();
     def_.help = "";
     if constexpr (requires { View(T::kHelp); }) def_.help = T::kHelp;

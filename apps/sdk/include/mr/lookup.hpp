@@ -84,9 +84,10 @@ bool IsSamePart(const Part& a, const Part& b) {
   return a == b;
 }
 
-// Calls take(Row&&) for each row of a side table.
+// Calls take(Row&&) for each row of a side table. The last three are as in mr_side_callback.
 template <class Row, class Take>
-void EachSideRow(const Task& task, View name, Take take) {
+void EachSideRow(const Task& task, View name, Take take, const char* column = nullptr,
+                 View lowest = {}, View highest = {}) {
   struct Call {
     Take& take;
     std::exception_ptr error;  // no exception may pass through the host
@@ -106,7 +107,8 @@ void EachSideRow(const Task& task, View name, Take take) {
       return MR_STOP;
     }
   };
-  const mr_side_callback callback{sizeof callback, &call, take_batch};
+  const mr_side_callback callback{sizeof callback, &call,           take_batch,
+                                  column,          ToBytes(lowest), ToBytes(highest)};
   const mr_task& abi = *task.abi();
   const int result = abi.read_side(abi.host, ToBytes(name), MR_ALL_PARTS, &callback);
   if (call.error) std::rethrow_exception(call.error);

@@ -21,6 +21,7 @@
 // formats                       rows of CSV, JSON lines and key-value files
 // rows                          tables: MR_COLUMNS, mr::Rows, mr::Filter, dates and decimals
 // join lookup                   two tables by a key; a small table in memory
+// side_rows column_param        a side table, row by row; columns that the user chooses
 // json_object json_value        a line of JSON, and the values nested in it
 // value_text json               values as text, JSON and CSV
 // job folds                     the base classes of jobs, and the named reduces
@@ -33,6 +34,8 @@
 #if __cplusplus <= 201703L
 #error "Millrace plugins need -std=c++20"
 #else
+#include <mr/column_param.hpp>
 #include <mr/plugin.hpp>
 #include <mr/real_counter.hpp>
+#include <mr/side_rows.hpp>
 #endif

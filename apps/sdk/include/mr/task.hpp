@@ -4,6 +4,7 @@
 // A job's access to its attempt: inputs, counters, status, log.
 #pragma once
 
+#include <cstddef>
 #include <fstream>
 #include <optional>
 
@@ -106,6 +107,12 @@ class Task {
   // Shows a message beside the task. Also tells the engine that a long call makes progress.
   void status(View message) { abi_->status(abi_->host, detail::ToBytes(message)); }
   void log(LogLevel level, View message) { abi_->log(abi_->host, level, detail::ToBytes(message)); }
+
+  // The bytes of --task-memory, for a job that sizes its own buffers.
+  std::uint64_t memory_budget() const {
+    constexpr std::uint64_t kDefaultBytes = 512u << 20;  // an older host does not tell
+    return abi_->size > offsetof(mr_task, task_memory) ? abi_->task_memory : kDefaultBytes;
+  }
 
   // Seeded by job and task, not by attempt, so a repeated attempt draws the same numbers.
   Rng& rng() { return rng_; }

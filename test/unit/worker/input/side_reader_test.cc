@@ -65,10 +65,14 @@ class SideReaderTest : public testing::Test {
   }
 
   int ReadInMap() {
-    const mr_side_callback callback{sizeof callback, this,
+    const mr_side_callback callback{sizeof callback,
+                                    this,
                                     [](void* self, const mr_side_rows* rows) {
                                       return static_cast<SideReaderTest*>(self)->Take(*rows);
-                                    }};
+                                    },
+                                    nullptr,
+                                    {},
+                                    {}};
     memory_limit_ = task_->memory_limit;
     result_ = task_->read_side(task_->host, {name_.data(), name_.size()}, part_, &callback);
     EXPECT_EQ(task_->where->phase, MR_PHASE_MAP);

@@ -122,6 +122,7 @@ class Attempt {
     task_.seed = 1000 + index;
     task_.job_id = ToBytes(options.job_id);
     task_.memory_limit = options.memory_limit;
+    task_.task_memory = options.memory_limit / 2;
     task_.job_name = ToBytes(def.name);
     task_.worker_name = ToBytes(options.worker_name);
     task_.job_dir = ToBytes(options.job_dir);
@@ -404,8 +405,9 @@ class Driver {
                                              const std::vector<mr_bytes>& batch,
                                              std::uint64_t first_no) {
     try {
-      return options_.row_text.read(*schema_, {input, batch, input.has_csv(), layout_.head,
-                                               layout_.separator, layout_.exact_width});
+      return options_.row_text.read(*schema_,
+                                    {input, batch, input.has_csv(), layout_.head, layout_.separator,
+                                     layout_.exact_width, &def_, &options_.params});
     } catch (const BadRow& bad) {
       mr_where& where = attempt.where();
       where.phase = MR_PHASE_MAP;

@@ -101,11 +101,35 @@ inline void AddFromJson(ColumnBuilder& column, const JsonValue& value) {
   }
 }
 
-inline void AddJsonRow(ColumnBuilder& table, View line) {
+// Where the values of a declared column are, after mr::ColumnParam and mr::IdParam have chosen.
+struct SourceColumn {
+  View name;  // empty: nowhere
+  bool is_id = false;
+};
+inline SourceColumn SourceOf(const ColumnBuilder& column, const RowsAsText& text) {
+  const View name = column.schema().name;
+  for (std::uint32_t i = 0; text.job != nullptr && i < text.job->param_count; ++i) {
+    const mr_param_def& param = text.job->params[i];
+    const bool is_id = View(param.type) == MR_PARAM_ID_COLUMN;
+    if (param.name != name || (!is_id && View(param.type) != MR_PARAM_COLUMN)) continue;
+    const auto given = text.params->find(param.name);
+    return {given != text.params->end() ? View(given->second) : param.default_text, is_id};
+  }
+  return {name};
+}
+
+inline void AddJsonRow(ColumnBuilder& table, const RowsAsText& text, View line) {
   JsonObject row;
   row.parse(line);
-  for (std::size_t i = 0; i < table.child_count(); ++i)
-    AddFromJson(table.child(i), row[View(table.child(i).schema().name)]);
+  for (std::size_t i = 0; i < table.child_count(); ++i) {
+    ColumnBuilder& column = table.child(i);
+    const SourceColumn source = SourceOf(column, text);
+    if (source.is_id && row[source.name].is_number()) {
+      AddFromText(column, row[source.name].raw());
+    } else {
+      AddFromJson(column, row[source.name]);
+    }
+  }
 }
 
 inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
@@ -116,7 +140,7 @@ inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
   for (std::size_t i = 0; i < table.child_count(); ++i) {
     ColumnBuilder& column = table.child(i);
     if (column.child_count() > 0) throw Fatal("column " + column.path() + ": CSV has no nesting");
-    const View name = column.schema().name;
+    const View name = SourceOf(column, text).name;
     const View field = column.nullable() && !row.has(name) ? View() : row[name];
     if (field.empty() && (column.nullable() || column.kind() != Kind::kText)) {
       column.AddCell({});
@@ -136,7 +160,7 @@ inline std::shared_ptr<const ArrowArray> ReadRows(const ArrowSchema& declared,
       if (text.is_csv) {
         AddCsvRow(*table, text, ToView(text.rows[i]));
       } else {
-        AddJsonRow(*table, ToView(text.rows[i]));
+        AddJsonRow(*table, text, ToView(text.rows[i]));
       }
     } catch (const BadRecord& e) {
       throw BadRow{i, e.what()};

@@ -28,6 +28,9 @@ struct RowsAsText {
   View head;  // the header row of CSV
   char separator;
   bool exact_width;  // see mr_records
+  // For inputs: the job and its parameters, some of which may choose columns.
+  const mr_job_def* job = nullptr;
+  const std::map<std::string, std::string>* params = nullptr;
 };
 struct BadRow {
   std::uint32_t index;  // in RowsAsText::rows
