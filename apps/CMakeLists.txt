@@ -38,6 +38,8 @@ foreach(NAME wordcount indexer grep terasort topk copy)
     COMPONENT runtime)
 endforeach()
 
+add_subdirectory(corpus)
+
 # The plugin of `mrsubmit stream`.
 mr_tree_plugin(stream streaming/stream.cc)
 add_dependencies(programs plugin_stream)

@@ -1,0 +1,63 @@
+// How `dedup` writes names, numbers and places.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "unicode.hpp"
+
+namespace corpus {
+
+// Valid UTF-8 on one line, and different for different names: a backslash, a control character and
+// a byte that is not UTF-8 become \xHH.
+inline std::string Escaped(std::string_view name) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  while (!name.empty()) {
+    const auto first = static_cast<unsigned char>(name.front());
+    const std::size_t bytes = DecodeUtf8(name.data(), name.data() + name.size()).bytes;
+    if (bytes == 1 && (first < ' ' || first == '\\' || first >= 0x7f)) {
+      text += {'\\', 'x', kDigits[first >> 4], kDigits[first & 15]};
+    } else {
+      text += name.substr(0, bytes);
+    }
+    name.remove_prefix(bytes);
+  }
+  return text;
+}
+
+// "88,214"
+inline std::string WithCommas(std::uint64_t number) {
+  std::string text = std::to_string(number);
+  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
+  return text;
+}
+
+// "41.8 %"
+inline std::string Percent(std::uint64_t part, std::uint64_t whole) {
+  const std::uint64_t tenths = whole == 0 ? 0 : (2000 * part + whole) / (2 * whole);
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " %";
+}
+
+// "/crawl/0.jsonl, byte 88,214 (id a17)". As in the engine's messages, rows count from 1.
+inline std::string PlaceText(std::string_view file, std::uint64_t position,
+                             std::optional<std::string_view> id) {
+  constexpr std::size_t kIdBytesMax = 200;
+  std::string text(file);
+  text += file.ends_with(".parquet") ? ", row " : ", byte ";
+  text += WithCommas(file.ends_with(".parquet") ? position + 1 : position);
+  if (id) text.append(" (id ").append(Escaped(id->substr(0, kIdBytesMax))).append(")");
+  return text;
+}
+
+// One word for a shell.
+inline std::string ShellWord(std::string_view text) {
+  if (text.find_first_of(" !\"#$&'()*;<>?[\\]^`{|}~") == text.npos) return std::string(text);
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string_view("'\\''") : std::string_view(&c, 1);
+  return word + "'";
+}
+
+}  // namespace corpus
