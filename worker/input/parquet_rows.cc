@@ -87,6 +87,14 @@ class ParquetRows final : public TableReader {
   table::ParquetReader* parquet() override { return reader_.get(); }
   Result<table::Column> FindColumns() override { return reader_->columns(); }
 
+  Status Narrow(const table::TextRange& range) override {
+    for (const size_t group : std::exchange(groups_, {})) {
+      MR_ASSIGN_OR_RETURN(const bool is_needed, reader_->MayHave(group, range));
+      if (is_needed) groups_.push_back(group);
+    }
+    return {};
+  }
+
   Status CheckUnchanged(const wire::InputFile& file) const override {
     MR_ASSIGN_OR_RETURN(const FileStat now, file_->Stat());
     return worker::CheckUnchanged(file, now, "while it was read");

@@ -1,5 +1,6 @@
 #include "worker/input/side_reader.h"
 
+#include <cstddef>
 #include <new>
 #include <string>
 #include <utility>
@@ -56,6 +57,11 @@ class SideTableReader {
                        mr_side_rows rows) {
     MR_ASSIGN_OR_RETURN(const auto reader,
                         TableReader::Open(context_.env, {file, 0, file.size_bytes}, config_));
+    if (callback_.size > offsetof(mr_side_callback, highest) && callback_.column != nullptr) {
+      MR_RETURN_IF_ERROR(reader->Narrow({callback_.column,
+                                         {callback_.lowest.data, callback_.lowest.size},
+                                         {callback_.highest.data, callback_.highest.size}}));
+    }
     MR_RETURN_IF_ERROR(reader->Select({.declared = &declared}));
     for (RecordReader::Batch batch;; rows.first_no += batch.records->size()) {
       MR_ASSIGN_OR_RETURN(const bool more, reader->Next(batch));
@@ -65,6 +71,7 @@ class SideTableReader {
       if (batch.records->empty()) continue;
       const ArrowArray columns = SliceOfRows(batch.rows, 0, batch.records->size());
       rows.batch = &columns;
+      if (batch.first_row > 0) rows.first_no = batch.first_row - 1;  // row groups may be left out
       const PhaseScope user_code(context_.black_box, callers_phase_);
       if (const int answer = callback_.take(callback_.user, &rows); answer != MR_OK) return answer;
     }

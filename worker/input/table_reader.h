@@ -46,6 +46,9 @@ class TableReader : public RecordReader {
   // the split; a file without rows may have none. Errors: those of Next().
   virtual Result<table::Column> FindColumns() = 0;
 
+  // Allows the reader to leave out rows outside the range. Call it before Select().
+  virtual Status Narrow(const table::TextRange& /*range*/) { return {}; }
+
   struct Selection {
     // Has passed CheckDeclarable(). Null: all columns of the file, in types that a job can declare.
     const table::Column* declared = nullptr;

@@ -9,7 +9,7 @@
 extern "C" {
 
 // Changes with every change of this file. Both sides must have the same.
-#define MR_PARQUET_VERSION 1u
+#define MR_PARQUET_VERSION 2u
 #define MR_PARQUET_READING "mr_parquet_reading_table"
 #define MR_PARQUET_WRITING "mr_parquet_writing_table"
 
@@ -64,6 +64,9 @@ struct mr_parquet_reading {
   const mr_parquet_problem* (*start)(void* reader, uint64_t row_group, uint64_t end);
   const mr_parquet_problem* (*next)(void* reader, const ArrowArray** batch);
   void (*destroy)(void* reader);
+  // Sets `*may_have` to 0 if the statistics rule out that the column has a value in the range.
+  const mr_parquet_problem* (*may_have_text)(void* reader, uint64_t row_group, const char* column,
+                                             mr_bytes lowest, mr_bytes highest, int* may_have);
 };
 
 enum mr_parquet_codec : uint32_t {

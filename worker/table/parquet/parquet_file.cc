@@ -80,6 +80,14 @@ class ModuleReader final : public ParquetReader {
   std::span<const RowGroup> row_groups() const override { return row_groups_; }
   std::string_view created_by() const override { return created_by_; }
 
+  Result<bool> MayHave(size_t row_group, const TextRange& range) override {
+    int may_have = 1;
+    MR_RETURN_IF_ERROR(Outcome(module_.may_have_text(
+        reader_, row_group, range.column.c_str(), {range.lowest.data(), range.lowest.size()},
+        {range.highest.data(), range.highest.size()}, &may_have)));
+    return may_have != 0;
+  }
+
   Status Select(const Column* wanted) override {
     CHECK(selected_schema_ == nullptr);
     std::optional<ExportedSchema> exported;

@@ -27,6 +27,12 @@ struct RowGroup {
   uint64_t stored_bytes = 0;
 };
 
+// The values of a text column from `lowest` to `highest`, inclusive, in the order of their bytes.
+struct TextRange {
+  std::string column;
+  std::string_view lowest, highest;
+};
+
 // The part of a task's memory that one reader or writer may use.
 struct MemoryShare {
   uint64_t bytes() const { return task_bytes / divisor; }
@@ -57,6 +63,8 @@ class ParquetReader {
     return row_groups().empty() && all.size() == 1 && all[0].name == kPlaceholderColumn;
   }
   virtual std::string_view created_by() const = 0;
+  // False only if the statistics of the row group rule out a value in the range.
+  virtual Result<bool> MayHave(size_t row_group, const TextRange& range) = 0;
 
   // Chooses the columns of the batches: those parts of columns() that `wanted` names at any depth,
   // or all if it is null. A struct of which it names no member keeps one, which tells its nulls.

@@ -4,6 +4,7 @@
 #include <arrow/util/key_value_metadata.h>
 #include <parquet/arrow/schema.h>
 #include <parquet/metadata.h>
+#include <parquet/statistics.h>
 
 #include <algorithm>
 #include <deque>
@@ -128,6 +129,19 @@ class Reader {
         arrow::Schema(std::move(fields), whole ? footer_.metadata->key_value_metadata() : nullptr),
         &selected_));
     return &selected_;
+  }
+
+  bool MayHaveText(int row_group, const char* column, std::string_view lowest,
+                   std::string_view highest) const {
+    const int leaf = footer_.metadata->schema()->ColumnIndex(column);
+    if (leaf < 0) return true;
+    const auto group = footer_.metadata->RowGroup(row_group);
+    // Null also if its writer is known to have compared text in another order.
+    const auto statistics = group->ColumnChunk(leaf)->statistics();
+    if (statistics == nullptr || !statistics->HasMinMax() ||
+        statistics->physical_type() != parquet::Type::BYTE_ARRAY)
+      return true;
+    return statistics->EncodeMin() <= highest && statistics->EncodeMax() >= lowest;
   }
 
   void Start(int row_group, int end) {
@@ -530,6 +544,14 @@ const mr_parquet_problem* NextBatch(void* handle, const ArrowArray** batch) {
   return WithReader(handle, [&](Reader& reader) { *batch = reader.Next(); });
 }
 
+const mr_parquet_problem* MayHaveText(void* handle, uint64_t row_group, const char* column,
+                                      mr_bytes lowest, mr_bytes highest, int* may_have) {
+  return WithReader(handle, [&](Reader& reader) {
+    *may_have = reader.MayHaveText(static_cast<int>(row_group), column, {lowest.data, lowest.size},
+                                   {highest.data, highest.size});
+  });
+}
+
 void DestroyReader(void* handle) {
   const std::unique_ptr<Reader> owner(static_cast<Reader*>(handle));
 }
@@ -537,6 +559,7 @@ void DestroyReader(void* handle) {
 }  // namespace
 
 extern "C" MR_EXPORT const mr_parquet_reading mr_parquet_reading_table = {
-    MR_PARQUET_VERSION, OpenReader, SelectColumns, StartRowGroup, NextBatch, DestroyReader};
+    MR_PARQUET_VERSION, OpenReader,    SelectColumns, StartRowGroup,
+    NextBatch,          DestroyReader, MayHaveText};
 
 }  // namespace mr::parquet_module
