@@ -4,6 +4,9 @@ foreach(NAME dedup quality)
   add_dependencies(programs plugin_${NAME})
   install(TARGETS plugin_${NAME} LIBRARY DESTINATION lib/millrace/plugins COMPONENT runtime)
 endforeach()
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  target_compile_options(plugin_dedup PRIVATE -O2)  # as fast as with -O3, and sooner compiled
+endif()
 configure_file(dedup.toml ${MR_PLUGIN_DIR}/dedup.toml COPYONLY)
 install(FILES dedup.toml DESTINATION lib/millrace/plugins COMPONENT runtime)
 
