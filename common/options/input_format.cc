@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 
+#include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
@@ -105,6 +106,14 @@ Status CheckDelimiter(std::string_view delimiter) {
   return {};
 }
 
+// x.warc, x.warc.wet.gz. The content decides how such a file is read, but splits are planned
+// without it.
+bool IsNamedWarc(std::string_view path) {
+  if (ExpectedContent(path).kind != ContentKind::kPlain) path = path.substr(0, path.rfind('.'));
+  const std::string suffix = Lowercase(path.substr(std::min(path.rfind('.'), path.size())));
+  return suffix == ".warc" || suffix == ".wet" || suffix == ".wat";
+}
+
 bool CanBeCutAs(InputFormat format, const wire::JobConfig& config, wire::Compression compression,
                 bool has_data_begin) {
   if (config.per_file || !IsCuttable(compression, format)) return false;
@@ -203,7 +212,8 @@ bool IsCuttable(wire::Compression compression, InputFormat format) {
 }
 
 InputFormat FormatOfFile(const wire::JobConfig& config, std::string_view path) {
-  return wire::IsCsvTable(config, path) ? InputFormat::kCsv : config.input_format;
+  if (wire::IsCsvTable(config, path)) return InputFormat::kCsv;
+  return wire::ReadsTables(config) && IsNamedWarc(path) ? InputFormat::kWhole : config.input_format;
 }
 
 // Each task confirms the first row of the next one. So none may be given up, and their numbers must

@@ -95,7 +95,7 @@ foreign_rooms() {
 ^(zstd|zstd_errors|lz4|lz4frame|lz4hc)\.h$  ^(common/codec/.*\.cc|worker/(output|run)/.*\.cc|coordinator/(core/state/packed_list|replica/command_parts)\.cc)$  a compressor
 ^isa-l/                                   ^(common/codec/gzip(_writer)?|submit/gen/tera)\.cc$                ISA-L
 ^zlib\.h$                                 ^test/                                                            zlib
-^(bzlib|lzma|snappy-c)\.h$                ^common/codec/.*\.cc$                                             a decompressor
+^(brotli/decode|bzlib|lzma|snappy-c)\.h$  ^common/codec/.*\.cc$                                             a decompressor
 ^xxh(ash|3)\.h$                           ^common/base/hash(_avx2)?\.(cc|h)$                                xxHash
 ^openssl/                                 ^(common/(base/hash|socket/tls_stream)|test/unit/common/socket/tls_stream_test)\.cc$  OpenSSL
 ^sodium\.h$                               ^common/base/hash\.cc$                                            libsodium

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/strings.h"
+#include "common/codec/warc_file.h"
 #include "common/io/marked_directory.h"
 #include "common/output/names.h"
 #include "submit/commands/commands.h"
@@ -32,12 +33,13 @@ Result<std::string> ColumnsToPrint(const Settings& settings) {
 }
 
 // Other programs name their files differently, and may put them into subdirectories.
-std::vector<std::string> ParquetFilesBelow(Env& env, const std::string& directory) {
+std::vector<std::string> TableFilesBelow(Env& env, const std::string& directory) {
   std::vector<std::string> paths;
   if (!NamedOutputs(env, directory).empty()) return paths;
   for (const wire::InputFile& file :
        ExpandInputs(env, {{directory, ""}}).value_or(std::vector<wire::InputFile>())) {
-    if (file.path.ends_with(".parquet")) paths.push_back(file.path);
+    if (file.path.ends_with(".parquet") || IsWarcFile(env, file.path).value_or(false))
+      paths.push_back(file.path);
   }
   return paths;
 }
@@ -151,7 +153,7 @@ int CatCommand(Invocation& invocation) {
       OutputParts(invocation.env, output->directory, output->part, name);
   const bool has_none = parts ? parts->empty() : parts.error().code == ErrorCode::kNotFound;
   if (has_none && !output->part && !settings.Has("named")) {
-    std::vector<std::string> files = ParquetFilesBelow(invocation.env, output->directory);
+    std::vector<std::string> files = TableFilesBelow(invocation.env, output->directory);
     if (!files.empty()) parts = std::move(files);
   }
   if (!parts) return StopWith(invocation, parts.error());

@@ -3,6 +3,7 @@
 #include "common/base/content.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
+#include "common/codec/warc_file.h"
 #include "common/wire/tables.h"
 #include "submit/commands/commands.h"
 #include "submit/request/inputs/input_files.h"
@@ -128,7 +129,7 @@ bool NamesTables(const Invocation& invocation, const std::string& text) {
   head.resize((*file)->ReadAt(0, head).value_or(0));
   const ContentKind kind = JudgeContent(head).kind;
   if (head.starts_with(kUtf8Mark)) head.erase(0, kUtf8Mark.size());
-  return Trim(head).starts_with('{') ||
+  return Trim(head).starts_with('{') || BeginsAsWarc(head) ||
          (kind != ContentKind::kPlain && kind != ContentKind::kOther);
 }
 
@@ -141,6 +142,7 @@ std::string DescribedTableText(const Json& described) {
              files > 1 ? StrCat(" and ", FormatCounted(files - 1, "more file")) : "", ": ",
              format == "parquet" ? "Parquet"
              : format == "csv"   ? "CSV"
+             : format == "warc"  ? "WARC"
                                  : "JSON lines");
   if (const Json& rows = described["rows"]; rows.is_number())
     text += StrCat(", ", FormatCounted(rows.get<uint64_t>(), "row"));
@@ -150,7 +152,7 @@ std::string DescribedTableText(const Json& described) {
   if (const Json& writer = described["created_by"]; writer.is_string())
     text += StrCat("written by ", Printable(writer.get<std::string>()), "\n");
   if (described["columns"].empty()) return text + "it has no columns\n";
-  if (format != "parquet") text += "the types are inferred from the first rows\n";
+  if (format == "jsonl" || format == "csv") text += "the types are inferred from the first rows\n";
   Table columns({{"COLUMN"}, {"NULLS"}, {"TYPE"}});
   for (const Json& column : described["columns"]) {
     columns.Add({column.value("name", ""), column.value("nullable", false) ? "allowed" : "no",
@@ -171,7 +173,7 @@ Result<Json> FindTables(const Invocation& invocation, const std::string& text) {
   if (!tables.empty()) return tables;
   return Fail(ErrorCode::kInvalidArgument,
               StrCat(text,
-                     " has no files of Parquet, JSON lines or CSV. For CSV files whose names "
+                     " has no files of Parquet, JSON lines, CSV or WARC. For CSV files whose names "
                      "do not end with .csv or .tsv, add --input-format csv"));
 }
 

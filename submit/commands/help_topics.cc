@@ -81,7 +81,7 @@ constexpr const char* kFormatsText =
     "  whole          one record per file\n"
     "  fixed:N        records of N bytes\n"
     "  file           no records: the job reads the file itself\n"
-    "  rows           typed rows of Parquet, JSON lines or CSV: see mrsubmit help tables\n\n"
+    "  rows           typed rows of Parquet, JSON lines, CSV or WARC: see mrsubmit help tables\n\n"
     "--skip-header 1 leaves out the first record of each file.\n"
     "--csv-separator ';' (or tab) sets the separator of CSV; without it, , ; | and tab are "
     "detected.\n"
@@ -107,7 +107,7 @@ constexpr const char* kFormatsText =
     "`mrsubmit cat OUTPUT` prints all parts in order, decompressed, and Parquet as JSON lines.\n";
 
 constexpr const char* kTablesText =
-    R"(tables: Parquet, JSON lines and CSV
+    R"(tables: Parquet, JSON lines, CSV and WARC
 
   mrsubmit describe sales.parquet                   rows, columns, and a struct to paste
   mrsubmit run traffic.so logs/ old/*.jsonl.gz -o out    a job with mr::Rows finds its columns
@@ -117,6 +117,9 @@ constexpr const char* kTablesText =
 The content tells Parquet from JSON lines, and one job may mix them. A file is CSV with a header row
 if its name ends in .csv or .tsv, or with --input-format csv. --csv-separator and --skip-header
 apply to text files. --columns leaves out nulls, and counts them in mr.null_values.
+
+A web archive (WARC or WET) is recognised by its content, too, and has a row for each record, with
+the columns type, url, date, id, content_type, status, body and text. A filter writes it as Parquet.
 
   --output-format parquet|jsonl     for a job that writes rows; the default is parquet
   --compress-output CODEC           of the pages: zstd (the default), snappy, gzip or none

@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
+#include "common/codec/warc_file.h"
 #include "common/io/paths.h"
 #include "common/json/views.h"
 #include "common/options/input_format.h"
@@ -70,8 +71,11 @@ std::optional<uint64_t> EndOfLastRecord(const wire::CapsuleOrder& order, const w
 Result<InputRange> NeededBytes(Env& env, const wire::CapsuleOrder& order,
                                const wire::Split& split) {
   const wire::JobConfig& config = order.assignment.config;
-  // Parquet needs its footer, which refers to all of the file.
-  if (!IsCut(split, config) || (wire::ReadsTables(config) && IsParquetFile(env, split.file.path)))
+  // Parquet needs its footer, which refers to all of the file. In WARC, a row is known only by its
+  // number.
+  if (!IsCut(split, config) ||
+      (wire::ReadsTables(config) &&
+       (IsParquetFile(env, split.file.path) || IsWarcFile(env, split.file).value_or(false))))
     return InputRange{0, split.file.size_bytes};
   // CSV needs the layout from the beginning of the file, and a row may end in any later line.
   const bool is_csv =

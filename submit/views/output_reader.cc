@@ -7,6 +7,7 @@
 #include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
+#include "common/codec/warc_file.h"
 
 namespace mr::submit {
 namespace {
@@ -31,9 +32,9 @@ uint64_t PartNumber(const std::string& name) {
 }
 
 // The name of a job's part decides, because a job may write any bytes.
-bool IsParquetPart(Env& env, const std::string& path) {
-  return OutputOfFile(BaseName(path)).empty() ? IsParquetFile(env, path)
-                                              : path.ends_with(".parquet");
+bool IsPrintedAsRows(Env& env, const std::string& path) {
+  if (!OutputOfFile(BaseName(path)).empty()) return path.ends_with(".parquet");
+  return IsParquetFile(env, path) || IsWarcFile(env, path).value_or(false);
 }
 
 // mrtask finds out the size, and only if it gets as far as this file.
@@ -120,7 +121,7 @@ Status ReadOutput(Env& env, const std::vector<std::string>& parts, const OutputR
     return more = sink(left ? TakeLines(bytes, *left) : bytes) && left != uint64_t{0};
   };
   const auto is_table = [&](const std::string& path) {
-    return !reading.columns.empty() || IsParquetPart(env, path);
+    return !reading.columns.empty() || IsPrintedAsRows(env, path);
   };
   for (auto part = parts.begin(); more && part != parts.end();) {
     wire::JobSpec tables{reading.config, {}};

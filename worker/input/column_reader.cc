@@ -47,7 +47,10 @@ class TextValues {
 class ColumnReader final : public RecordReader {
  public:
   ColumnReader(std::unique_ptr<TableReader> table, bool makes_blocks)
-      : table_(std::move(table)), parquet_(table_->parquet()), makes_blocks_(makes_blocks) {}
+      : table_(std::move(table)),
+        parquet_(table_->parquet()),
+        is_text_(table::HasTextRows(table_->format())),
+        makes_blocks_(makes_blocks) {}
 
   Result<bool> Next(Batch& batch) override {
     if (next_ == count_) {
@@ -58,6 +61,8 @@ class ColumnReader final : public RecordReader {
       dropped_.null_values = nulls;
       if (!more || rows_.records->empty() || !rows_.why_bad.empty()) {
         batch = rows_;
+        // The number of a bad row could be the offset of a value.
+        if (!is_text_ && !rows_.why_bad.empty()) batch.first_offset = next_offset_++;
         return more;
       }
       BeginRows();
@@ -84,7 +89,7 @@ class ColumnReader final : public RecordReader {
     const std::span<const table::RowGroup> groups = parquet_->row_groups();
     for (; next_group_ < groups.size() && groups[next_group_].first_row < rows_.first_row;
          ++next_group_)
-      parquet_offset_ = groups[next_group_].first_row << kRowOffsetBits;
+      next_offset_ = groups[next_group_].first_row << kRowOffsetBits;
   }
 
   // Copies the next values, each with a line end behind it.
@@ -94,12 +99,12 @@ class ColumnReader final : public RecordReader {
     records_.clear();
     batch = {&records_, 0, rows_.input_bytes};
     if (next_ == count_) return;
-    batch.first_offset = parquet_ != nullptr ? parquet_offset_ : rows_.OffsetOf(next_);
-    batch.first_row = parquet_ != nullptr ? rows_.first_row + next_ : 0;
+    batch.first_offset = is_text_ ? rows_.OffsetOf(next_) : next_offset_;
+    batch.first_row = is_text_ ? 0 : rows_.first_row + next_;
     // In a text file, a value has the offset of its row, which is at least as long.
-    const bool keeps_offsets = parquet_ == nullptr && !makes_blocks_;
-    // The records of a batch of Parquet must be consecutive rows.
-    const bool ends_at_null = parquet_ != nullptr && !makes_blocks_;
+    const bool keeps_offsets = is_text_ && !makes_blocks_;
+    // Rows that are known by their numbers must be consecutive in a batch.
+    const bool ends_at_null = !is_text_ && !makes_blocks_;
     char* const text = text_.get();
     size_t size = 0, row = next_;
     for (; row < count_ && size < kBatchBytes; ++row) {
@@ -117,17 +122,18 @@ class ColumnReader final : public RecordReader {
     next_ = row;
     std::memset(text + size, 0, kSlackBytes);
     if (makes_blocks_) records_.push_back({text, size});
-    parquet_offset_ += size;
+    next_offset_ += size;
   }
 
   const std::unique_ptr<TableReader> table_;
-  const table::ParquetReader* const parquet_;  // null for text
+  const table::ParquetReader* const parquet_;  // null for other formats
+  const bool is_text_;
   const bool makes_blocks_;
   Batch rows_;
   size_t count_ = 0;
-  size_t next_ = 0;              // the first one of rows_ that is not copied yet
-  size_t next_group_ = 0;        // the first row group behind rows_
-  uint64_t parquet_offset_ = 0;  // of the next value
+  size_t next_ = 0;           // the first one of rows_ that is not copied yet
+  size_t next_group_ = 0;     // the first row group behind rows_
+  uint64_t next_offset_ = 0;  // of the next value, unless is_text_
   std::unique_ptr<char[]> text_;
   size_t capacity_ = 0;
   std::vector<mr_bytes> records_;

@@ -29,6 +29,18 @@ std::string ReadUpTo(ByteSource& source, size_t count) {
   return bytes;
 }
 
+// Leaves out the body and the text, which need not be decoded then.
+std::string WarcRowAt(TableReader& reader, uint64_t row) {
+  const table::Column none = table::Column::Of("", "+s", false);
+  if (!reader.Select({.declared = &none})) return "";
+  const auto deadline = std::chrono::steady_clock::now() + kTimeMax;
+  for (RecordReader::Batch batch;
+       std::chrono::steady_clock::now() < deadline && reader.Next(batch).value_or(false);) {
+    if (row < batch.first_row + batch.records->size()) return batch.TextOf(row - batch.first_row);
+  }
+  return "";
+}
+
 }  // namespace
 
 uint64_t LineNumberAt(Env& env, const wire::InputFile& file, uint64_t offset) {
@@ -73,6 +85,7 @@ std::string ExcerptAt(Env& env, const wire::InputFile& file, uint64_t offset, si
 
 std::string ParquetRowAt(Env& env, const wire::InputFile& file, uint64_t row) {
   const auto opened = TableReader::Open(env, {file, 0, 0}, wire::JobConfig());
+  if (opened && (*opened)->format() == table::FileFormat::kWarc) return WarcRowAt(**opened, row);
   table::ParquetReader* const reader = opened ? (*opened)->parquet() : nullptr;
   if (reader == nullptr || !reader->Select(nullptr)) return "";
   const auto groups = reader->row_groups();

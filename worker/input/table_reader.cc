@@ -7,6 +7,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/codec/warc_file.h"
 #include "common/wire/tables.h"
 #include "worker/input/table_formats.h"
 #include "worker/table/convert.h"
@@ -15,6 +16,7 @@ namespace mr::worker {
 namespace {
 
 bool IsNamedJson(std::string_view path) {
+  if (ExpectedContent(path).kind != ContentKind::kPlain) path = path.substr(0, path.rfind('.'));
   const std::string name = Lowercase(path);
   return name.ends_with(".jsonl") || name.ends_with(".json") || name.ends_with(".ndjson");
 }
@@ -86,6 +88,8 @@ Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Spl
     if (reader != nullptr) return reader;
   }
   if (HasParquetSuffix(path)) return MisnamedParquetError(env, path);
+  MR_ASSIGN_OR_RETURN(const bool is_warc, IsWarcFile(env, split.file));
+  if (is_warc) return MakeWarcRows(env, split, config);
   return OpenTextRows(env, split, config, table::FileFormat::kJsonLines);
 }
 
@@ -95,7 +99,7 @@ Status TableReader::Select(const Selection& selection) {
   } else {
     MR_ASSIGN_OR_RETURN(const table::Column found, FindColumns());
     MR_ASSIGN_OR_RETURN(columns_, table::DeclarableFor(found, path_));
-    if (format() != table::FileFormat::kParquet) AllowNullsBelow(columns_);
+    if (table::HasTextRows(format())) AllowNullsBelow(columns_);
   }
   schema_ = std::make_unique<table::ExportedSchema>(columns_);
   table::Column required = columns_;
@@ -128,9 +132,11 @@ bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
   if (!wire::ReadsTables(config)) return false;
   return std::ranges::any_of(splits, [&](const wire::Split& split) {
     const std::string& path = split.file.path;
-    if (!MayBeUncompressed(split.file) || wire::IsCsvTable(config, path) || IsNamedJson(path))
-      return false;
-    return HasParquetSuffix(path) || BeginsAsParquet(ReadStoredHead(env, path).value_or(""));
+    if (wire::IsCsvTable(config, path) || IsNamedJson(path)) return false;
+    if (MayBeUncompressed(split.file) &&
+        (HasParquetSuffix(path) || BeginsAsParquet(ReadStoredHead(env, path).value_or(""))))
+      return true;
+    return IsWarcFile(env, split.file).value_or(false);  // its reader gets the same share
   });
 }
 

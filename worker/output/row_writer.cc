@@ -89,7 +89,7 @@ Result<uint64_t> BatchWriter::Write(const ArrowSchema& schema, const ArrowArray&
 Result<std::unique_ptr<KeptRowWriter>> KeptRowWriter::Create(const table::SourceFile& file,
                                                              RowTarget target) {
   std::unique_ptr<KeptRowWriter> writer(new KeptRowWriter(std::move(target.append)));
-  if (file.format == table::FileFormat::kParquet) {
+  if (!table::HasTextRows(file.format)) {
     MR_ASSIGN_OR_RETURN(writer->parquet_, table::ParquetWriter::Create(*file.schema, target.options,
                                                                        writer->append_));
   } else if (!file.head.empty()) {

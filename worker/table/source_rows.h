@@ -9,18 +9,24 @@
 
 namespace mr::table {
 
-enum class FileFormat : uint8_t { kParquet, kJsonLines, kCsv };
+enum class FileFormat : uint8_t { kParquet, kJsonLines, kCsv, kWarc };
+
+// Whether a row of this format is a line of text. Otherwise, it exists only as columns, is known by
+// its number, and is kept as Parquet.
+constexpr bool HasTextRows(FileFormat format) {
+  return format == FileFormat::kJsonLines || format == FileFormat::kCsv;
+}
 
 // The same for all rows of a file. Valid as long as its reader.
 struct SourceFile {
   FileFormat format = FileFormat::kJsonLines;
-  const ArrowSchema* schema = nullptr;  // kParquet: all columns, with their metadata
+  const ArrowSchema* schema = nullptr;  // unless HasTextRows(): all columns, with their metadata
   std::string_view head;                // kCsv: the row that names the columns, with its line end
 };
 
 // The rows of the current call of map().
 struct SourceRows {
-  const ArrowArray* batch = nullptr;  // kParquet: in SourceFile::schema
+  const ArrowArray* batch = nullptr;  // unless HasTextRows(): in SourceFile::schema
   // The other formats: without their line ends. Unless a row ends the file, its line end follows it
   // in memory.
   std::span<const mr_bytes> lines;

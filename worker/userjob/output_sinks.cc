@@ -54,7 +54,7 @@ tl::unexpected<wire::Failure> RowWriterFailure(const std::string& output, const 
 }
 
 wire::PartFormat PartFormatOf(table::FileFormat format, const wire::Assignment& assignment) {
-  if (format == table::FileFormat::kParquet) return wire::PartFormat::kParquet;
+  if (!table::HasTextRows(format)) return wire::PartFormat::kParquet;
   if (format == table::FileFormat::kJsonLines) return wire::PartFormat::kText;
   const auto* work = std::get_if<wire::MapWork>(&assignment.work);
   const bool is_tsv = work != nullptr && !work->splits.empty() &&

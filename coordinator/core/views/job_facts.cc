@@ -254,8 +254,8 @@ void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   });
   if (!largest) return;
   const std::string path = inputs[*largest].path;
-  const bool bgzip_helps = IsCuttable(wire::Compression::kBgzf, format) && !config.per_file &&
-                           !wire::IsCsvTable(config, path);
+  const bool bgzip_helps =
+      IsCuttable(wire::Compression::kBgzf, FormatOfFile(config, path)) && !config.per_file;
   facts.whole_file = {{path, bytes, bgzip_helps}};
 }
 

@@ -7,6 +7,7 @@
 #include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
+#include "common/codec/warc_file.h"
 #include "common/options/input_format.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
@@ -82,6 +83,15 @@ Result<bool> IsParquetTable(const wire::JobConfig& config, const wire::InputFile
                        "it again"));
 }
 
+// Reads a compressed file again, unless its name promises another table.
+Result<bool> IsWarcTable(Env& env, const wire::JobConfig& config, const wire::InputFile& file,
+                         const Ends& ends) {
+  if (wire::IsCsvTable(config, file.path)) return false;
+  if (file.compression == wire::Compression::kNone) return BeginsAsWarc(ends.head);
+  if (BaseName(file.path).find(".json") != std::string::npos) return false;
+  return IsWarcFile(env, file);
+}
+
 // Workers check all files, and for more flaws, but a warning before the job starts saves its time.
 std::string WarnOfBinary(const wire::JobConfig& config, const wire::InputFile& file,
                          const Ends& ends) {
@@ -143,6 +153,9 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::s
   const bool text = IsText(spec.config.input_format);
   const bool may_be_parquet = wire::ReadsTables(spec.config) &&
                               given.value_or(wire::Compression::kNone) == wire::Compression::kNone;
+  const bool may_be_filter = spec.config.input_format == wire::InputFormat::kRows &&
+                             spec.config.per_file &&
+                             spec.config.output_format == wire::OutputFormat::kTsv;
   size_t small_files = 0;
   for (wire::InputFile& file : spec.inputs) {
     const bool small = file.size_bytes <= spec.config.split_bytes;
@@ -174,6 +187,11 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::s
         return Refuse(kCodeInputContent, kind.error().code, StrCat("input ", kind.error().text));
       file.compression = CompressionFor(*kind);
     }
+    // A filter writes the rows of a web archive as Parquet.
+    if (may_be_filter && look && !spec.config.needs_parquet) {
+      MR_ASSIGN_OR_RETURN(spec.config.needs_parquet, IsWarcTable(env, spec.config, file, ends));
+    }
+    if (may_be_parquet && BeginsAsWarc(ends.head)) continue;  // it may hold binary data
     if (warnings == nullptr || given || file.compression != wire::Compression::kNone) continue;
     std::string warning = text ? WarnOfBinary(spec.config, file, ends) : WarnOfRawFile(file, ends);
     if (!warning.empty()) warnings->push_back(std::move(warning));

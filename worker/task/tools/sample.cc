@@ -167,6 +167,9 @@ Result<std::vector<SampledSplit>> PlanSample(Env& env, const wire::JobConfig& co
     if (reader != nullptr && reader->parquet() != nullptr) {
       SpreadOverRowGroups(file, reader->parquet()->row_groups(), static_cast<uint64_t>(end - first),
                           limits, sampled);
+    } else if (reader != nullptr && reader->format() == table::FileFormat::kWarc) {
+      sampled.push_back({{file, 0, file.size_bytes},
+                         static_cast<uint64_t>(end - first) * limits.records_per_split});
     } else {
       for (; first != end; ++first) sampled.push_back({*first, limits.records_per_split});
     }

@@ -103,7 +103,7 @@ class ParquetAsJson final : public JsonRows {
   int64_t next_row_ = 0;
 };
 
-// Goes through a text file row by row.
+// Goes through a file row by row.
 class TextRowCursor {
  public:
   TextRowCursor(const TableFiles& tables, size_t index, std::unique_ptr<TableReader> reader)
@@ -119,10 +119,12 @@ class TextRowCursor {
   bool is_bad() const { return !batch_.why_bad.empty(); }
   tl::unexpected<Error> Refuse(std::string_view why = {}) const {
     const wire::InputFile& file = tables_.files[index_];
-    const uint64_t line = LineNumberAt(tables_.env, file, batch_.OffsetOf(row_));
-    return Fail(ErrorCode::kInvalidArgument,
-                StrCat(file.path, line > 0 ? StrCat(" line ", FormatCount(line)) : "", ": ",
-                       why.empty() ? batch_.why_bad : why));
+    const bool has_rows = batch_.first_row > 0;
+    const uint64_t number =
+        has_rows ? batch_.first_row + row_ : LineNumberAt(tables_.env, file, batch_.OffsetOf(row_));
+    const std::string place = StrCat(has_rows ? " row " : " line ", FormatCount(number));
+    return Fail(ErrorCode::kInvalidArgument, StrCat(file.path, number > 0 ? place : "", ": ",
+                                                    why.empty() ? batch_.why_bad : why));
   }
   Status FindMembers(const std::vector<std::string>& names,
                      std::vector<std::string_view>& values) const {
@@ -148,6 +150,32 @@ class TextRowCursor {
   const std::unique_ptr<TableReader> reader_;
   RecordReader::Batch batch_;
   size_t row_ = 0;
+};
+
+class WarcAsJson final : public JsonRows {
+ public:
+  static Result<std::unique_ptr<JsonRows>> Open(const TableFiles& tables, size_t index,
+                                                std::unique_ptr<TableReader> reader,
+                                                const std::vector<std::string>& names) {
+    MR_ASSIGN_OR_RETURN(const table::Column found, reader->FindColumns());
+    MR_ASSIGN_OR_RETURN(const table::Column wanted,
+                        PickColumns(found, names, tables.files[index].path));
+    MR_RETURN_IF_ERROR(reader->Select({.declared = names.empty() ? &found : &wanted}));
+    return std::make_unique<WarcAsJson>(tables, index, std::move(reader));
+  }
+  WarcAsJson(const TableFiles& tables, size_t index, std::unique_ptr<TableReader> reader)
+      : cursor_(tables, index, std::move(reader)) {}
+
+  Result<uint64_t> Append(uint64_t /*rows_max*/, std::string& text) override {
+    MR_ASSIGN_OR_RETURN(const bool more, cursor_.Next());
+    if (!more) return 0;
+    if (cursor_.is_bad()) return cursor_.Refuse();
+    cursor_.AppendRow(text);
+    return 1;
+  }
+
+ private:
+  TextRowCursor cursor_;
 };
 
 Status SelectNoColumns(TableReader& reader) {
@@ -277,6 +305,8 @@ Result<std::unique_ptr<JsonRows>> OpenAsJson(const TableFiles& tables, size_t in
   const std::string& path = tables.files[index].path;
   MR_ASSIGN_OR_RETURN(std::unique_ptr<TableReader> reader, tables.Open(index));
   if (reader->parquet() != nullptr) return ParquetAsJson::Open(std::move(reader), names, path);
+  if (reader->format() == table::FileFormat::kWarc)
+    return WarcAsJson::Open(tables, index, std::move(reader), names);
   if (names.empty()) return Fail(ErrorCode::kInvalidArgument, StrCat(path, " is not Parquet"));
   if (reader->format() == table::FileFormat::kCsv) {
     if (reader->source_file()->head.empty()) return nullptr;

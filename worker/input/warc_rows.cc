@@ -1,0 +1,116 @@
+// Reads the records of a web archive as rows. The split that begins at 0 has all of them, because
+// a record can be found only from the one before it.
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "worker/input/byte_source.h"
+#include "worker/input/input_buffer.h"
+#include "worker/input/table_formats.h"
+#include "worker/table/convert.h"
+#include "worker/table/warc_records.h"
+
+namespace mr::worker {
+namespace {
+
+constexpr uint64_t kWarcBodyBytesMax = 256u << 20;
+// The parser holds a body up to four times, and a reader may use half of the task's memory.
+constexpr uint64_t kWarcBodyDivisor = 8;
+
+class WarcRows final : public TableReader {
+ public:
+  WarcRows(Env& env, const wire::Split& split, uint64_t task_bytes)
+      : TableReader(split.file.path, table::FileFormat::kWarc),
+        env_(env),
+        split_(split),
+        body_bytes_max_(std::min(task_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)) {}
+
+  Result<table::Column> FindColumns() override { return table::WarcColumns(); }
+
+  Status CheckUnchanged(const wire::InputFile& file) const override {
+    return buffer_ ? CheckStillUnchanged(buffer_->source(), file) : Status();
+  }
+
+ private:
+  Status Prepare(const table::Column& required, bool stores_all) override {
+    MR_RETURN_IF_ERROR(table::MatchColumns(required, table::WarcColumns(), path_));
+    bool is_compressed = false;
+    if (split_.begin == 0) {
+      MR_ASSIGN_OR_RETURN(auto source, OpenByteSource(env_, split_.file, 0, CheckInput::kYes));
+      is_compressed = source->is_decoder();
+      const uint64_t end = is_compressed ? kToTheEnd : source->raw_size();
+      buffer_ = std::make_unique<InputBuffer>(std::move(source), 0, end);
+    }
+    parser_ = table::WarcParser::Create(
+        {.path = path_,
+         .is_compressed = is_compressed,
+         .body_bytes_max = body_bytes_max_,
+         .remedy = body_bytes_max_ < kWarcBodyBytesMax ? ", an eighth of --task-memory" : "",
+         .wants_body = stores_all || required.Find("body") != nullptr,
+         .wants_text = stores_all || required.Find("text") != nullptr},
+        [this] { return ReadPiece(); });
+    MR_ASSIGN_OR_RETURN(converter_,
+                        table::BatchConverter::Create(columns(), parser_->columns(), path_));
+    stored_schema_ = std::make_unique<table::ExportedSchema>(parser_->columns());
+    source_file_.schema = &stored_schema_->get();
+    return {};
+  }
+
+  Result<std::string_view> ReadPiece() {
+    if (!buffer_) return std::string_view();
+    buffer_->Consume(buffer_->size());
+    MR_RETURN_IF_ERROR(buffer_->Fill());
+    return std::string_view(buffer_->data(), buffer_->size());
+  }
+
+  Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
+    // As in Parquet, each row has a record of one byte, so that its offset is its number.
+    static constexpr std::array<char, table::kBatchRowsMax + kSlackBytes> kBytes{};
+    std::vector<table::BadRow> unreadable;
+    const Result<const ArrowArray*> stored = parser_->Next(table::kBatchRowsMax, unreadable);
+    if (!stored) {
+      // A file that is being overwritten looks damaged.
+      const Status same = CheckUnchanged(split_.file);
+      const bool has_changed = !same && same.error().code == ErrorCode::kInvalidArgument;
+      return Fail(has_changed ? same.error() : stored.error());
+    }
+    const auto count = static_cast<size_t>(*stored == nullptr ? 0 : (*stored)->length);
+    places_.clear();
+    for (size_t i = 0; i < count; ++i) places_.push_back({&kBytes[i], 1});
+    batch = {&places_, next_row_, split_.end - split_.begin};
+    if (*stored == nullptr) return false;
+    batch.input_bytes = std::min(batch.input_bytes, buffer_->source().raw_bytes());
+    batch.rows = converter_->Convert(**stored, bad);
+    for (table::BadRow& row : unreadable) {
+      if (!bad.empty() && bad.back().index == row.index) bad.pop_back();
+      bad.push_back(std::move(row));
+    }
+    batch.first_row = next_row_ + 1;
+    batch.stored = **stored;
+    batch.stored_columns = &parser_->columns();
+    next_row_ += count;
+    return true;
+  }
+
+  Env& env_;
+  const wire::Split split_;
+  const uint64_t body_bytes_max_;
+  std::unique_ptr<InputBuffer> buffer_;  // null if the split has no rows
+  std::unique_ptr<table::WarcParser> parser_;
+  std::unique_ptr<table::BatchConverter> converter_;
+  std::unique_ptr<table::ExportedSchema> stored_schema_;
+  uint64_t next_row_ = 0;
+  std::vector<mr_bytes> places_;
+};
+
+}  // namespace
+
+std::unique_ptr<TableReader> MakeWarcRows(Env& env, const wire::Split& split,
+                                          const wire::JobConfig& config) {
+  return std::make_unique<WarcRows>(env, split, config.task_memory_bytes);
+}
+
+}  // namespace mr::worker
