@@ -44,13 +44,20 @@ class WarcRows final : public TableReader {
       const uint64_t end = is_compressed ? kToTheEnd : source->raw_size();
       buffer_ = std::make_unique<InputBuffer>(std::move(source), 0, end);
     }
+    // Nearly every archive begins with a warcinfo record, which must not fail a job for pages.
+    const auto refuses_null = [this](std::string_view name) {
+      const table::Column* column = columns().Find(name);
+      return column != nullptr && !column->nullable;
+    };
     parser_ = table::WarcParser::Create(
         {.path = path_,
          .is_compressed = is_compressed,
          .body_bytes_max = body_bytes_max_,
          .remedy = body_bytes_max_ < kWarcBodyBytesMax ? ", an eighth of --task-memory" : "",
          .wants_body = stores_all || required.Find("body") != nullptr,
-         .wants_text = stores_all || required.Find("text") != nullptr},
+         .wants_text = stores_all || required.Find("text") != nullptr,
+         .fills_url = refuses_null("url"),
+         .fills_text = refuses_null("text")},
         [this] { return ReadPiece(); });
     MR_ASSIGN_OR_RETURN(converter_,
                         table::BatchConverter::Create(columns(), parser_->columns(), path_));

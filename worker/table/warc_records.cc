@@ -370,7 +370,11 @@ class WarcRecords final : public WarcParser {
       field.is_present ? AppendText(rows_.child(column), text) : rows_.child(column).AppendNull();
     };
     append(kType, warc_[kType], warc_[kType].value);
-    append(kUrl, warc_[kUrl], Url());
+    const bool is_info = warc_[kType].value == "warcinfo";
+    if (is_info && options_.fills_url)
+      AppendText(rows_.child(kUrl), Url());
+    else
+      append(kUrl, warc_[kUrl], Url());
     if (int64_t micros = 0; ReadTimestampText(warc_[kDate].value, micros))
       rows_.child(kDate).Append(micros);
     else
@@ -385,7 +389,12 @@ class WarcRecords final : public WarcParser {
     if (options_.wants_body) rows_.child(kStatusColumn + 1).AppendBytes(body);
     if (!options_.wants_text) return;
     ColumnBuilder& text = rows_.child(columns_.children.size() - 1);
-    HasText() ? AppendText(text, body) : text.AppendNull();
+    if (HasText())
+      AppendText(text, body);
+    else if (is_info && options_.fills_text)
+      text.AppendBytes("");
+    else
+      text.AppendNull();
   }
 
   static void AppendText(ColumnBuilder& column, std::string_view bytes) {

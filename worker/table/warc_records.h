@@ -26,6 +26,9 @@ class WarcParser {
     std::string remedy;  // for such a record
     bool wants_body = true;
     bool wants_text = true;
+    // A warcinfo record gets an empty value instead of null.
+    bool fills_url = false;
+    bool fills_text = false;
   };
   // Returns the next bytes of the decompressed archive, valid until the next call; none at its end.
   using Read = std::function<Result<std::string_view>()>;
