@@ -103,6 +103,8 @@ mr_tree_plugin(table_outputs plugins/table_outputs.cc)
 mr_tree_plugin(table_stages plugins/table_stages.cc)
 # Jobs with rows, for the commands that examine tables.
 mr_tree_plugin(table_tools plugins/table_tools.cc)
+# A job that reads web archives.
+mr_tree_plugin(warc_jobs plugins/warc_jobs.cc)
 # Jobs as stages of pipelines.
 mr_tree_plugin(make_stages plugins/make_stages.cc)
 # Jobs with counters of doubles.
@@ -257,6 +259,7 @@ mr_system_test(timeline_test.sh 120)
 mr_system_test(top_test.sh 120)
 mr_system_test(upgrade_test.sh 180)
 mr_system_test(verify_test.sh 120)
+mr_system_test(warc_test.sh 180 parquet)
 mr_system_test(web_api_test.sh 120)
 mr_system_test(worker_death_test.sh 180)
 mr_system_test(worker_test.sh 120)
