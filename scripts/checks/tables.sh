@@ -96,7 +96,7 @@ foreign_rooms() {
 ^isa-l/                                   ^(common/codec/gzip(_writer)?|submit/gen/tera)\.cc$                ISA-L
 ^zlib\.h$                                 ^test/                                                            zlib
 ^(brotli/decode|bzlib|lzma|snappy-c)\.h$  ^common/codec/.*\.cc$                                             a decompressor
-^xxh(ash|3)\.h$                           ^common/base/hash(_avx2)?\.(cc|h)$                                xxHash
+^xxh(ash|3)\.h$                           ^(common/base/hash(_avx2)?\.(cc|h)|apps/corpus/text_hash\.hpp)$   xxHash
 ^openssl/                                 ^(common/(base/hash|socket/tls_stream)|test/unit/common/socket/tls_stream_test)\.cc$  OpenSSL
 ^sodium\.h$                               ^common/base/hash\.cc$                                            libsodium
 ^(lib)?unwind\.h$                         ^worker/(userjob/stack_record|task/cxa_throw)\.cc$                libunwind
