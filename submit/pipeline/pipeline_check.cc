@@ -119,6 +119,14 @@ Status CheckStageTags(const Stage& stage, const PluginJob& plugin, const StageJo
                   WithSentence(known.error(), "In a stage, write input = [\"TAG=@STAGE\", …]."));
 }
 
+Status CheckSummaryStage(const Stage& stage, const PluginJob& plugin, bool is_last) {
+  if (!stage.is_summary || (!is_last && !WritesRows(plugin))) return {};
+  return RefuseAt(OriginOfKey(stage, "summary"), stage.name,
+                  is_last
+                      ? "the last stage writes the output, so it cannot be a summary. Move it up"
+                      : StrCat("a summary is lines of text, but ", plugin.name, " writes rows"));
+}
+
 // Checks the job as its submission will.
 Status CheckStageSpec(const Stage& stage, const PluginJob& plugin, const StageJob& job) {
   RunOptions options = job.options;
@@ -279,19 +287,12 @@ Status ConnectPipeline(std::span<const PluginJob> jobs, Pipeline& pipeline) {
   std::set<std::string> side_files;
   for (size_t i = 0; i < stages.size(); ++i) {
     MR_RETURN_IF_ERROR(CheckStageParams(stages[i], jobs[i]));
+    MR_RETURN_IF_ERROR(CheckSummaryStage(stages[i], jobs[i], i + 1 == stages.size()));
     for (StageJob* job : JobsOfStage(stages[i])) {
       MR_RETURN_IF_ERROR(CheckStageSideFiles(stages[i], jobs[i], *job, side_files));
       MR_RETURN_IF_ERROR(CheckStageTags(stages[i], jobs[i], *job));
     }
     MR_RETURN_IF_ERROR(StageConnector(jobs, stages).Connect(i));
-  }
-  for (size_t i = 0; i < stages.size(); ++i) {
-    if (!stages[i].is_summary || (!WritesRows(jobs[i]) && i + 1 < stages.size())) continue;
-    return RefuseAt(
-        OriginOfKey(stages[i], "summary"), stages[i].name,
-        WritesRows(jobs[i])
-            ? StrCat("a summary is lines of text, but ", jobs[i].name, " writes rows")
-            : "the last stage writes the output, so it cannot be a summary. Move it up");
   }
   // Only here are the formats final, because a stage's readers come after it.
   for (size_t i = 0; i < stages.size(); ++i) {
