@@ -1,4 +1,4 @@
-// Reads the rows of a table, which is a file of Parquet, JSON lines or CSV.
+// Reads the rows of a table, which is a file of Parquet, JSON lines, CSV or WARC.
 #pragma once
 
 #include <cstddef>
@@ -89,8 +89,8 @@ class TableReader : public RecordReader {
   std::vector<mr_bytes> part_;
 };
 
-// Whether one of the splits of a job seems to be of a Parquet file. Opens only files whose names do
-// not tell.
+// Whether one of the splits of a job seems to be of a Parquet or WARC file. Opens only files whose
+// names do not tell.
 bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
                      const wire::JobConfig& config);
 

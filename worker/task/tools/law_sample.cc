@@ -100,6 +100,8 @@ bool AppendConvertedRow(const TableReader& reader, const RecordReader::Batch& ba
       text.append(table::BytesAt(values, position)).append(EndOfValue(config));
     return true;
   }
+  // A record of a web archive may be unreadable, and then it has no values.
+  if (is_bad && !batch.why_bad.starts_with("column ")) return false;
   // With the values that the file has, a bad row is bad in the test host too.
   if ((is_bad || keeps_rows) && batch.stored_columns != nullptr &&
       table::CheckWritableAsJson(*batch.stored_columns)) {
@@ -161,7 +163,7 @@ Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
       MR_ASSIGN_OR_RETURN(reader, TableReader::Open(env, {file, 0, file.size_bytes}, config));
     }
     mr::test::Input input{file.path, "", file.tag, separator};
-    if (reader && (!config.column.empty() || reader->parquet() != nullptr)) {
+    if (reader && (!config.column.empty() || !table::HasTextRows(reader->format()))) {
       std::vector<RowPlace>& places = sample.converted[file.path];
       places.clear();
       MR_ASSIGN_OR_RETURN(input.text,

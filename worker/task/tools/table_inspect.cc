@@ -151,11 +151,12 @@ Result<CheckedTable> CheckTableFile(const TableFiles& tables, size_t index,
   const std::string& path = tables.files[index].path;
   MR_ASSIGN_OR_RETURN(const auto reader, tables.Open(index, kShortSampleBytes));
   CheckedTable checked{reader->parquet() != nullptr};
-  if (checked.is_parquet) {
+  if (!table::HasTextRows(reader->format())) {
     MR_RETURN_IF_ERROR(reader->Select({.declared = declared}));
-    if (declared == nullptr || reader->parquet()->is_placeholder()) return checked;
-    MR_ASSIGN_OR_RETURN(checked.missing,
-                        table::MatchColumns(*declared, reader->parquet()->columns(), path));
+    if (declared == nullptr || (checked.is_parquet && reader->parquet()->is_placeholder()))
+      return checked;
+    MR_ASSIGN_OR_RETURN(const Column found, reader->FindColumns());
+    MR_ASSIGN_OR_RETURN(checked.missing, table::MatchColumns(*declared, found, path));
     return checked;
   }
   if (declared == nullptr) return checked;
@@ -207,6 +208,8 @@ Result<DescribedTable> DescribeTableFile(const TableFiles& tables, size_t index)
     described.row_groups = parquet->row_groups().size();
     described.created_by = parquet->created_by();
     described.columns = parquet->columns();
+  } else if (described.format == FileFormat::kWarc) {
+    MR_ASSIGN_OR_RETURN(described.columns, reader->FindColumns());
   } else if (index < kDescribedTextFiles) {
     MR_RETURN_IF_ERROR(DescribeText(tables, index, *reader, sample_bytes, described));
   }
@@ -253,7 +256,8 @@ Json DescribedTableJson(DescribedTable& described, std::string_view name) {
       is_json ? table::InferColumns(described.sample.Rows(), nullptr) : described.columns;
   Json json;
   json["path"] = described.path;
-  json["format"] = is_parquet ? "parquet" : is_json ? "jsonl" : "csv";
+  const bool is_warc = described.format == FileFormat::kWarc;
+  json["format"] = is_parquet ? "parquet" : is_json ? "jsonl" : is_warc ? "warc" : "csv";
   json["files"] = described.files;
   json["size_bytes"] = described.size_bytes;
   json["rows"] = described.rows ? Json(*described.rows) : Json();
