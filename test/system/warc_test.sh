@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Web archives as a source of rows. warc_records.py makes them, and compares the rows with warcio.
 samples=${MR_WARC_SAMPLES:-}  # lib.sh unsets it
+users_home=$HOME  # with the configuration of pip
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -167,6 +168,45 @@ PYTHON
   peak=$(grep -o '"peak_memory_bytes":[0-9]*' out.txt | tail -n 1 | cut -d: -f2)
   echo "peak memory: $peak bytes"
   ((peak <= 96 << 20)) || [[ $build_dir == *san ]] || fail 'the task has exceeded its memory'
+}
+
+# Its files begin with a warcinfo record, which has no text.
+case_dedup_reads_wet() {
+  [[ -e $build_dir/lib/millrace/parquet/parquet.so ]] || skip 'there is no Parquet module'
+  with_records <<'PYTHON'
+pages = [record(story(i % 2).encode(), str(i), "conversion") for i in range(3)]
+Path("a.warc.wet.gz").write_bytes(b"".join(map(gzip.compress, [record(b"", "info", "warcinfo"), *pages])))
+PYTHON
+  expect 0 mr make --local dedup a.warc.wet.gz -o clean
+  same <(mr cat clean --columns url) <(printf '{"url":"http://a.example/%s"}\n' info 0 1)
+}
+
+case_example_clean_crawl() {
+  local wanted=trafilatura==2.4.0
+  local library=$source_dir/build/tools/$wanted
+  [[ -e $build_dir/lib/millrace/parquet/parquet.so ]] || skip 'there is no Parquet module'
+  [[ -e $plugins/python.so ]] || skip 'this build cannot run Python jobs'
+  command -v wget >/dev/null || skip 'there is no wget'
+  if [[ ! -d $library ]]; then
+    HOME=$users_home python3 -m pip install -q --disable-pip-version-check --root-user-action ignore \
+      --retries 1 --target library "$wanted" || skip "pip cannot get $wanted"
+    mv -T library "$library"
+  fi
+  mkdir crawl
+  records stories crawl
+  clean_crawl() {
+    PATH=$bin:$PATH PYTHONPATH=$source_dir/apps/sdk/python:$library \
+      expect 0 python3 "$source_dir/apps/examples/clean_crawl.py" crawl corpus
+  }
+  names() { mr cat "$1" --columns url | sed 's,.*/,,; s/"}//' | paste -s -d ' '; }
+  clean_crawl
+  same <(names corpus/pages) <(echo first spam second copy longer third)
+  same <(names corpus/good) <(echo first second copy longer third)
+  same <(names corpus/clean) <(echo first longer third)
+  same <(mr cat corpus/clean --columns text --limit 1) <(with_records <<<'print(json.dumps({"text": story(1)}, separators=(",", ":")))')
+  cp corpus/clean/_SUCCESS receipt
+  clean_crawl
+  same receipt corpus/clean/_SUCCESS
 }
 
 run_cases
