@@ -127,6 +127,11 @@ add_executable(store_faults helpers/store_faults.cc)
 set_target_properties(store_faults PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 target_link_libraries(store_faults PRIVATE mr_flags)
 
+# For dedup_oracle.py.
+add_executable(print_signatures helpers/print_signatures.cc)
+set_target_properties(print_signatures PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+target_link_libraries(print_signatures PRIVATE mr_flags)
+
 add_executable(append_entry helpers/append_entry.cc)
 set_target_properties(append_entry PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
 target_link_libraries(append_entry PRIVATE mr_flags mr_coordinator_raft mr_common_wire mr_common_io)
@@ -210,6 +215,7 @@ mr_system_test(options_test.sh 120)
 if(NOT MR_SANITIZE)  # the programs would refuse a plugin that was built elsewhere
   mr_script_test(parquet_example parquet_test.sh parquet 300)
 endif()
+mr_system_test(dedup_test.sh 600 parquet)
 mr_system_test(join_test.sh 300 parquet)
 mr_system_test(make_test.sh 120)
 mr_system_test(pipeline_edits_test.sh 900)
