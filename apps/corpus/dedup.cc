@@ -5,11 +5,14 @@
 // bring together the documents that could match; Decide applies the rule.
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <mr/mr.hpp>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "external_sort.hpp"
@@ -286,11 +289,12 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
     if (!(*similarity >= 0 && *similarity <= 1))
       throw mr::Fatal("-P similarity must be from 0 to 1, for instance 0.75");
     budget_bytes_ = std::min<uint64_t>(task.memory_budget() / 2, uint64_t{32} << 30);
-    removals_.emplace(std::string(task.scratch_dir) + "/removals", task.memory_budget() / 8);
+    removals_ = std::make_unique<ExternalSort>(std::string(task.scratch_dir) + "/removals",
+                                               task.memory_budget() / 8);
   }
 
   void map(const Signature& s, Emit& emit) {
-    emit({s.group.value(), !s.against, {s.length}, s.file, s.position},
+    emit({s.group.value_or(0), !s.against, {s.length}, s.file, s.position},
          {s.id, s.node, s.hash_high, s.bands.view(), s.values.view()});
   }
 
@@ -308,7 +312,7 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
         continue;
       }
       KeptDocuments::Document& kept = *match.kept;
-      removals_.value().Add(mr::encode(
+      removals_->Add(mr::encode(
           Removal{file, position, id, *kept.file, kept.position, kept.id, match.similarity}));
       // The last rule makes the choice independent of the order of the groups.
       if (++kept.copies < most_copies_) continue;
@@ -324,7 +328,7 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
     std::string file;
     uint64_t removed = 0;  // from that file
     mr::Arena arena;
-    removals_.value().Drain([&](View bytes) {
+    removals_->Drain([&](View bytes) {
       arena.clear();
       const auto row = mr::decode<Removal>(bytes, arena);
       out.row(row);
@@ -358,7 +362,7 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
   uint64_t budget_bytes_ = 0;
   KeptDocuments kept_;
   std::set<std::string, std::less<>> files_;
-  std::optional<ExternalSort> removals_;
+  std::unique_ptr<ExternalSort> removals_;
   uint64_t most_copies_ = 0;
   std::string most_copied_;
 };

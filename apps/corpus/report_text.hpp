@@ -46,8 +46,11 @@ inline std::string PlaceText(std::string_view file, std::uint64_t position,
                              std::optional<std::string_view> id) {
   constexpr std::size_t kIdBytesMax = 200;
   std::string text(file);
-  text += file.ends_with(".parquet") ? ", row " : ", byte ";
-  text += WithCommas(file.ends_with(".parquet") ? position + 1 : position);
+  const std::string_view name = file.substr(file.rfind('/') + 1);
+  const auto has = [name](std::string_view suffix) { return name.find(suffix) != name.npos; };
+  const bool counts_rows = has(".parquet") || has(".warc") || has(".wet");
+  text += counts_rows ? ", row " : ", byte ";
+  text += WithCommas(counts_rows ? position + 1 : position);
   if (id) text.append(" (id ").append(Escaped(id->substr(0, kIdBytesMax))).append(")");
   return text;
 }

@@ -128,7 +128,8 @@ those that the previous stage writes. Tasks check the other files.
 
   ranks.toml:9: stage ranks: there is no stage 'strat' (@strat). Did you mean start?
 
-- A stage has the keys of a file for --spec, and also repeat, incremental and batch-size.
+- A stage has the keys of a file for --spec, and also repeat, incremental, batch-size, summary
+  and unique-inputs.
 - A value that begins with @ is a reference: @input, @input/TAG, @params.NAME, @STAGE,
   @STAGE/OUTPUT or @STAGE#COUNTER. Write @@ for a plain @.
 - Paths are relative to the file. The last stage of the file writes the output.

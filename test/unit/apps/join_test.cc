@@ -416,4 +416,29 @@ TEST(Lookup, Misuse_FailsWithARemedy) {
       HasSubstr("large.jsonl row 1, column id: null"));
 }
 
+// clang-format off
+struct Query { View from; std::optional<View> id; MR_COLUMNS(from, id) };
+// clang-format on
+struct TitlesFrom : mr::MapOnly {
+  using Input = mr::Rows<Query>;
+  mr::ColumnParam from{"from", "the column with the lowest title"};
+  mr::IdParam id{"id", "the column that names the query"};
+  mr::SideRows<Product> products{"products", "the catalogue"};
+  void map(const Query& query, Out& out) {
+    out.text(query.id.value_or("none"), ':');
+    products.between<&Product::title>(query.from, "m", [&](const Product& p) { out.text(p.id); });
+    out.text('/');
+    products.each([&](const Product& p) { out.text(p.id); });
+    out.line();
+  }
+};
+
+TEST(SideRows, Between_IncludesBothEndsAndColumnsFollowTheParameters) {
+  RunOf<TitlesFrom> run;
+  run.input("queries", R"({"from":"b","other":"c","id":"x","n":-7})")
+      .side_rows<Product>("products", {{1, "m"}, {2, "a"}, {3, "b"}, {4, "ma"}, {5, "c"}});
+  EXPECT_EQ(run.run().text(), "none:135/12345\n");
+  EXPECT_EQ(run.param("from", "other").param("id", "n").run().text(), "-7:15/12345\n");
+}
+
 }  // namespace

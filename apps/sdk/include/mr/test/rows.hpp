@@ -106,19 +106,21 @@ struct SourceColumn {
   View name;  // empty: nowhere
   bool is_id = false;
 };
-inline SourceColumn SourceOf(const ColumnBuilder& column, const RowsAsText& text) {
+// `text` is null for rows that are no input.
+inline SourceColumn SourceOf(const ColumnBuilder& column, const RowsAsText* text) {
   const View name = column.schema().name;
-  for (std::uint32_t i = 0; text.job != nullptr && i < text.job->param_count; ++i) {
-    const mr_param_def& param = text.job->params[i];
+  if (text == nullptr || text->job == nullptr) return {name};
+  for (std::uint32_t i = 0; i < text->job->param_count; ++i) {
+    const mr_param_def& param = text->job->params[i];
     const bool is_id = View(param.type) == MR_PARAM_ID_COLUMN;
     if (param.name != name || (!is_id && View(param.type) != MR_PARAM_COLUMN)) continue;
-    const auto given = text.params->find(param.name);
-    return {given != text.params->end() ? View(given->second) : param.default_text, is_id};
+    const auto given = text->params->find(param.name);
+    return {given != text->params->end() ? View(given->second) : param.default_text, is_id};
   }
   return {name};
 }
 
-inline void AddJsonRow(ColumnBuilder& table, const RowsAsText& text, View line) {
+inline void AddJsonRow(ColumnBuilder& table, View line, const RowsAsText* text = nullptr) {
   JsonObject row;
   row.parse(line);
   for (std::size_t i = 0; i < table.child_count(); ++i) {
@@ -140,7 +142,7 @@ inline void AddCsvRow(ColumnBuilder& table, const RowsAsText& text, View line) {
   for (std::size_t i = 0; i < table.child_count(); ++i) {
     ColumnBuilder& column = table.child(i);
     if (column.child_count() > 0) throw Fatal("column " + column.path() + ": CSV has no nesting");
-    const View name = SourceOf(column, text).name;
+    const View name = SourceOf(column, &text).name;
     const View field = column.nullable() && !row.has(name) ? View() : row[name];
     if (field.empty() && (column.nullable() || column.kind() != Kind::kText)) {
       column.AddCell({});
@@ -160,7 +162,7 @@ inline std::shared_ptr<const ArrowArray> ReadRows(const ArrowSchema& declared,
       if (text.is_csv) {
         AddCsvRow(*table, text, ToView(text.rows[i]));
       } else {
-        AddJsonRow(*table, text, ToView(text.rows[i]));
+        AddJsonRow(*table, ToView(text.rows[i]), &text);
       }
     } catch (const BadRecord& e) {
       throw BadRow{i, e.what()};
