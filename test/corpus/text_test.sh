@@ -63,7 +63,7 @@ case_quality_takes_parameters() {
 
 case_quality_refuses_mistakes() {
   make_documents
-  expect 2 quality
+  expect 6 quality
   says "no column 'text'; it has body"
   expect 1 quality -P text=body -P max_repeated_lines=30
   says "parameter 'max_repeated_lines' must be a share from 0 to 1"

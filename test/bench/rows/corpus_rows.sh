@@ -26,6 +26,7 @@ add_corpus() {
   peer_sample=$corpus
   resized_corpus copies "$copies" "${@:2}"
   inputs=("$corpus")
+  text_origin=${text_origin:-'text: linux-doc-6.1 and linux-doc-6.12'}
   title+=" (the peer's times are scaled up from $(megabytes "$peer_sample") MB)"
 }
 
