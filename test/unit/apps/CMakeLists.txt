@@ -117,7 +117,7 @@ endforeach()
 
 # The examples in the guide must compile as they stand.
 foreach(DOCUMENT apps/README docs/guide/chains docs/guide/debugging docs/guide/inputs docs/guide/joins
-    docs/guide/json docs/guide/pipelines docs/guide/reduces docs/guide/tables)
+    docs/guide/json docs/guide/pipelines docs/guide/reduces docs/guide/tables docs/guide/web-archives)
   get_filename_component(NAME ${DOCUMENT} NAME)
   add_test(NAME guide_${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_blocks_test.sh ${CMAKE_CXX_COMPILER}
     ${CMAKE_SOURCE_DIR}/${DOCUMENT}.md ${CMAKE_SOURCE_DIR}/apps/sdk/include ${CMAKE_BINARY_DIR}/sdk)
