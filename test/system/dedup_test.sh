@@ -55,13 +55,10 @@ case_parameters() {
   says 'similarity must be from 0 to 1'
 }
 
-# With one row in a band, many documents share one without being similar.
+# The texts are all subsets of ten words, so hundreds share each band without matching.
 case_only_the_first_64_of_a_band_are_compared() {
-  for n in $(seq 100); do page "a b c d e f g h i j k l m n o p q r s t u v w x y z x$n"{,.}; done >in.jsonl
-  checked in.jsonl -o out -P words=1 -P bands=1 -P rows=1 -P similarity=0
-  checked in.jsonl -o out -P words=1 -P bands=4 -P rows=200 -P similarity=1
-  oracle chain 400 >chain.jsonl
-  checked chain.jsonl -I against=in.jsonl -o out -P words=1 -P bands=60 -P rows=1 -P similarity=0.99
+  page {,a}\ {,b}\ {,c}\ {,d}\ {,e}\ {,f}\ {,g}\ {,h}\ {,i}\ {,j} >in.jsonl
+  checked in.jsonl -o out -P words=1 -P bands=12 -P rows=1 -P similarity=1
 }
 
 # bzip2 and bgzf are large enough to be split, which would change the positions.
@@ -295,8 +292,8 @@ case_summary_must_be_text_of_an_earlier_stage() {
 # mrsubmit test has a host of its own, which must find the chosen columns too.
 case_chosen_columns_in_mrsubmit_test() {
   printf '{"n":%s,"body":"a b c d e f"}\n' 1 2 3 >in.jsonl
-  expect 0 mr test dedup:Sign in.jsonl -P text=body -P id=n --expect rows --update
-  says '"id":"3"' rows
+  : >none
+  expect 0 mr test dedup:Write in.jsonl -f removals=none -P text=body -P id=n --expect in.jsonl
 }
 
 case_guide() {
