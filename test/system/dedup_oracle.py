@@ -152,7 +152,8 @@ def check(arguments: argparse.Namespace) -> None:
         if path.suffix == ".parquet":
             expect_equal("columns", [parquet_table(part).schema], [parquet_table(path).schema])
     near = sum(gone.text != kept.text for gone, (kept, _) in removed.items())
-    print(f"{count:,} documents: {count - len(removed):,} kept, {len(removed):,} removed")
+    noun = "document" if count == 1 else "documents"
+    print(f"{count:,} {noun}: {count - len(removed):,} kept, {len(removed):,} removed")
     print(f"{near} near duplicates")
 
 

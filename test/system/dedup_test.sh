@@ -55,10 +55,16 @@ case_parameters() {
   says 'similarity must be from 0 to 1'
 }
 
-# The texts are all subsets of ten words, so hundreds share each band without matching.
+# Each band of "a b" is a band of "a" or of "b", whose longer variants come first.
 case_only_the_first_64_of_a_band_are_compared() {
-  page {,a}\ {,b}\ {,c}\ {,d}\ {,e}\ {,f}\ {,g}\ {,h}\ {,i}\ {,j} >in.jsonl
-  checked in.jsonl -o out -P words=1 -P bands=12 -P rows=1 -P similarity=1
+  local count
+  page 'a b.' >in.jsonl
+  for count in 63 64; do
+    awk -v n="$count" 'BEGIN { while (n--) { dots = dots "."; print "a..." dots; print "b..." dots } print "a b" }' |
+      sed 's/.*/{"text":"&"}/' >old.jsonl
+    checked in.jsonl -I against=old.jsonl -o out -P words=1 -P rows=1 -P similarity=1
+    says "1 document: $((count - 63)) kept"
+  done
 }
 
 # bzip2 and bgzf are large enough to be split, which would change the positions.

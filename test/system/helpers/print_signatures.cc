@@ -1,5 +1,5 @@
 // For dedup_oracle.py. Reads texts, each after a line with its length, and prints a line for each:
-// the band hashes, a semicolon, and the MinHash values. Both are empty for a text that is too short.
+// the band hashes, a semicolon, and the MinHash values. Both are empty for a short text.
 //
 //   print_signatures WORDS BANDS ROWS FOLD_DIGITS
 #include <cinttypes>
