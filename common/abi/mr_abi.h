@@ -266,8 +266,8 @@ typedef struct mr_side_callback {
   void* user;
   /* MR_OK: continue. Any other value ends read_side(), which returns it. */
   int (*take)(void* user, const mr_side_rows* rows);
-  /* Only if `size` covers it, and `column` is not NULL: the plugin needs only the rows in which this
-   * text column is between `lowest` and `highest`, inclusive. The host may leave out other rows. */
+  /* Only if `size` covers it, and `column` is not NULL: the plugin needs only the rows whose
+   * text there is between `lowest` and `highest`, inclusive. The host may leave out the others. */
   const char* column;
   mr_bytes lowest, highest;
 } mr_side_callback;

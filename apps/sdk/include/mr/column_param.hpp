@@ -22,6 +22,7 @@ class ColumnParam : public detail::ParamBase {
  public:
   ColumnParam(const char* the_name, const char* the_help)
       : ColumnParam(the_name, the_help, MR_PARAM_COLUMN, the_name) {}
+  virtual ~ColumnParam() = default;
   const std::string& operator*() const { return value_; }
 
   void Load(const Task& task) override {
