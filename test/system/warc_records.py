@@ -243,7 +243,7 @@ def unusual(mrsubmit: str) -> None:
     for why, bad in bad_records.items():
         rows, error = cat_bytes(mrsubmit, record(b"x") + bad)
         assert len(rows) == 1 and "case.warc row 2: the body" in error and why in error, error
-        # A body that nobody asks for is not decoded.
+        # A body that the reader does not need is not decoded.
         assert cat(mrsubmit, "case.warc", "--columns", "status")[0][1] == {"status": 200}
     assert (
         "HTTP head has more than 1.0 MiB"

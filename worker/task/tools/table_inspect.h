@@ -29,7 +29,8 @@ struct TableFiles {
 Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared);
 
 // Returns {"tables": [...]}, with an object for the files of each format and set of columns:
-//   {"path" (of the first one), "format": "parquet" | "jsonl" | "csv" | "warc", "files", "size_bytes",
+//   {"path" (of the first one), "format": "parquet" | "jsonl" | "csv" | "warc", "files",
+//    "size_bytes",
 //    "rows", "row_groups", "created_by" (null if unknown), "columns", "struct"}
 // Among several files, leaves out those that are not tables. `name`: of the struct.
 Result<Json> DescribeTableFiles(const TableFiles& tables, std::string_view name);
