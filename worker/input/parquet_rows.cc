@@ -13,6 +13,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/input/input_buffer.h"
+#include "worker/input/named_columns.h"
 #include "worker/input/same_input.h"
 #include "worker/input/table_formats.h"
 #include "worker/table/convert.h"
@@ -70,12 +71,13 @@ class FooterCachingFile final : public ReadableFile {
 class ParquetRows final : public TableReader {
  public:
   ParquetRows(std::unique_ptr<ReadableFile> file, std::unique_ptr<table::ParquetReader> reader,
-              const wire::Split& split)
+              const wire::Split& split, NamedColumns named)
       : TableReader(split.file.path, table::FileFormat::kParquet),
         input_(split.file),
         split_bytes_(split.end - split.begin),
         file_(std::move(file)),
-        reader_(std::move(reader)) {
+        reader_(std::move(reader)),
+        named_(std::move(named)) {
     const std::span<const table::RowGroup> all = reader_->row_groups();
     for (size_t i = 0; i < all.size(); ++i) {
       if (all[i].first_byte < split.begin || all[i].first_byte >= split.end) continue;
@@ -85,7 +87,10 @@ class ParquetRows final : public TableReader {
   }
 
   table::ParquetReader* parquet() override { return reader_.get(); }
-  Result<table::Column> FindColumns() override { return reader_->columns(); }
+  Result<table::Column> FindColumns() override {
+    if (reader_->is_placeholder()) return reader_->columns();
+    return named_.Of(reader_->columns(), path_);
+  }
 
   Status Narrow(const table::TextRange& range) override {
     for (const size_t group : std::exchange(groups_, {})) {
@@ -166,6 +171,7 @@ class ParquetRows final : public TableReader {
   const uint64_t split_bytes_;
   const std::unique_ptr<ReadableFile> file_;
   const std::unique_ptr<table::ParquetReader> reader_;
+  const NamedColumns named_;
   std::unique_ptr<table::BatchConverter> converter_;
   std::vector<size_t> groups_;  // the row groups of the split
   size_t started_ = 0;          // how many of them
@@ -191,7 +197,8 @@ Result<std::unique_ptr<TableReader>> OpenParquetRows(Env& env, const wire::Split
   MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, stat, false));
   MR_ASSIGN_OR_RETURN(auto reader, table::ParquetReader::Open(*file, size, memory));
   file->EndOpening();
-  return std::make_unique<ParquetRows>(std::move(file), std::move(reader), split);
+  return std::make_unique<ParquetRows>(std::move(file), std::move(reader), split,
+                                       NamedColumns(config));
 }
 
 }  // namespace mr::worker

@@ -9,6 +9,7 @@
 
 #include "worker/input/byte_source.h"
 #include "worker/input/input_buffer.h"
+#include "worker/input/named_columns.h"
 #include "worker/input/table_formats.h"
 #include "worker/table/convert.h"
 #include "worker/table/warc_records.h"
@@ -22,13 +23,14 @@ constexpr uint64_t kWarcBodyDivisor = 8;
 
 class WarcRows final : public TableReader {
  public:
-  WarcRows(Env& env, const wire::Split& split, uint64_t task_bytes)
+  WarcRows(Env& env, const wire::Split& split, const wire::JobConfig& config)
       : TableReader(split.file.path, table::FileFormat::kWarc),
         env_(env),
         split_(split),
-        body_bytes_max_(std::min(task_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)) {}
+        named_(config),
+        body_bytes_max_(std::min(config.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)) {}
 
-  Result<table::Column> FindColumns() override { return table::WarcColumns(); }
+  Result<table::Column> FindColumns() override { return named_.Of(table::WarcColumns(), path_); }
 
   Status CheckUnchanged(const wire::InputFile& file) const override {
     return buffer_ ? CheckStillUnchanged(buffer_->source(), file) : Status();
@@ -104,6 +106,7 @@ class WarcRows final : public TableReader {
 
   Env& env_;
   const wire::Split split_;
+  const NamedColumns named_;
   const uint64_t body_bytes_max_;
   std::unique_ptr<InputBuffer> buffer_;  // null if the split has no rows
   std::unique_ptr<table::WarcParser> parser_;
@@ -117,7 +120,7 @@ class WarcRows final : public TableReader {
 
 std::unique_ptr<TableReader> MakeWarcRows(Env& env, const wire::Split& split,
                                           const wire::JobConfig& config) {
-  return std::make_unique<WarcRows>(env, split, config.task_memory_bytes);
+  return std::make_unique<WarcRows>(env, split, config);
 }
 
 }  // namespace mr::worker
