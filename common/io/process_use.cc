@@ -1,11 +1,14 @@
 #include "common/io/process_use.h"
 
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cinttypes>
 #include <cstdio>
+#include <ctime>
+#include <fstream>
 
 #include "common/base/strings.h"
 #include "common/io/env.h"
@@ -22,12 +25,29 @@ int64_t CpuMillisecondsOf(int who) {
   return ms(usage.ru_utime) + ms(usage.ru_stime);
 }
 
+// The kernel adds a child's time to RUSAGE_CHILDREN only when it is reaped, but a plugin may keep
+// one for many attempts.
+int64_t CpuMillisecondsOfRunningChildren() {
+  siginfo_t info{};
+  if (::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0) return 0;  // there is none
+  int64_t ms = 0;
+  std::ifstream children("/proc/thread-self/children");
+  for (pid_t pid = 0; children >> pid;) {
+    clockid_t clock{};
+    timespec used{};
+    if (::clock_getcpuclockid(pid, &clock) == 0 && ::clock_gettime(clock, &used) == 0)
+      ms += int64_t{used.tv_sec} * 1000 + used.tv_nsec / 1'000'000;
+  }
+  return ms;
+}
+
 }  // namespace
 
 int64_t CpuMilliseconds() { return CpuMillisecondsOf(RUSAGE_SELF); }
 
 int64_t CpuMillisecondsWithChildren() {
-  return CpuMilliseconds() + CpuMillisecondsOf(RUSAGE_CHILDREN);
+  return CpuMilliseconds() + CpuMillisecondsOf(RUSAGE_CHILDREN) +
+         CpuMillisecondsOfRunningChildren();
 }
 
 uint64_t ResidentBytes(int pid) {

@@ -1,6 +1,7 @@
 """The life of the child process: its attempts, its failures and its end."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -147,6 +148,15 @@ class Process(JobTest):
         lines = self.engine("in", "--split-lines", "1")
         self.assertEqual(lines, [lines[0]] * 3)
         self.assertTrue(lines[0].endswith("\t1\t1"), lines)
+
+    def test_the_cpu_time_of_the_child_counts(self):
+        self.write("in", "x\n")
+        self.job("""
+            def map(self, line):
+                while os.times().user < 0.5: pass""")
+        self.submit("in")
+        counters = self.command(["mrsubmit", "counters", "L1", "--json"])
+        self.assertGreaterEqual(int(re.search(r'cpu_ms": *(\d+)', counters)[1]), 500)
 
     def test_no_process_survives_a_kill(self):
         self.write("in", "x\n")
