@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include <memory>
 #include <mr/mr.hpp>
 
 #include "gopher.hpp"
@@ -36,11 +37,11 @@ class Quality : public mr::Filter<QualityRow> {
                       (rule.is_share ? "a share from 0 to 1" : "0 or more") +
                       "; pass another with -P " + rule.name + "=VALUE");
     }
-    filter_.emplace(std::move(options));
+    filter_ = std::make_unique<corpus::GopherFilter>(std::move(options));
   }
 
   bool keep(const QualityRow& row) {
-    const std::optional<std::size_t> broken = filter_.value().FirstBrokenRule(row.text);
+    const std::optional<std::size_t> broken = filter_->FirstBrokenRule(row.text);
     if (broken) {
       // Not an mr::Counter, so that the summary lists only the rules that have removed something.
       task().count("removed", corpus::kGopherRules[*broken].name);
@@ -57,6 +58,6 @@ class Quality : public mr::Filter<QualityRow> {
       corpus::GopherOptions().stop_words};
   std::deque<mr::Param<double>> limits_;  // parameters register their addresses, and cannot move
   mr::Counter kept_{"quality", "kept"};
-  std::optional<corpus::GopherFilter> filter_;
+  std::unique_ptr<corpus::GopherFilter> filter_;
 };
 MR_JOB(Quality);

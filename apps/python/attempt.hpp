@@ -96,8 +96,9 @@ class Attempt {
   // costs more than most groups do, so it is for attempts that may skip a group or are to explain
   // a failure. Otherwise the child's message names the key.
   static bool NeedsExactGroup(const mr::Task& task) {
-    return std::atoi(streaming::Variable("MR_TASK_SKIPS").c_str()) > 0 ||
-           std::getenv("MR_REPLAY") != nullptr || task.attempt >= 2;
+    const std::string skips = streaming::Variable("MR_TASK_SKIPS");
+    return (!skips.empty() && skips != "0") || std::getenv("MR_REPLAY") != nullptr ||
+           task.attempt >= 2;
   }
 
   std::string Program() const {

@@ -272,11 +272,13 @@ mr_system_test(worker_test.sh 120)
 
 mr_system_test(image_test.sh 900 image)
 mr_system_test(kubernetes_test.sh 180 image)
+mr_system_test(python_make_test.sh 600 python)
 # One test each, because what their cases need takes some seconds to start: servers, or a bare Debian.
 mr_script_test(system_hdfs hdfs_test.sh hdfs 600)
 mr_script_test(system_slurm slurm_test.sh slurm 900)
 mr_script_test(system_deb deb_test.sh deb 600)
 mr_script_test(system_deb_build deb_build_test.sh deb 7200)
+mr_script_test(system_wheel wheel_test.sh wheel 3600)
 # With a kernel of its own, because most machines lack the groups that these cases need.
 mr_script_test(uml_cgroup ../uml/boot.sh uml 600 cgroup_test.sh)
 mr_script_test(uml_systemd ../uml/boot.sh uml 600 systemd_test.sh systemd.sh)

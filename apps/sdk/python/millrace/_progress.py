@@ -153,7 +153,7 @@ class Monitor:
         if not _TIMED_LINE.match(text):
             self._report.append(text)
             return
-        # The job continues, so the text before this line cannot wait: it may say why the job pauses.
+        # The job continues, so the text before this line cannot wait: it may explain a pause.
         for earlier in self._report[self._shown :]:
             self._display.say(earlier)
         self._shown = len(self._report)
