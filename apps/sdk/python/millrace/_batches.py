@@ -46,8 +46,8 @@ _NEAREST = {
 
 def read(data: memoryview, columns: Sequence[str] | None) -> Any:
     """Copies the message, because the job may keep a batch."""
-    copy = memoryview(pa.allocate_buffer(len(data))).cast("B")
-    copy[:] = data
+    # Not with pyarrow, whose allocator gives the pages back to the kernel after each batch.
+    copy = memoryview(bytes(data))
     table = _arrow.read(copy)
     arrays = [_imported(child).slice(table.offset, table.length) for child in table.children]
     if columns is None:
