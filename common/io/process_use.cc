@@ -8,7 +8,6 @@
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
-#include <fstream>
 
 #include "common/base/strings.h"
 #include "common/io/env.h"
@@ -30,12 +29,15 @@ int64_t CpuMillisecondsOf(int who) {
 int64_t CpuMillisecondsOfRunningChildren() {
   siginfo_t info{};
   if (::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0) return 0;  // there is none
+  const auto children = PosixEnv().OpenForRead("/proc/thread-self/children");
+  char text[4096] = {};
+  if (!children || !(*children)->ReadAt(0, {text, sizeof text - 1})) return 0;
   int64_t ms = 0;
-  std::ifstream children("/proc/thread-self/children");
-  for (pid_t pid = 0; children >> pid;) {
+  for (const std::string_view word : Split(text, ' ')) {
+    const pid_t pid = ParseAs<pid_t>(word).value_or(0);
     clockid_t clock{};
     timespec used{};
-    if (::clock_getcpuclockid(pid, &clock) == 0 && ::clock_gettime(clock, &used) == 0)
+    if (pid > 0 && ::clock_getcpuclockid(pid, &clock) == 0 && ::clock_gettime(clock, &used) == 0)
       ms += int64_t{used.tv_sec} * 1000 + used.tv_nsec / 1'000'000;
   }
   return ms;
