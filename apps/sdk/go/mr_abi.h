@@ -78,6 +78,7 @@ typedef struct mr_sink {
   uint64_t broken_rows;
   int (*write_batch)(struct mr_sink*, const struct ArrowSchema*, const struct ArrowArray*);
   int (*keep)(struct mr_sink*, const uint8_t* bitmap);
+  uint64_t may_fold, folded_records, folded_bytes;
 } mr_sink;
 #define MR_OUTPUT_TSV 0u
 #define MR_OUTPUT_JSON_LINES 1u
