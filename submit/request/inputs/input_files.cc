@@ -11,6 +11,7 @@
 #include "common/base/content.h"
 #include "common/base/limits.h"
 #include "common/base/location.h"
+#include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "common/output/contents.h"
@@ -69,6 +70,27 @@ struct Place {
 };
 constexpr size_t kEverything = ~size_t{0};
 
+// Long lists go to several threads, which also hides the round trips to a network disk.
+std::vector<Result<FileStat>> StatEach(Env& env, const std::vector<std::string>& paths) {
+  constexpr size_t kPathsPerItem = 256, kThreadsMax = 8;
+  std::vector<Result<FileStat>> stats(paths.size());
+  const size_t items = (paths.size() + kPathsPerItem - 1) / kPathsPerItem;
+  [[maybe_unused]] const Status done =
+      RunInParallel(items, std::clamp<size_t>(items / 2, 1, kThreadsMax), [&](size_t item, size_t) {
+        const size_t end = std::min(paths.size(), (item + 1) * kPathsPerItem);
+        for (size_t i = item * kPathsPerItem; i < end; ++i) stats[i] = env.Stat(paths[i]);
+        return Status();
+      });
+  return stats;
+}
+
+// Makes room for `more` items, without the cost that many exact reserves would have.
+template <class T>
+void ReserveMore(std::vector<T>& items, size_t more) {
+  if (items.capacity() - items.size() < more)
+    items.reserve(items.size() + std::max(items.size(), more));
+}
+
 // Finds the files of one input. It searches the nearest directories first and those behind links
 // last. A file therefore keeps the path without a link, and the search ends for any graph of links.
 class Search {
@@ -108,7 +130,7 @@ class Search {
     const std::string& part = parts_[place.at];
     if (part != "**") {
       return HasWildcard(part) ? EachName(place, part, place.at + 1)
-                               : OneName(place, part, place.at + 1);
+                               : EachPath(place, {JoinPath(place.path, part)}, place.at + 1);
     }
     if (place.at + 1 == parts_.size()) return Enter({place.path, place.real, kEverything});
     // ** may also match no directory at all
@@ -121,10 +143,19 @@ class Search {
     const Result<std::vector<std::string>> names = env_.ListDirectory(place.path);
     if (!names && !env_.Exists(place.path)) return {};  // removed since
     if (!names) return Fail(names.error());
+    std::vector<std::string> paths;
     for (const std::string& name : *names) {
       if (pattern.front() != name.front() && IsNoInput(place, name)) continue;
-      if (MatchName(pattern, name)) MR_RETURN_IF_ERROR(OneName(place, name, next));
+      if (MatchName(pattern, name)) paths.push_back(JoinPath(place.path, name));
     }
+    return EachPath(place, std::move(paths), next);
+  }
+
+  Status EachPath(const Place& place, std::vector<std::string> paths, size_t next) {
+    const std::vector<Result<FileStat>> stats = StatEach(env_, paths);
+    ReserveMore(found_, paths.size());
+    for (size_t i = 0; i < paths.size(); ++i)
+      MR_RETURN_IF_ERROR(OnePath(place, std::move(paths[i]), stats[i], next));
     return {};
   }
 
@@ -134,25 +165,22 @@ class Search {
                                  : IsHidden(name);
   }
 
-  Status OneName(const Place& place, const std::string& name, size_t next) {
-    const std::string path = JoinPath(place.path, name);
-    const Result<FileStat> stat = env_.Stat(path);
+  Status OnePath(const Place& place, std::string path, const Result<FileStat>& stat, size_t next) {
     if (!stat && env_.Exists(path)) return Fail(stat.error());
     if (!stat && !IsLink(path)) return {};  // no match, or removed since
     if (!stat) {
       return Refuse(kCodeInputMissing, ErrorCode::kNotFound,
                     StrCat("input ", path, " is a dangling link; remove or repair it"));
     }
-    if (stat->is_directory)
-      return Push(place, path, name, next == parts_.size() ? kEverything : next);
+    if (stat->is_directory) return Push(place, path, next == parts_.size() ? kEverything : next);
     if (next != kEverything && next < parts_.size()) return {};  // a file has no entries below it
-    found_.push_back({path, *stat});
+    found_.push_back({std::move(path), *stat});
     return {};
   }
 
-  Status Push(const Place& parent, const std::string& path, const std::string& name, size_t at) {
+  Status Push(const Place& parent, const std::string& path, size_t at) {
     MR_ASSIGN_OR_RETURN(std::string real, FollowLinks(path));
-    const bool is_link = real != JoinPath(parent.real, name);
+    const bool is_link = real != JoinPath(parent.real, BaseName(path));
     (is_link ? linked_ : near_).push_back({path, std::move(real), at});
     return {};
   }
@@ -165,14 +193,17 @@ class Search {
   // Drops links to files that are already in the set. Hard links count as separate files, because
   // tools that save space hard-link files with equal content.
   Result<std::vector<Found>> DropRepeated() {
-    std::sort(found_.begin(), found_.end(),
-              [](const auto& a, const auto& b) { return a.path < b.path; });
-    std::unordered_map<uint64_t, size_t> uses;
-    for (const Found& one : found_) ++uses[one.stat.inode];
+    if (!std::ranges::is_sorted(found_, {}, &Found::path))
+      std::ranges::sort(found_, {}, &Found::path);
+    std::vector<uint64_t> inodes;
+    inodes.reserve(found_.size());
+    for (const Found& one : found_) inodes.push_back(one.stat.inode);
+    std::ranges::sort(inodes);
+    if (std::ranges::adjacent_find(inodes) == inodes.end()) return std::move(found_);
     std::map<std::string, size_t> places;  // real path -> index in `kept`
     std::vector<Found> kept;
     for (Found& one : found_) {
-      if (uses[one.stat.inode] > 1) {
+      if (std::ranges::equal_range(inodes, one.stat.inode).size() > 1) {
         MR_ASSIGN_OR_RETURN(const std::string real, FollowLinks(one.path));
         const auto [same, is_new] = places.emplace(real, kept.size());
         if (!is_new) {
@@ -183,8 +214,7 @@ class Search {
       }
       kept.push_back(std::move(one));
     }
-    std::sort(kept.begin(), kept.end(),
-              [](const auto& a, const auto& b) { return a.path < b.path; });
+    std::ranges::sort(kept, {}, &Found::path);
     return kept;
   }
 
@@ -380,6 +410,7 @@ class Expander {
   }
 
   Status AddFiles(const InputPattern& pattern, const std::vector<Search::Found>& found) {
+    ReserveMore(files_, found.size());
     for (const auto& [path, stat] : found) MR_RETURN_IF_ERROR(AddFile(pattern, path, stat));
     return {};
   }

@@ -72,6 +72,21 @@ TEST(ExpandInputs, Directory_RecursiveSortedWithoutMarkers) {
   EXPECT_THAT(Expand(tree, {"d"}), ElementsAre("d/a", "d/sub/m", "d/z"));
 }
 
+TEST(ExpandInputs, Directory_LongEnoughForThreads_EachFileHasItsOwnSize) {
+  constexpr size_t kFiles = 1100;
+  TemporaryTree tree;
+  for (size_t i = 0; i < kFiles; ++i) tree.Write(StrCat("d/", 10'000 + i), std::string(i, 'x'));
+
+  const auto files = ExpandInputs(PosixEnv(), {{tree.Path("d"), ""}});
+
+  ASSERT_TRUE(files.has_value());
+  ASSERT_EQ(files->size(), kFiles);
+  for (size_t i = 0; i < kFiles; ++i) {
+    ASSERT_EQ((*files)[i].path, tree.Path(StrCat("d/", 10'000 + i)));
+    ASSERT_EQ((*files)[i].size_bytes, i);
+  }
+}
+
 TEST(ExpandInputs, Directory_SkipsTheManifestOfMadeUpData) {
   TemporaryTree tree;
   tree.Write("made/part-00000", "x");
