@@ -58,7 +58,9 @@ Result<std::vector<BatchEntry>> ParseBatchList(std::string_view text, std::strin
   }
   if (text.size() < 2 || text.front() != '\n' || text.back() != '\n') return damaged();
   std::vector<BatchEntry> entries;
-  for (const std::string_view line : Split(text.substr(1, text.size() - 2), '\n')) {
+  const std::vector<std::string_view> lines = Split(text.substr(1, text.size() - 2), '\n');
+  entries.reserve(lines.size());
+  for (const std::string_view line : lines) {
     const std::vector<std::string_view> fields = Split(line, '\t');
     BatchEntry& entry = entries.emplace_back();
     if (fields.size() != 4 || !ParseListField(fields[0], entry.path) ||

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <numeric>
+#include <optional>
 #include <span>
-#include <unordered_map>
 #include <utility>
 
 #include "common/base/logging.h"
@@ -32,14 +33,15 @@ class BatchPlanner {
         inputs_(std::exchange(recipe.inputs, {})),
         recipe_(std::move(recipe)),
         taken_(inputs_.size()) {
-    entries_.reserve(inputs_.size());
-    positions_.reserve(inputs_.size());
-    for (const RecipeFile& input : inputs_) {
-      BatchEntry entry{input.file.path, input.file.tag, 0, VersionOf(input)};
-      std::vector<size_t>& copies = positions_[KeyOfEntry(entry)];
-      entry.copy = copies.size();
-      copies.push_back(entries_.size());
-      entries_.push_back(std::move(entry));
+    by_name_.resize(inputs_.size());
+    std::iota(by_name_.begin(), by_name_.end(), size_t{0});
+    const auto name_at = [this](size_t position) { return NameAt(position); };
+    if (!std::ranges::is_sorted(by_name_, {}, name_at))
+      std::ranges::stable_sort(by_name_, {}, name_at);
+    copies_.resize(inputs_.size());
+    for (size_t i = 1; i < by_name_.size(); ++i) {
+      if (NameAt(by_name_[i]) == NameAt(by_name_[i - 1]))
+        copies_[by_name_[i]] = copies_[by_name_[i - 1]] + 1;
     }
   }
 
@@ -60,8 +62,22 @@ class BatchPlanner {
   }
 
  private:
-  static std::string KeyOfEntry(const BatchEntry& entry) {
-    return StrCat(entry.tag.size(), " ", entry.tag, entry.path);
+  using Name = std::pair<std::string_view, std::string_view>;  // tag and path
+
+  Name NameAt(size_t position) const {
+    return {inputs_[position].file.tag, inputs_[position].file.path};
+  }
+
+  // The index in by_name_; none if the file is no longer an input. `guess` is tried first.
+  std::optional<size_t> FindEntry(const BatchEntry& entry, size_t guess) const {
+    const Name name{entry.tag, entry.path};
+    if (guess < by_name_.size() && copies_[by_name_[guess]] == entry.copy &&
+        NameAt(by_name_[guess]) == name)
+      return guess;
+    const auto same =
+        std::ranges::equal_range(by_name_, name, {}, [this](size_t at) { return NameAt(at); });
+    if (entry.copy >= same.size()) return std::nullopt;
+    return static_cast<size_t>(same.begin() - by_name_.begin()) + entry.copy;
   }
 
   Status ReadLists() {
@@ -87,15 +103,17 @@ class BatchPlanner {
     Result<std::vector<BatchEntry>> listed = ParseBatchList(*text, known.id);
     if (!listed && listed.error().code == ErrorCode::kDataLoss) return {};
     if (!listed) return Fail(listed.error().code, StrCat(path, " ", listed.error().text));
+    size_t next = 0;
     for (BatchEntry& entry : *listed) {
-      const auto copies = positions_.find(KeyOfEntry(entry));
-      if (copies == positions_.end() || entry.copy >= copies->second.size()) {
+      const std::optional<size_t> found = FindEntry(entry, next);
+      if (!found) {
         known.removed.push_back(std::move(entry.path));
         continue;
       }
-      const size_t position = copies->second[entry.copy];
+      next = *found + 1;
+      const size_t position = by_name_[*found];
       known.positions.push_back(position);
-      if (entries_[position].version != entry.version) known.changed.push_back(position);
+      if (VersionOf(inputs_[position]) != entry.version) known.changed.push_back(position);
     }
     std::vector<size_t>& positions = known.positions;
     known.is_intact =
@@ -113,7 +131,10 @@ class BatchPlanner {
     if (id.empty()) {
       std::vector<BatchEntry> entries;
       entries.reserve(positions.size());
-      for (const size_t position : positions) entries.push_back(entries_[position]);
+      for (const size_t position : positions) {
+        const RecipeFile& input = inputs_[position];
+        entries.push_back({input.file.path, input.file.tag, copies_[position], VersionOf(input)});
+      }
       batch.missing_list = FormatBatchList(entries);
       batch.id = BatchIdOf(batch.missing_list);
     }
@@ -222,17 +243,17 @@ class BatchPlanner {
     std::ranges::sort(positions);
     std::vector<std::string> paths;
     paths.reserve(positions.size());
-    for (const size_t position : positions) paths.push_back(entries_[position].path);
+    for (const size_t position : positions) paths.push_back(inputs_[position].file.path);
     return NameFiles(what, paths);
   }
 
   Env& env_;
   const std::string& directory_;
   const std::vector<RecipeFile> inputs_;
-  const Recipe recipe_;              // without inputs
-  std::vector<bool> taken_;          // for each input: it is in plan_
-  std::vector<BatchEntry> entries_;  // for each input
-  std::unordered_map<std::string, std::vector<size_t>> positions_;  // of each copy, by KeyOfEntry()
+  const Recipe recipe_;           // without inputs
+  std::vector<bool> taken_;       // for each input: it is in plan_
+  std::vector<uint64_t> copies_;  // for each input: see BatchEntry::copy
+  std::vector<size_t> by_name_;   // all positions, sorted by NameAt()
   std::vector<KnownBatch> known_;
   std::vector<size_t> changed_;
   std::set<std::string> removed_;

@@ -118,6 +118,8 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
   MR_ASSIGN_OR_RETURN(ResolvedJob job, Resolve(stage));
   record.options = job.options;
   record.has_empty_reference = job.has_empty_reference;
+  std::vector<RecipeFile> batched;  // only the batches need digests of them
+  if (described.incremental) batched.swap(job.inputs);
   MR_ASSIGN_OR_RETURN(Recipe recipe, RecipeOf(stage, std::move(job)));
   MR_RETURN_IF_ERROR(sources_.CheckSideOutputs(described.job));
   if (const std::optional<StageRepeat>& repeat = described.repeat) {
@@ -125,6 +127,7 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
     return LookAtRounds(stage, progress);
   }
   if (described.incremental) {
+    recipe.inputs = std::move(batched);
     recipe.always_runs |= setup.is_forced;
     const BatchBytes batch_bytes = [&]() -> Result<uint64_t> {
       if (described.batch_bytes) return *described.batch_bytes;

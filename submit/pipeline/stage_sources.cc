@@ -46,8 +46,14 @@ void StageSources::SetResult(size_t stage, StoredOutput output) {
   result.batches.front().output = std::move(output);
 }
 
-void StageSources::SetResult(size_t stage, std::vector<Batch> batches, bool per_file) {
-  results_[stage] = {std::move(batches), /*is_incremental=*/true, per_file};
+void StageSources::SetResult(size_t stage, const std::vector<Batch>& batches, bool per_file) {
+  StageResult& result = results_[stage] = {{}, /*is_incremental=*/true, per_file};
+  for (const Batch& batch : batches) {  // without the recipes, which are large
+    Batch& kept = result.batches.emplace_back();
+    kept.id = batch.id;
+    kept.output = batch.output;
+    kept.positions = batch.positions;
+  }
 }
 
 const StoredOutput& StageSources::OutputOf(size_t stage) const {

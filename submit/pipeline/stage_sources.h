@@ -33,7 +33,7 @@ class StageSources {
 
   // From here on, references to the stage mean this output, or these batches. All must be whole.
   void SetResult(size_t stage, StoredOutput output);
-  void SetResult(size_t stage, std::vector<Batch> batches, bool per_file);
+  void SetResult(size_t stage, const std::vector<Batch>& batches, bool per_file);
   // The output of a stage that is not incremental.
   const StoredOutput& OutputOf(size_t stage) const;
 
