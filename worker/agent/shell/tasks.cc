@@ -61,7 +61,7 @@ std::optional<uint64_t> Tasks::TakeSpare() {
 }
 
 // Starting a process takes longer than a small task. So free slots get a process before there is
-// work. There are more processes than slots only while a job of a pipeline ends.
+// work. There are more processes than slots only while a round of a loop ends.
 void Tasks::AddSpares() {
   spares_due_ = Time::max();
   size_t spares = 0;
@@ -93,10 +93,10 @@ void Tasks::SendTo(Task& task, const wire::ToTask& message, int descriptor) {
 }
 
 void Tasks::Perform(StartAttempt action) {
-  // The next job of a pipeline follows at once. Its processes start while this one waits for the
+  // The next round of a loop follows at once. Its processes start while this one waits for the
   // disk.
   const TaskId& starting = action.assignment.attempt.task;
-  if (starting.phase == Phase::kFinish && action.config->labels.contains(kPipelineLabel)) {
+  if (starting.phase == Phase::kFinish && action.config->labels.contains(kRoundLabel)) {
     ending_job_ = starting.job;
     spares_due_ = clock_.Read().mono;
   }
