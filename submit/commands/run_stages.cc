@@ -147,6 +147,10 @@ class StageExecutor {
   // ---- outputs
 
   void Examine(const StageAction& action, StageProgress& progress) {
+    // The cluster starts while the inputs are checked. If it cannot, Submit() says why.
+    if (mode_ == RunMode::kRun && whole_.local_slots && outputs_.ExpectsJob(action.stage) &&
+        !StartIfLocal())
+      site_.keeper.reset();
     if (!Passes(action.stage, 0, outputs_.Examine(action.stage, progress))) return;
     if (display_ == nullptr || stages_[action.stage].role.kind != JobRole::Kind::kBatch) return;
     const auto reused =

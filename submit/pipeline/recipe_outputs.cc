@@ -109,6 +109,19 @@ Result<ResolvedJob> RecipeOutputs::Resolve(size_t stage) {
   return copy;
 }
 
+// A new file makes its directory newer than that of the stage's batches.
+bool RecipeOutputs::ExpectsJob(size_t stage) {
+  if (!pipeline_.stages[stage].incremental) return false;
+  const Result<FileStat> batches = env_.Stat(setups_[stage].directory);
+  return batches &&
+         std::ranges::any_of(pipeline_.stages[stage].job.inputs, [&](const StageInput& input) {
+           const std::string& path = input.pattern.text;
+           if (input.output || PlaceOf(path) != Scheme::kFile) return false;
+           const Result<FileStat> stat = env_.Stat(path);
+           return stat && stat->is_directory && stat->mtime_ns > batches->mtime_ns;
+         });
+}
+
 Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
   const Stage& described = pipeline_.stages[stage];
   const StageSetup& setup = setups_[stage];

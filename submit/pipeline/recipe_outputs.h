@@ -55,6 +55,7 @@ class RecipeOutputs final : public StageOutputs {
   RecipeOutputs(Env& env, const Pipeline& pipeline, std::vector<StageSetup> setups,
                 bool writes_output, PipelineSurroundings surroundings);
 
+  bool ExpectsJob(size_t stage) override;
   Status Examine(size_t stage, StageProgress& progress) override;
   Status Refresh(size_t stage, uint32_t unit, StageProgress& progress) override;
   Result<PlannedJob> PlanJob(size_t stage, uint32_t unit) override;

@@ -24,6 +24,8 @@ class StageOutputs {
  public:
   virtual ~StageOutputs() = default;
 
+  // A quick guess before Examine(). It decides only when a private cluster starts.
+  virtual bool ExpectsJob(size_t /*stage*/) { return false; }
   // Finds the units of a stage, once the stages that it refers to are complete.
   virtual Status Examine(size_t stage, StageProgress& progress) = 0;
   // Called before a unit is written or removed. Updates `progress` with the jobs that run, and with

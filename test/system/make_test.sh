@@ -306,6 +306,27 @@ case_batches_run_two_at_a_time_and_only_when_needed() {
   stop_cluster
 }
 
+# A newer directory starts the private cluster early, and decides nothing else.
+case_a_newer_input_directory_is_only_a_hint() {
+  words
+  stage sign Mark '"@input"' 'incremental = true'
+  stage count Tally '"@sign"'
+  expect 0 here
+  touch -d tomorrow in
+  expect 0 here --json
+  ran
+  TMPDIR=$work/absent expect 0 here --json
+  ran
+  echo z >in/3
+  touch -d tomorrow in
+  TMPDIR=$work/absent expect 6 here
+  says absent err.txt
+  touch -d yesterday in
+  expect 0 here --json
+  ran sign count
+  same <(sorted_parts out) <(printf 'a\t2\nb\t1\nz\t1\n')
+}
+
 # ---- failures
 
 case_a_failure_lets_running_stages_finish() {
