@@ -1,4 +1,5 @@
 // mrsubmit: the user's command.
+#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -151,6 +152,9 @@ int main(int argc, char** argv) {
   // exceeded file size limit as errors.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
+  // Long lists of inputs are built, copied and freed. Reusing their memory saves page faults.
+  ::mallopt(M_MMAP_THRESHOLD, 16 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 32 << 20);
   const int exit_code = mr::submit::Run({argv + 1, argv + argc});
   if (mr::work_was_abandoned) ::_exit(exit_code);  // the janitor removes temporary files
   return exit_code;
