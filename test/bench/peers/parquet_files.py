@@ -1,6 +1,7 @@
 """Makes and compares the Parquet files of scripts/bench.
 
-parquet_files.py text FILE > PARQUET     documents of about 4 kB, from the first 400 MB of a text
+parquet_files.py text FILE [BYTES] > PARQUET
+                                         documents of about 4 kB, from the first 400 MB of a text
 parquet_files.py numbers ROWS > PARQUET
 parquet_files.py compare DIRECTORY FILE  the parts must have its rows; prints the ratio of sizes
 """
@@ -12,9 +13,9 @@ import pyarrow
 from pyarrow import compute, parquet
 
 
-def documents(path):
+def documents(path, limit=400_000_000):
     with open(path, "rb") as file:
-        while file.tell() < 400_000_000 and (lines := file.readlines(4000)):
+        while file.tell() < int(limit) and (lines := file.readlines(4000)):
             yield b"".join(lines).decode(errors="replace")
 
 
@@ -35,7 +36,7 @@ def readings(rows):
 kind, *arguments = sys.argv[1:]
 if kind == "text":
     parquet.write_table(
-        pyarrow.table({"text": list(documents(arguments[0]))}),
+        pyarrow.table({"text": list(documents(*arguments))}),
         sys.stdout.buffer,
         row_group_size=8000,
     )

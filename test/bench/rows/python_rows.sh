@@ -64,12 +64,15 @@ row_python_json() {
 }
 
 row_python_batches() {
-  local round python inputs=()
-  add_parquet text || return 0
+  local round python input bytes=1000000000
+  need_engine pyarrow || return 0
   python=$(engine_directory pyarrow)/bin/python
+  need_text
+  input=$cache/text-$bytes-${text##*/}.parquet
+  make_once "$input" "$python" "$root/test/bench/peers/parquet_files.py" text "$text" "$bytes" || stop "cannot make $input" 1
   for ((round = 1; round <= runs; ++round)); do
-    python_job python_batches job "$python_jobs/lengths.py" "${inputs[0]}"
-    python_candidate python_batches loop "$python_module" "$python" "$python_jobs/lengths.py" --loop "${inputs[0]}"
+    python_job python_batches job "$python_jobs/lengths.py" "$input"
+    python_candidate python_batches loop "$python_module" "$python" "$python_jobs/lengths.py" --loop "$input"
   done
   "$python" "$root/test/bench/peers/parquet_files.py" compare "$work/job" "$work/loop" 2>"$work/log" ||
     stop 'python_batches: the results differ' 1
