@@ -175,6 +175,18 @@ class Batches(TableTest):
         self.assertEqual(self.output().sort_by("id").to_pylist(), table.to_pylist())
         self.assertEqual(self.output().schema.types[:10], table.schema.types[:10])
 
+    def test_batches_that_are_not_kept_share_their_memory(self):
+        pq.write_table(pa.table({"n": range(20 * 4096)}), "in.parquet")
+        self.job("""
+            def map_batch(self, batch):
+                self.count("address", str(batch["n"].buffers()[1].address))
+                return batch""")
+        self.submit("in.parquet", "--split-size", "10M")
+        self.assertEqual(self.output()["n"].to_pylist(), list(range(20 * 4096)))
+        with open("out/_SUCCESS") as file:
+            addresses = {line.split('"')[1] for line in file if '"address.' in line}
+        self.assertEqual(len(addresses), 1, addresses)
+
     def test_other_layouts_are_converted(self):
         self.job("""
             columns = ["repo.name"]

@@ -12,7 +12,7 @@ from ._job import Fatal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from typing import Any
 
 _NODE = struct.Struct("=6q")
@@ -50,23 +50,25 @@ class Array:
 
 def read(data: memoryview) -> Array:
     """The buffers of the result are slices of `data`."""
-    at = 0
+    return _read_node(_chunks(data))
 
-    def chunk() -> Any:
-        nonlocal at
+
+def _chunks(data: memoryview) -> Iterator[Any]:
+    at = 0
+    while True:
         (size,) = _CHUNK.unpack_from(data, at)
         begin = at + _CHUNK.size
         at = begin + (max(size, 0) + 15) // 16 * 16
-        return None if size < 0 else data[begin : begin + size]
+        yield None if size < 0 else data[begin : begin + size]
 
-    def node() -> Array:
-        length, offset, nulls, flags, buffer_count, child_count = _NODE.unpack(chunk())
-        form, name = (str(chunk()[:-1], "utf-8", "replace") for _ in range(2))
-        buffers = [chunk() for _ in range(buffer_count)]
-        children = [node() for _ in range(child_count)]
-        return Array(name, form, length, buffers, children, nulls, offset, bool(flags & _NULLABLE))
 
-    return node()
+def _read_node(chunks: Iterator[Any]) -> Array:
+    """No closure: a recursive one is a cycle, and would keep the message until a collection."""
+    length, offset, nulls, flags, buffer_count, child_count = _NODE.unpack(next(chunks))
+    form, name = (str(next(chunks)[:-1], "utf-8", "replace") for _ in range(2))
+    buffers = [next(chunks) for _ in range(buffer_count)]
+    children = [_read_node(chunks) for _ in range(child_count)]
+    return Array(name, form, length, buffers, children, nulls, offset, bool(flags & _NULLABLE))
 
 
 def write(array: Array) -> list[Any]:

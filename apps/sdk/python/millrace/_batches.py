@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 pa: Any = importlib.import_module("pyarrow")  # it has no type annotations
 
 _BATCH_ROWS = 65536
+_REUSED_BYTES_MAX = 8 << 20
 _TYPES = {
     "b": pa.bool_(),
     "c": pa.int8(),
@@ -43,12 +44,28 @@ _NEAREST = {
     "date64[ms]": pa.date32(),
 }
 
+_last_copy = bytearray(1)
+
+
+def _copy(data: memoryview) -> memoryview:
+    """Reuses the memory of the last copy if the job has kept nothing of it. The allocators of
+    Python and pyarrow return such large blocks to the kernel, which then has to clear new pages."""
+    global _last_copy
+    try:
+        _last_copy.append(_last_copy.pop())  # refused while a view of it exists
+        fits = len(data) <= len(_last_copy) <= _REUSED_BYTES_MAX
+    except BufferError:
+        fits = False
+    if not fits:
+        _last_copy = bytearray(len(data))
+    copy = memoryview(_last_copy)[: len(data)]
+    copy[:] = data
+    return copy.toreadonly()
+
 
 def read(data: memoryview, columns: Sequence[str] | None) -> Any:
     """Copies the message, because the job may keep a batch."""
-    # Not with pyarrow, whose allocator gives the pages back to the kernel after each batch.
-    copy = memoryview(bytes(data))
-    table = _arrow.read(copy)
+    table = _arrow.read(_copy(data))
     arrays = [_imported(child).slice(table.offset, table.length) for child in table.children]
     if columns is None:
         return pa.RecordBatch.from_arrays(arrays, schema=_schema_of(table))
