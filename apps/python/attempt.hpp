@@ -19,6 +19,8 @@
 #include "batch.hpp"
 #include "input.hpp"
 #include "interpreter.hpp"
+#include "plain_pairs.hpp"
+#include "sum_table.hpp"
 
 namespace python {
 
@@ -80,6 +82,7 @@ class Attempt {
     OpenOutput(sink);
     SendGroups();
     Call(Kind::kFinish, 0);
+    EmitSums();
     for (const std::string& name : encoder_.AbsentColumns()) {
       task_.log(mr::Warning, "no row of this task has the column " + mr::detail::Quote(name) +
                                  ", so it is always None");
@@ -194,8 +197,9 @@ class Attempt {
         continue;
       }
       if (message->kind == Kind::kDone) return;
-      TakeResult(*message);
-      child_->Send(Kind::kAck, 0);
+      const bool is_offer = message->kind >= Kind::kPlainPairs && message->kind <= Kind::kOnes;
+      if (!is_offer) TakeResult(*message);
+      child_->Send(Kind::kAck, !is_offer || TakeOffer(*message) ? 1 : 0);
     }
   }
 
@@ -241,28 +245,61 @@ class Attempt {
     }
   }
 
+  // Takes all of the pairs, or none.
+  bool TakeOffer(const Interpreter::Message& message) {
+    const bool is_sums = message.kind != Kind::kPlainPairs;
+    if (message.kind == Kind::kOnes ? !plain_.ReadOnes(message.payload, message.count)
+                                    : !plain_.Read(message.payload, /*allows_json=*/!is_sums)) {
+      return false;
+    }
+    if (is_sums) sums_.Add(plain_);
+    if (!is_sums || sums_.IsFull()) EmitSums();
+    if (is_sums) return true;
+    std::string key, text;
+    for (std::size_t i = 0; i < plain_.size(); ++i) {
+      key.clear();
+      text.clear();
+      plain_.AppendSortedKey(plain_.key(i), key);
+      plain_.AppendJsonKey(plain_.key(i), text);
+      plain_.AppendJsonValue(plain_.value(i), text += '\t');
+      Emit(key, text);
+    }
+    return true;
+  }
+
+  // Precedes all other records, because reduce() gets the first of equal keys.
+  void EmitSums() {
+    sums_.Drain([this](View key, View text) { Emit(key, text); });
+  }
+
   static void StopUnless(bool ok) {
     if (!ok) throw mr::detail::Stop{};
   }
 
   // The payload has the sizes of the keys and of the values as uint32, the keys, and the values.
   void EmitPairs(std::size_t count, View payload) {
+    EmitSums();
     const auto* const sizes = reinterpret_cast<const std::uint32_t*>(payload.data());
     const char* key = payload.data() + 2 * count * sizeof *sizes;
     const char* value = key;
     for (std::size_t i = 0; i < count; ++i) value += sizes[i];
     for (std::size_t i = 0; i < count; ++i) {
-      const std::uint32_t head[2] = {sizes[i], sizes[count + i]};
-      const std::size_t size = sizeof head + head[0] + head[1];
-      if (static_cast<std::size_t>(sink_->end - sink_->cursor) < size)
-        StopUnless(sink_->more(sink_, size) == 0);
-      std::memcpy(sink_->cursor, head, sizeof head);
-      std::memcpy(sink_->cursor + sizeof head, key, head[0]);
-      std::memcpy(sink_->cursor + sizeof head + head[0], value, head[1]);
-      sink_->cursor += size;
-      key += head[0];
-      value += head[1];
+      Emit(View(key, sizes[i]), View(value, sizes[count + i]));
+      key += sizes[i];
+      value += sizes[count + i];
     }
+  }
+
+  void Emit(View key, View value) {
+    const std::uint32_t head[2] = {static_cast<std::uint32_t>(key.size()),
+                                   static_cast<std::uint32_t>(value.size())};
+    const std::size_t size = sizeof head + key.size() + value.size();
+    if (static_cast<std::size_t>(sink_->end - sink_->cursor) < size)
+      StopUnless(sink_->more(sink_, size) == 0);
+    std::memcpy(sink_->cursor, head, sizeof head);
+    std::memcpy(sink_->cursor + sizeof head, key.data(), key.size());
+    std::memcpy(sink_->cursor + sizeof head + key.size(), value.data(), value.size());
+    sink_->cursor += size;
   }
 
   // ---- failures ----
@@ -310,6 +347,8 @@ class Attempt {
   mr_where& where_;
   const bool writes_rows_;
   InputEncoder encoder_;
+  PlainPairs plain_;
+  SumTable sums_;
   const bool one_group_at_a_time_;
   std::unique_ptr<Interpreter> child_;
   mr_sink* sink_ = nullptr;

@@ -8,7 +8,7 @@
 
 namespace python {
 
-constexpr int kProtocolVersion = 1;
+constexpr int kProtocolVersion = 2;
 
 enum class Kind : std::uint32_t {
   // To the child. It answers each request with any number of results, and then kDone or kFailed.
@@ -22,7 +22,7 @@ enum class Kind : std::uint32_t {
   kOpenGroup,
   kValues,
   kFinish,
-  kAck,  // of a result: the child may reuse its memory
+  kAck,  // of a result: the child may reuse its memory. The count is 0 if it was declined.
   // From the child.
   kDone = 16,
   kFailed,
@@ -32,6 +32,10 @@ enum class Kind : std::uint32_t {
   kKeep,
   kCounters,
   kWarning,
+  // Offers, which the plugin may decline.
+  kPlainPairs,
+  kSums,
+  kOnes,
 };
 
 // Goes through the socket. The payload is at the beginning of the sender's shared memory.

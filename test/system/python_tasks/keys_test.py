@@ -230,5 +230,123 @@ class NamedReduces(JobTest):
         self.assertNotEqual(float(exact["cancelling"]), sum(groups["cancelling"]))
 
 
+PLAIN_PIECES = [piece for piece in PIECES if piece != "\udcff"]
+PLAIN_PIECES += ["\x0b", "\x1f", "\x7f", "\b\f\r", "\u20ac", "\ud7ff", "\ue000", "\uffff"]
+PLAIN_PIECES += ["\U00010000", "\U0010ffff", "0123456789abcde", "n" * 300]
+
+
+def plain_key(rng, in_tuple=False):
+    kind = rng.randrange(4 if in_tuple else 6)
+    if kind == 0:
+        return rng.choice([None, 0, 1, -1, 2**15, 2**31, -(2**31), 2**53 - 1, 1 - 2**53])
+    if kind < 4:
+        return "".join(rng.choices(PLAIN_PIECES, k=rng.randrange(4)))
+    return tuple(plain_key(rng, True) for _ in range(rng.randrange(4)))
+
+
+# Each line names a file of pairs, and is a task. The counter has the keys that Python has encoded.
+PAIRS_JOB = """
+    def map(self, line):
+        from millrace import _keys
+        encode = vars(_keys).setdefault("uncounted", _keys.encode)
+        _keys.encode = lambda key: self.count("encoded", os.path.basename(line)) or encode(key)
+        with open(line, "rb") as file:
+            return __import__("pickle").load(file)
+"""
+
+
+class PlainPairs(JobTest):
+    """python.so encodes and adds plain pairs. With --inline, Python does all of that."""
+
+    def run_tasks(self, body, **tasks):
+        """Returns the lines of the output, and the tasks in which Python has encoded a key."""
+        self.job(PAIRS_JOB + body)
+        for name, pairs in tasks.items():
+            self.write(name, pickle.dumps(pairs))
+        self.write("in", "".join(f"{Path(name).absolute()}\n" for name in tasks))
+        options = "in", "--output-format", "jsonl"
+        lines = self.engine(*options, "--split-lines", "1", "-r", "1")
+        self.assertEqual(lines, self.inline(*options))
+        success = Path("out/_SUCCESS").read_text()
+        return lines, {name for name in tasks if f'"encoded.{name}"' in success}
+
+    def test_keys_meet_in_order_whoever_encodes_them(self):
+        rng = random.Random(3)
+        keys = [plain_key(rng) for _ in range(3000)] + ["a", "sa", "tsa\0", ("a",), "a" * 17]
+        bodies = [
+            "    reduce = millrace.Sum",
+            "    reduce = millrace.Count",
+            "    def reduce(self, key, values): yield ascii(key), sum(values)",
+            "    def combine(self, key, values): yield key, sum(values)\n    reduce = combine",
+        ]
+        # Text with the value 1 has a message of its own, unless it has a NUL.
+        plain = [(key, rng.randrange(2, 99)) for key in keys]
+        plain += [(key, 1) for key in keys if not isinstance(key, str) or "\0" not in key]
+        mixed = [pair for key in keys for pair in ((0.5, 1), (key, 1), ((key, 0.5), 1))]
+        for body in bodies:
+            lines, in_python = self.run_tasks(body, plain=plain, mixed=mixed)
+            self.assertEqual(len(lines), 2 * len(set(keys)) + 1, body)
+            self.assertEqual(in_python, {"mixed"}, body)
+
+    def test_what_the_plugin_declines_is_not_lost(self):
+        filler = [(f"k{i % 50}", 1) for i in range(5000)]
+        odd = [("\udcff", 1), (("a", "\ud800"), 1), ("k1", 2**60), ("k1", -(10**30)), (2**53, 1)]
+        odd += [("a\0b", 1), ("\udcff", 2)]
+        tasks = {f"t{i}": filler + [pair] + filler for i, pair in enumerate(odd)}
+        lines, in_python = self.run_tasks("    reduce = millrace.Sum", **tasks)
+        self.assertIn(f'{{"key":"k1","value":{1400 + 2**60 - 10**30}}}', lines)
+        self.assertEqual(in_python, {"t0", "t1", "t4", "t6"})  # PLAIN_PAIRS takes the others
+
+    def test_totals_exceed_64_bits(self):
+        large = 2**60 - 1
+        pairs = [("up", large), ("down", -large), ("both", (large, -large, 1)), ("none", ())] * 100
+        lines, in_python = self.run_tasks("    reduce = millrace.Sum", plain=pairs)
+        values = [json.loads(line)["value"] for line in lines]
+        self.assertEqual(values, [[100 * large, -100 * large, 100], -100 * large, [], 100 * large])
+        self.assertEqual(in_python, set())
+
+    def test_the_first_of_equal_keys_stands_for_them(self):
+        pairs = [(1, 1), (True, 1), (2.0, 1), (2, 1), ((0, "a"), 1), ((False, "a"), 1)]
+        lines, _ = self.run_tasks("    reduce = millrace.Sum", task=pairs)
+        self.assertEqual(ascii([json.loads(line)["key"] for line in lines]), "[1, 2.0, [0, 'a']]")
+
+    def test_values_of_combine(self):
+        values = [0, -(2**60), 2**60 - 1, True, 0.5, "1", (), (1, -2), (1, True), (7,) * 40, [1]]
+        body = f"""    def combine(self, key, _): return [(key, v) for v in {values!r}] + [(7, 8)]
+    def reduce(self, key, values): yield key, ascii(list(values))"""
+        lines, in_python = self.run_tasks(body, plain=[("k", 0)])
+        self.assertEqual(json.loads(lines[1])["value"], ascii(json.loads(json.dumps(values))))
+        self.assertEqual(in_python, set())
+
+    def test_more_keys_than_the_table_holds(self):
+        self.write("in", "x\n")
+        self.job("""
+            def map(self, line):
+                for number in range(400):
+                    yield f"{number % 200:100000}", 1
+            reduce = millrace.Sum""")
+        lines = self.engine("in", "-r", "1")
+        self.assertEqual([line.split() for line in lines], [[str(n), "2"] for n in range(200)])
+        self.assertNotRegex(Path("out/_SUCCESS").read_text(), 'mr.map_output_records": 200,')
+
+    def test_a_changed_value_and_a_bad_pair_amid_plain_ones(self):
+        self.write("in", "".join(f"{number}\n" for number in range(1, 9001)))
+        body = """
+            box = [0]
+            def map(self, line):
+                self.box[0] = int(line)
+                yield "k", (1,)
+                if line == "7000": yield %s
+            reduce = millrace.Sum"""
+        self.job(body % '"k", self.box')
+        self.assertEqual(self.engine("in", "--split-size", "1M"), ["k\t16000"])
+        for pair in ('"k", ("1",)', '("k", float("nan")), 1', '"k", 1, 2', '"ab"'):
+            self.job(body % pair)
+            self.assertIn("line 7,000", self.line(self.fails("in", "--split-size", "1M"), "record"))
+        for value in ("1", "(1, 2)"):
+            self.job(body % f'"k", {value}')
+            self.assertIn("different shapes", self.fails("in"))
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -11,6 +11,7 @@ from ._folds import Fold, Unique
 from ._job import BadRecord, Job
 from ._plan import Plan
 from ._shuffle import Collector
+from ._sums import SumCollector
 from ._text import TextOutput
 
 TYPE_CHECKING = False
@@ -63,7 +64,11 @@ class Attempt:
 
     def open_output(self, target: int) -> None:
         if target == _protocol.TO_SHUFFLE:
-            self._output = Collector(self._host, getattr(self._job, "combine", None), self._fold)
+            combine, fold = getattr(self._job, "combine", None), self._fold
+            if combine is None and fold is not None and fold.adds:
+                self._output = SumCollector(self._host, fold)
+            else:
+                self._output = Collector(self._host, combine, fold)
         elif target == _protocol.TO_ROWS:
             from ._rows import RowOutput
 

@@ -6,6 +6,7 @@ import faulthandler
 import gc
 import io
 import json
+import marshal
 import mmap
 import os
 import sys
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _STATUS_AT, _STATUS_BYTES = 64, 256  # in the control page
+_MARSHAL_VERSION = 4  # the one that python.so reads
 _COUNTERS_MAX = 1000  # the engine fails a job with more
 
 
@@ -59,6 +61,13 @@ class _Channel(_protocol.Host):
     def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
         self.post(kind, parts, count)
         self.receive()
+
+    def offer(self, kind: int, items: list[Any]) -> bool:
+        if kind == _protocol.ONES:
+            self.post(kind, ("\0".join(items).encode("utf-8", "surrogatepass"),), len(items))
+        else:
+            self.post(kind, (marshal.dumps(items, _MARSHAL_VERSION),))
+        return bool(self.receive()[1])
 
     def more_values(self) -> tuple[str, bool]:
         self.post(_protocol.DONE)

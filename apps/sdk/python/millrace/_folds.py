@@ -21,6 +21,7 @@ class Fold:
     """A reduce whose result does not depend on how the values are divided among the tasks."""
 
     ignores_values = False  # the value of each pair is 1 instead
+    adds = False  # integers may be replaced by their sum
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -64,6 +65,8 @@ class Fold:
 
 
 class _Sum(Fold):
+    adds = True
+
     def prepare(self, value: Any) -> Any:
         kind = type(value)
         if kind in NUMBERS or (kind is tuple and NUMBERS.issuperset(map(type, value))):
@@ -191,6 +194,7 @@ def _order(value: Any) -> bytes:
 
 class _Count(Fold):
     ignores_values = True
+    adds = True
 
     def prepare(self, value: Any) -> Any:
         return 1

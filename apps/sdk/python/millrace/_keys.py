@@ -21,6 +21,20 @@ _pack_double = struct.Struct(">d").pack
 _INVERTED = bytes(range(255, -1, -1))
 # A NUL ends a part of a tuple, and becomes "\1\1" in an inner tuple. Text must have neither.
 _ESCAPES = {code: "\1" + chr(0x10 + code) for code in range(0x0B)}
+_EXACT_IN_DOUBLE = 1 << 53
+
+
+def plain_size(key: Any) -> int:
+    """About the bytes of a key that python.so can encode as well, and -1 for any other key."""
+    size = 0
+    for part in key if type(key) is tuple else (key,):
+        if type(part) is str:
+            size += len(part) + 2
+        elif part is None or (type(part) is int and -_EXACT_IN_DOUBLE < part < _EXACT_IN_DOUBLE):
+            size += 24
+        else:
+            return -1
+    return size
 
 
 def encode(key: Any) -> tuple[bytes, str]:

@@ -9,13 +9,14 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from typing import Any
 
-VERSION = 1
+VERSION = 2
 HEADER = struct.Struct("=IIQ")  # kind, count, size of the payload
 
 # To the child.
 BEGIN, OUTPUT, LINES, RECORDS, JSON_ROWS, BATCH, GROUPS, OPEN_GROUP, VALUES, FINISH, ACK = range(11)
 # From the child.
 DONE, FAILED, TEXT, PAIRS, ROWS, KEEP, COUNTERS, WARNING = range(16, 24)
+PLAIN_PAIRS, SUMS, ONES = range(24, 27)  # offers, which the plugin may decline
 
 # The count of OUTPUT: what the attempt writes.
 TO_TSV, TO_JSON_LINES, TO_ROWS, TO_SHUFFLE = range(4)
@@ -34,6 +35,12 @@ class Host:
     def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
         """The payload is the concatenation of `parts`, which are buffers of bytes."""
         raise NotImplementedError
+
+    def offer(self, kind: int, items: list[Any]) -> bool:
+        """Passes [KEY, VALUE, KEY, VALUE, …] as objects; for ONES, only keys, which are text.
+        Returns False if the host has taken no pair, because one is not plain (see
+        apps/python/plain_pairs.hpp) or because it never takes any."""
+        return False
 
     def more_values(self) -> tuple[str, bool]:
         """The next values of an OPEN_GROUP as a JSON list, and whether more follow."""

@@ -23,6 +23,9 @@ _PAIRS_PER_STEP = 512  # are charged together
 
 _RECORD_BYTES = 64 << 10  # more values of a key become several records
 _MESSAGE_BYTES = 256 << 10
+_MESSAGE_ITEMS = 4096
+_PLAIN_PARTS_MAX = 16  # longer tuples count towards the bytes of a message
+_PLAIN_VALUE = 1 << 60  # python.so takes smaller integers
 _SMALL = frozenset((int, float, bool, type(None)))  # immutable, and the same after JSON
 
 
@@ -53,10 +56,9 @@ class Collector:
         elif fold is not None:
             self._copy, self._small = fold.prepare_sized, NUMBERS
         self._held: dict[Any, list[Any]] = {}
-        self._keys: list[tuple[bytes, str]] = []  # encoded, in the order of _held
+        self._keys: list[Any] = []  # see _stored(); in the order of _held
         self._room = _HELD_BYTES
-        self._codes: list[bytes] = []  # the records of the next message
-        self._texts: list[str] = []
+        self._items: list[Any] = []  # KEY, VALUE, … of the next message; a text value is JSON
         self._message_bytes = 0
         self.combining: Any = None  # the key of the current call of combine(), in a tuple
 
@@ -69,9 +71,9 @@ class Collector:
 
     def _add_some(self, pairs: Iterable[Any]) -> bool:
         """Returns whether there was a pair. The usual one is an int for a known key."""
-        copy, small, all_small = self._copy, self._small, self._small.issuperset
+        copy, small = self._copy, self._small
         plain = None if self._counts else int
-        held, add_key, encode_key = self._held, self._keys.append, _keys.encode
+        held, add_key, plain_size = self._held, self._keys.append, _keys.plain_size
         find = held.get
         nothing = object()
         pair: Any = nothing
@@ -94,15 +96,22 @@ class Collector:
                 value, size = 1, 0
             elif type(value) in small:
                 size = 0
-            elif type(value) is tuple and small and all_small(map(type, value)):
-                value, size = list(value), 64 + 32 * len(value)
+            elif type(value) is tuple and small:
+                for part in value:  # twice as fast as issuperset() for a few parts
+                    if type(part) not in small:
+                        value, size = copy(value)
+                        break
+                else:
+                    value, size = list(value), 64 + 32 * len(value)
             else:
                 value, size = copy(value)
             if values is None:
-                encoded = key.encoded if type(key) is _Unhashable else encode_key(key)
-                add_key(encoded)
+                stored, key_size = key, plain_size(key)
+                if key_size < 0:
+                    stored, key_size = _stored(key)
+                add_key(stored)
                 held[key] = [value]
-                size += _KEY_BYTES + 3 * len(encoded[0])
+                size += _KEY_BYTES + 3 * key_size
             else:
                 values.append(value)
             self._room -= size
@@ -115,7 +124,7 @@ class Collector:
         record = position[0]
         position[0] = _protocol.IN_BUFFER if self._combine is None else _protocol.IN_COMBINE
         if self._combine is not None:
-            self._write(self._combined(self._combine))
+            self._combine_all(self._combine)
         elif self._fold is not None:
             self._write(zip(self._keys, _folded(self._fold, self._held.values())))
         else:
@@ -126,44 +135,77 @@ class Collector:
         self._room = _HELD_BYTES
         position[0] = record
 
-    def _combined(
-        self, combine: Callable[[Any, Any], Any]
-    ) -> Iterator[tuple[tuple[bytes, str], str]]:
-        encode, fold = _values.encode, self._fold
-        for encoded, (key, values) in zip(self._keys, self._held.items()):
+    def _combine_all(self, combine: Callable[[Any, Any], Any]) -> None:
+        items, fold = self._items, self._fold
+        for stored, (key, values) in zip(self._keys, self._held.items()):
             if type(key) is _Unhashable:
-                key = _values.as_tuples(_values.decode(encoded[1]))
+                key = _values.as_tuples(_values.decode(key.encoded[1]))
             self.combining = (key,)
             pairs = combine(key, iter(values))
             for pair in () if pairs is None else pairs:
                 if type(pair) is not tuple or len(pair) != 2:
                     pair = as_pair(pair, "combine")
                 new_key, value = pair
-                text = encode(value if fold is None else fold.prepare(value))
-                yield encoded if new_key is key else _keys.encode(new_key), text
+                if fold is not None:
+                    value = fold.prepare(value)
+                is_short = type(value) is tuple and len(value) <= _PLAIN_PARTS_MAX
+                for part in value if is_short else (value,):
+                    if type(part) is not int or not -_PLAIN_VALUE < part < _PLAIN_VALUE:
+                        value = _values.encode(value)
+                        self._message_bytes += len(value)
+                        break
+                if new_key is key:
+                    items += stored, value
+                else:
+                    new_key, size = _stored(new_key)
+                    items += new_key, value
+                    self._message_bytes += size
+                if len(items) == _MESSAGE_ITEMS or self._message_bytes > _MESSAGE_BYTES:
+                    self._send()
         self.combining = None
 
-    def _write(self, records: Iterable[tuple[tuple[bytes, str], str]]) -> None:
-        add_code, add_text, size = self._codes.append, self._texts.append, self._message_bytes
-        for (code, key), values in records:
-            text = f"{key}\t{values}"
-            add_code(code)
-            add_text(text)
-            size += len(text)
-            if size > _MESSAGE_BYTES:
+    def _write(self, records: Iterable[tuple[Any, str]]) -> None:
+        for record in records:
+            self._items += record
+            self._message_bytes += len(record[1])
+            if len(self._items) == _MESSAGE_ITEMS or self._message_bytes > _MESSAGE_BYTES:
                 self._send()
-                size = 0
-        self._message_bytes = size
 
     def _send(self) -> None:
-        codes, texts = self._codes, self._texts
-        if codes:
-            sizes = array.array("I", map(len, codes)) + array.array("I", map(len, texts))
-            parts = sizes.tobytes(), b"".join(codes), "".join(texts).encode()
-            self._host.send(_protocol.PAIRS, parts, len(codes))
-        codes.clear()
-        texts.clear()
+        items = self._items
+        if items and not self._host.offer(_protocol.PLAIN_PAIRS, items):
+            self._send_encoded(zip(items[::2], items[1::2]))
+        items.clear()
         self._message_bytes = 0
+
+    def _send_encoded(self, records: Iterable[tuple[Any, Any]]) -> None:
+        codes, texts, size = [], [], 0
+        for key, value in records:
+            code, text = key if type(key) is list else _keys.encode(key)
+            text = f"{text}\t{value if type(value) is str else _values.encode(value)}"
+            codes.append(code)
+            texts.append(text)
+            size += len(text)
+            if size > _MESSAGE_BYTES:
+                self._send_texts(codes, texts)
+                codes, texts, size = [], [], 0
+        if codes:
+            self._send_texts(codes, texts)
+
+    def _send_texts(self, codes: list[bytes], texts: list[str]) -> None:
+        sizes = array.array("I", map(len, codes)) + array.array("I", map(len, texts))
+        parts = sizes.tobytes(), b"".join(codes), "".join(texts).encode()
+        self._host.send(_protocol.PAIRS, parts, len(codes))
+
+
+def _stored(key: Any) -> tuple[Any, int]:
+    """A key for later, and its size. A plain key stays as it is. Any other may change or be an
+    error, so it becomes the list of its two encodings, which python.so declines."""
+    size = _keys.plain_size(key)
+    if size >= 0:
+        return key, size
+    encoded = key.encoded if type(key) is _Unhashable else _keys.encode(key)
+    return list(encoded), len(encoded[0])
 
 
 class _Unhashable:
@@ -205,9 +247,7 @@ def _folded(fold: Fold, groups: Iterable[list[Any]]) -> Iterator[str]:
         yield str(first) if type(first) is int and len(values) == 1 else encode(values)[1:-1]
 
 
-def _joined(
-    keys: list[tuple[bytes, str]], groups: Iterable[list[Any]]
-) -> Iterator[tuple[tuple[bytes, str], str]]:
+def _joined(keys: list[Any], groups: Iterable[list[Any]]) -> Iterator[tuple[Any, str]]:
     for key, values in zip(keys, groups):
         text = _join(values)
         if len(text) <= _RECORD_BYTES:

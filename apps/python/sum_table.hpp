@@ -1,0 +1,193 @@
+// Adds the integers of plain pairs by key, for Sum, Count and Unique.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "plain_pairs.hpp"
+
+namespace python {
+
+// Values of different shapes stay apart, so that the reduce refuses them. No total can overflow:
+// that would take 2^67 values.
+class SumTable {
+ public:
+  void Add(const PlainPairs& pairs) {
+    FindNames(pairs);
+    for (std::size_t i = 0; i < pairs.size(); ++i) {
+      if (2 * entries_.size() >= slots_.size()) Grow();
+      Prefetch(i);
+      const Object& value = pairs.value(i);
+      const std::uint32_t width = value.type == Object::kSequence ? value.size : kNoTuple;
+      std::size_t total = FindOrAdd(pairs, i, width).first_total;
+      for (const Object& part : pairs.PartsOf(value)) totals_[total++] += part.value;
+    }
+  }
+
+  // The limit is the same on all workers, so that a repeated task writes the same records.
+  bool IsFull() const {
+    return keys_.size() + totals_.size() * sizeof(Int128) + entries_.size() * kEntryBytes >
+           kBytesMax;
+  }
+
+  // Calls emit(sorted key, KEY TAB TOTAL in JSON) in the order of arrival, and empties the table.
+  template <class Emit>
+  void Drain(Emit emit) {
+    if (entries_.empty()) return;
+    std::string text;
+    for (const Entry& entry : entries_) {
+      const std::size_t sorted = entry.keys + entry.name_size - entry.HeadSize();
+      const bool is_tuple = entry.width != kNoTuple;
+      text.assign(keys_, sorted + entry.sorted_size, entry.json_size) += '\t';
+      const std::span totals(totals_.data() + entry.first_total, is_tuple ? entry.width : 1);
+      AppendIntegers(is_tuple, totals, std::identity(), text);
+      emit(std::string_view(keys_).substr(sorted, entry.sorted_size), text);
+    }
+    *this = {};
+  }
+
+ private:
+  // The table finds a key by its name: a text itself, which saves encoding it for each pair, and
+  // the sorted bytes of any other key. Most names fit into their head, which is padded with zeros.
+  using Head = std::array<std::uint64_t, 2>;
+  struct Name {
+    Head head;
+    std::size_t begin;  // in the message, or in sorted_
+    std::uint32_t size, hash;
+  };
+  struct Entry {
+    std::size_t HeadSize() const { return std::min<std::size_t>(name_size, sizeof head); }
+
+    Head head;
+    std::uint32_t name_size, width;
+    bool is_text;
+    std::uint32_t first_total;
+    std::size_t keys;  // in keys_: the rest of the name, the sorted key, and the key as JSON
+    std::uint32_t sorted_size, json_size;
+  };
+  struct Slot {
+    std::uint32_t hash = 0;
+    std::uint32_t entry = kFree;
+  };
+  static constexpr std::uint32_t kNoTuple = ~std::uint32_t{0}, kFree = ~std::uint32_t{0};
+  static constexpr std::size_t kEntryBytes = sizeof(Entry) + 4 * sizeof(Slot);
+  static constexpr std::size_t kBytesMax = 32 << 20;  // the vectors may take twice as much
+
+  // `readable`: the bytes that may be read from the name's beginning. With enough of them, no
+  // branch depends on the name's size.
+  static Head HeadOf(std::string_view name, std::size_t readable) {
+    static constexpr std::uint64_t kOnesThenZeros[4] = {~std::uint64_t{0}, ~std::uint64_t{0}, 0, 0};
+    Head head{}, mask{};
+    const std::size_t size = std::min(name.size(), sizeof head);
+    if (readable < sizeof head) {
+      name.copy(reinterpret_cast<char*>(head.data()), size);
+      return head;
+    }
+    std::memcpy(head.data(), name.data(), sizeof head);
+    std::memcpy(mask.data(), reinterpret_cast<const char*>(kOnesThenZeros + 2) - size, sizeof mask);
+    return {head[0] & mask[0], head[1] & mask[1]};
+  }
+
+  static std::string_view RestOf(std::string_view name) {
+    return name.substr(std::min(name.size(), sizeof(Head)));
+  }
+
+  static std::uint32_t HashOf(const Head& head, std::string_view rest) {
+    std::uint64_t hash = rest.empty() ? 0 : std::hash<std::string_view>()(rest);
+    for (const std::uint64_t word : head) {
+      hash = (hash ^ word) * 0xd6e8feb86659fd93U;
+      hash ^= hash >> 32;
+    }
+    return static_cast<std::uint32_t>(hash * 0x9e3779b97f4a7c15U >> 32);
+  }
+
+  void FindNames(const PlainPairs& pairs) {
+    names_.resize(pairs.size());
+    sorted_.clear();
+    for (std::size_t i = 0; i < pairs.size(); ++i) {
+      const Object& key = pairs.key(i);
+      const bool is_text = key.type == Object::kText;
+      const std::size_t begin = is_text ? key.value : sorted_.size();
+      if (!is_text) pairs.AppendSortedKey(key, sorted_);
+      const std::string_view onwards = (is_text ? pairs.data() : sorted_).substr(begin);
+      const std::string_view text = is_text ? onwards.substr(0, key.size) : onwards;
+      const Head head = HeadOf(text, onwards.size());
+      names_[i] = {head, begin, static_cast<std::uint32_t>(text.size()),
+                   HashOf(head, RestOf(text))};
+    }
+  }
+
+  // The child has had the cache since the last batch. So each of the three loads that a pair needs
+  // is begun some pairs ahead.
+  [[gnu::always_inline]] void Prefetch(std::size_t pair) const {
+    constexpr std::size_t kStep = 8;
+    if (pair + 3 * kStep >= names_.size()) return;
+    const auto slot = [&](std::size_t steps) -> const Slot& {
+      return slots_[names_[pair + steps * kStep].hash & (slots_.size() - 1)];
+    };
+    __builtin_prefetch(&slot(3));
+    if (slot(2).entry != kFree) __builtin_prefetch(&entries_[slot(2).entry]);
+    if (slot(1).entry != kFree)
+      __builtin_prefetch(totals_.data() + entries_[slot(1).entry].first_total);
+  }
+
+  const Entry& FindOrAdd(const PlainPairs& pairs, std::size_t pair, std::uint32_t width) {
+    const Object& key = pairs.key(pair);
+    const bool is_text = key.type == Object::kText;
+    const auto& [head, begin, size, hash] = names_[pair];
+    const std::string_view name((is_text ? pairs.data() : sorted_).data() + begin, size);
+    const std::string_view rest = RestOf(name);
+    std::size_t at = hash & (slots_.size() - 1);
+    for (; slots_[at].entry != kFree; at = (at + 1) & (slots_.size() - 1)) {
+      if (slots_[at].hash != hash) continue;
+      const Entry& entry = entries_[slots_[at].entry];
+      if (entry.head[0] == head[0] && entry.head[1] == head[1] && entry.name_size == name.size() &&
+          entry.is_text == is_text && entry.width == width &&
+          rest == std::string_view(keys_.data() + entry.keys, rest.size())) {
+        return entry;
+      }
+    }
+    slots_[at] = {hash, static_cast<std::uint32_t>(entries_.size())};
+    Entry& entry = entries_.emplace_back();
+    entry.head = head;
+    entry.name_size = name.size();
+    entry.width = width;
+    entry.is_text = is_text;
+    entry.first_total = totals_.size();
+    totals_.resize(totals_.size() + (width == kNoTuple ? 1 : width));
+    entry.keys = keys_.size();
+    const std::size_t sorted = keys_.append(rest).size();
+    pairs.AppendSortedKey(key, keys_);
+    entry.sorted_size = keys_.size() - sorted;
+    pairs.AppendJsonKey(key, keys_);
+    entry.json_size = keys_.size() - sorted - entry.sorted_size;
+    return entry;
+  }
+
+  void Grow() {
+    std::vector<Slot> larger(slots_.empty() ? 1024 : 2 * slots_.size());
+    for (const Slot& slot : slots_) {
+      if (slot.entry == kFree) continue;
+      std::size_t at = slot.hash & (larger.size() - 1);
+      while (larger[at].entry != kFree) at = (at + 1) & (larger.size() - 1);
+      larger[at] = slot;
+    }
+    slots_.swap(larger);
+  }
+
+  std::vector<Slot> slots_;  // a power of two, at most half full
+  std::vector<Entry> entries_;
+  std::vector<Int128> totals_;
+  std::string keys_;
+  std::vector<Name> names_;  // of the current batch
+  std::string sorted_;       // its keys that are not text
+};
+
+}  // namespace python
