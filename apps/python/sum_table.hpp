@@ -21,12 +21,15 @@ class SumTable {
  public:
   void Add(const PlainPairs& pairs) {
     FindNames(pairs);
+    while (2 * (entries_.size() + pairs.size()) >= slots_.size()) Grow();
+    Prefetch();
     for (std::size_t i = 0; i < pairs.size(); ++i) {
-      if (2 * entries_.size() >= slots_.size()) Grow();
-      Prefetch(i);
       const Object& value = pairs.value(i);
-      const std::uint32_t width = value.type == Object::kSequence ? value.size : kNoTuple;
-      std::size_t total = FindOrAdd(pairs, i, width).first_total;
+      if (value.type != Object::kSequence) {
+        FindOrAdd(pairs, i, kNoTuple).total += value.value;
+        continue;
+      }
+      std::size_t total = FindOrAdd(pairs, i, value.size).first_total;
       for (const Object& part : pairs.PartsOf(value)) totals_[total++] += part.value;
     }
   }
@@ -46,7 +49,8 @@ class SumTable {
       const std::size_t sorted = entry.keys + entry.name_size - entry.HeadSize();
       const bool is_tuple = entry.width != kNoTuple;
       text.assign(keys_, sorted + entry.sorted_size, entry.json_size) += '\t';
-      const std::span totals(totals_.data() + entry.first_total, is_tuple ? entry.width : 1);
+      const std::span<const Int128> totals(
+          is_tuple ? totals_.data() + entry.first_total : &entry.total, is_tuple ? entry.width : 1);
       AppendIntegers(is_tuple, totals, std::identity(), text);
       emit(std::string_view(keys_).substr(sorted, entry.sorted_size), text);
     }
@@ -62,13 +66,14 @@ class SumTable {
     std::size_t begin;  // in the message, or in sorted_
     std::uint32_t size, hash;
   };
-  struct Entry {
+  struct alignas(64) Entry {
     std::size_t HeadSize() const { return std::min<std::size_t>(name_size, sizeof head); }
 
     Head head;
+    Int128 total;  // unless the values are tuples
     std::uint32_t name_size, width;
     bool is_text;
-    std::uint32_t first_total;
+    std::uint32_t first_total;  // of a tuple, in totals_
     std::size_t keys;  // in keys_: the rest of the name, the sorted key, and the key as JSON
     std::uint32_t sorted_size, json_size;
   };
@@ -124,21 +129,18 @@ class SumTable {
     }
   }
 
-  // The child has had the cache since the last batch. So each of the three loads that a pair needs
-  // is begun some pairs ahead.
-  [[gnu::always_inline]] void Prefetch(std::size_t pair) const {
-    constexpr std::size_t kStep = 8;
-    if (pair + 3 * kStep >= names_.size()) return;
-    const auto slot = [&](std::size_t steps) -> const Slot& {
-      return slots_[names_[pair + steps * kStep].hash & (slots_.size() - 1)];
-    };
-    __builtin_prefetch(&slot(3));
-    if (slot(2).entry != kFree) __builtin_prefetch(&entries_[slot(2).entry]);
-    if (slot(1).entry != kFree)
-      __builtin_prefetch(totals_.data() + entries_[slot(1).entry].first_total);
+  // The child has had the cache since the last batch. In loops of their own, the misses overlap.
+  [[gnu::always_inline]] void Prefetch() const {
+    const std::size_t mask = slots_.size() - 1;
+    for (const Name& name : names_) __builtin_prefetch(&slots_[name.hash & mask]);
+    for (const Name& name : names_) {
+      const std::uint32_t entry = slots_[name.hash & mask].entry;
+      __builtin_prefetch(entries_.data() + (entry == kFree ? 0 : entry));
+    }
   }
 
-  const Entry& FindOrAdd(const PlainPairs& pairs, std::size_t pair, std::uint32_t width) {
+  [[gnu::always_inline]] Entry& FindOrAdd(const PlainPairs& pairs, std::size_t pair,
+                                          std::uint32_t width) {
     const Object& key = pairs.key(pair);
     const bool is_text = key.type == Object::kText;
     const auto& [head, begin, size, hash] = names_[pair];
@@ -147,7 +149,7 @@ class SumTable {
     std::size_t at = hash & (slots_.size() - 1);
     for (; slots_[at].entry != kFree; at = (at + 1) & (slots_.size() - 1)) {
       if (slots_[at].hash != hash) continue;
-      const Entry& entry = entries_[slots_[at].entry];
+      Entry& entry = entries_[slots_[at].entry];
       if (entry.head[0] == head[0] && entry.head[1] == head[1] && entry.name_size == name.size() &&
           entry.is_text == is_text && entry.width == width &&
           rest == std::string_view(keys_.data() + entry.keys, rest.size())) {
@@ -161,7 +163,7 @@ class SumTable {
     entry.width = width;
     entry.is_text = is_text;
     entry.first_total = totals_.size();
-    totals_.resize(totals_.size() + (width == kNoTuple ? 1 : width));
+    totals_.resize(totals_.size() + (width == kNoTuple ? 0 : width));
     entry.keys = keys_.size();
     const std::size_t sorted = keys_.append(rest).size();
     pairs.AppendSortedKey(key, keys_);

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
     from typing import Any
 
-_BATCH_PAIRS = 2048  # more would leave the processor's cache
+_BATCH_PAIRS = 4096  # more would leave the processor's cache
 _SHORT_KEY = 256  # characters; a batch has room for all of its keys at this size
 _BATCH_BYTES = 1 << 20  # of the other keys and values
 
