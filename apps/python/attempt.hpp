@@ -86,6 +86,9 @@ class Attempt {
     for (const std::string& name : encoder_.AbsentColumns()) {
       task_.log(mr::Warning, "no row of this task has the column " + mr::detail::Quote(name) +
                                  ", so it is always None");
+      // Unlike the log, a counter is in the job's summary, and make() turns it into a warning.
+      if (name.size() <= kCountedNameBytesMax && encoder_.column_count() <= kCountedColumnsMax)
+        task_.count("python", "tasks_without_column_" + name);
     }
     streaming::PublishTaskFiles(task_, target_ == Target::kShuffle ? nullptr : sink, true);
     idle_ = std::move(child_);  // otherwise it ends with this object
@@ -93,6 +96,8 @@ class Attempt {
 
  private:
   static constexpr std::size_t kMessageBytes = 128 << 10;
+  // The engine limits the names and the number of counters.
+  static constexpr std::size_t kCountedNameBytesMax = 200, kCountedColumnsMax = 200;
   static constexpr int kLookEveryMs = 10;  // at the child's position, while it works
 
   // The engine can blame only its current group. That needs a round trip for each group, which

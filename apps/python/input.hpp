@@ -53,6 +53,8 @@ class InputEncoder {
     return Kind::kJsonRows;
   }
 
+  std::size_t column_count() const { return columns_.size(); }
+
   // The columns that none of the rows of JSON had, which suggests a mistake in their names.
   std::vector<std::string> AbsentColumns() const {
     std::vector<std::string> names;

@@ -3,6 +3,7 @@
 import datetime
 import decimal
 import json
+import sys
 import unittest
 from pathlib import Path
 
@@ -81,6 +82,17 @@ class Rows(TableTest):
         self.assertIn(
             "has the column 'typo'", self.command(["mrsubmit", "logs", "L2", "--all-attempts"])
         )
+
+    def test_a_column_that_no_row_has_is_shown(self):
+        self.job('columns = ["n", "typo"]\ndef map(self, row): yield row["n"], 1')
+        self.submit("in.jsonl", "--split-size", "1M")
+        self.assertIn("python.tasks_without_column_typo 1", self.report)
+        self.assertNotIn("column_n", self.report)
+        call = 'if __name__ == "__main__": millrace.make(J, "in.jsonl", "made", local=1)'
+        with open("job.py") as file:
+            self.write("script.py", file.read().replace("J.main()", call))
+        self.command([sys.executable, "script.py"])
+        self.assertRegex(self.errors, r"warning: in \d task.*no row of JSON has the column 'typo'")
 
     def test_malformed_json_names_its_row(self):
         self.write("in.jsonl", '{"a":[1]}\n{"a":[1,,]}\n{"a":\n{"a":[4]}\n')

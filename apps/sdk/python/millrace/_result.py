@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import json
 import os
@@ -14,6 +15,7 @@ from ._progress import Monitor
 _PART_PREFIXES = ("part-m-", "part-r-")
 # A task counts this name, followed by a field's number, if the field is text that looks like JSON.
 _TEXT_MARK = "python.text_field_"
+_ABSENT_COLUMN = "python.tasks_without_column_"
 
 
 class JobFailed(Exception):
@@ -180,6 +182,8 @@ class Result:
                 self._error = JobFailed(report, code, self._job, self._failure)
             elif self._receipt is None:
                 self._receipt = self._load_receipt()
+                with contextlib.suppress(OSError, ValueError):
+                    _warn_of_absent_columns(self._receipt, monitor)
         except Exception as error:  # wait() raises it in the caller's thread
             self._error = error
         finally:
@@ -193,3 +197,12 @@ class Result:
             self._job, self._failure = line["job"], line["failure"]
         elif kind == "pipeline_result":
             self._output = line["output"]  # with `until`, that of an earlier stage
+
+
+def _warn_of_absent_columns(receipt: dict[str, Any], monitor: Monitor) -> None:
+    for name, tasks in receipt.get("counters", {}).get("user", {}).items():
+        if name.startswith(_ABSENT_COLUMN):
+            where = f"in {tasks} task{'s' * (tasks != 1)}"
+            problem = f"no row of JSON has the column {name[len(_ABSENT_COLUMN) :]!r}"
+            message = f"{where}, {problem}, so it is None. Check the names in `columns`"
+            monitor.take({"type": "warning", "message": message})
