@@ -1,5 +1,5 @@
 // Reads the part of Python's marshal format (version 4) that plain pairs need. marshal is the
-// fastest way out of an interpreter that has no compiled code of ours.
+// fastest way out of an interpreter without an extension module.
 #pragma once
 
 #include <cstddef>
