@@ -8,6 +8,7 @@
 #include <arrow/record_batch.h>
 #include <arrow/type.h>
 #include <arrow/util/bitmap_ops.h>
+#include <malloc.h>
 #include <parquet/arrow/schema.h>
 #include <parquet/arrow/writer.h>
 #include <parquet/file_writer.h>
@@ -174,6 +175,16 @@ class Writer;
 Mutex writers_mutex;
 std::vector<Writer*> writers;
 
+// By default, glibc returns the buffers of each row group to the kernel, which then has to clear
+// pages for the next. These are the limits to which it would raise itself after freeing a block of
+// 32 MiB. A small budget has no room for so much free memory.
+void KeepFreedBuffers(int64_t budget_bytes) {
+  constexpr int kKeptBytes = 64 << 20;
+  if (budget_bytes / 2 < kKeptBytes) return;
+  ::mallopt(M_MMAP_THRESHOLD, kKeptBytes / 2);
+  ::mallopt(M_TRIM_THRESHOLD, kKeptBytes);
+}
+
 // The pool of a writer refuses nothing, because Arrow cannot continue after a refusal. Instead,
 // rows are written in slices, and before each one, row groups end until half of the budget is free:
 // a buffer may double during a slice.
@@ -182,6 +193,7 @@ class Writer {
   explicit Writer(const mr_parquet_sink& sink)
       : sink_(sink), stream_(std::make_shared<HostStream>(sink)) {
     writers.push_back(this);
+    KeepFreedBuffers(budget());
   }
   Writer(const Writer&) = delete;
   ~Writer() {
