@@ -24,23 +24,27 @@ tl::unexpected<Error> NotStarted(const std::string& log) {
               StrCat("a program has not started: ", ReadWholeFile(PosixEnv(), log).value_or("")));
 }
 
+void Crash(submit::ChildProcess& child) {
+  if (child.pid() <= 0 || child.HasEnded()) return;
+  child.Signal(SIGKILL);
+  child.WaitUntil(Later(kStopMax));
+}
+
 }  // namespace
 
-Result<std::unique_ptr<LiveCluster>> LiveCluster::Start() {
+Result<std::unique_ptr<LiveCluster>> LiveCluster::Start(std::vector<std::string> options) {
   MR_ASSIGN_OR_RETURN(std::string directory, CreateTemporaryDirectory("/tmp/mr-live-cluster-"));
   std::unique_ptr<LiveCluster> cluster(new LiveCluster(std::move(directory)));
+  cluster->coordinator_options_ = std::move(options);
   MR_RETURN_IF_ERROR(cluster->StartCoordinator());
-  MR_RETURN_IF_ERROR(cluster->StartWorker());
+  MR_RETURN_IF_ERROR(cluster->AddWorker("w1"));
   return cluster;
 }
 
 LiveCluster::~LiveCluster() {
   // Killed tasks need no coordinator, and a gated one would never end by itself.
-  for (submit::ChildProcess* child : {&worker_, &coordinator_}) {
-    if (child->pid() <= 0) continue;
-    child->Signal(SIGKILL);
-    child->WaitUntil(Later(kStopMax));
-  }
+  for (auto& [name, worker] : workers_) Crash(worker);
+  Crash(coordinator_);
   // Orphaned tasks die a moment later, and may still write.
   const Time deadline = Later(kStopMax);
   while (!PosixEnv().RemoveTree(directory_) && SystemClock().Read().mono < deadline)
@@ -64,12 +68,11 @@ std::vector<std::string> LiveCluster::Command(const std::string& program,
 Status LiveCluster::StartCoordinator() {
   const std::string file = Path("cluster.json"), log = Path("coordinator.log");
   const std::string page = url_.substr(url_.find("//") + 2);
-  MR_ASSIGN_OR_RETURN(
-      coordinator_,
-      submit::ChildProcess::Start(
-          Command("mrcoordinator", {"--listen", control_, "--http", page, "--state-dir",
-                                    Path("state"), "--rendezvous", file}),
-          log));
+  std::vector<std::string> arguments = {"--listen",    control_,      "--http",       page,
+                                        "--state-dir", Path("state"), "--rendezvous", file};
+  arguments.insert(arguments.end(), coordinator_options_.begin(), coordinator_options_.end());
+  MR_ASSIGN_OR_RETURN(coordinator_,
+                      submit::ChildProcess::Start(Command("mrcoordinator", arguments), log));
   const Time deadline = Later(kStartMax);
   while (!coordinator_.HasEnded() && SystemClock().Read().mono < deadline) {
     // A killed coordinator leaves its file behind.
@@ -84,20 +87,27 @@ Status LiveCluster::StartCoordinator() {
   return NotStarted(log);
 }
 
-Status LiveCluster::StartWorker() {
-  const std::string log = Path("worker.log");
-  MR_ASSIGN_OR_RETURN(worker_, submit::ChildProcess::Start(
-                                   Command("mrworker", {"-c", control_, "--name", "w1", "--slots",
-                                                        "2", "--scratch", Path("scratch")}),
-                                   log));
+Status LiveCluster::AddWorker(const std::string& name, int slots,
+                              const std::vector<std::string>& options) {
+  submit::ChildProcess& worker = workers_[name];
+  // The name may be no name for a file.
+  const std::string scratch = Path(StrCat("scratch-", workers_.size())), log = scratch + ".log";
+  std::vector<std::string> arguments = {"-c",      control_,      "--name",    name,
+                                        "--slots", StrCat(slots), "--scratch", scratch};
+  arguments.insert(arguments.end(), options.begin(), options.end());
+  MR_ASSIGN_OR_RETURN(worker, submit::ChildProcess::Start(Command("mrworker", arguments), log));
   const Time deadline = Later(kStartMax);
-  while (!worker_.HasEnded() && SystemClock().Read().mono < deadline) {
+  while (!worker.HasEnded() && SystemClock().Read().mono < deadline) {
     MR_ASSIGN_OR_RETURN(const Json answer, Submit({"workers"}));
-    if (!answer["workers"].empty()) return {};
+    for (const Json& each : answer["workers"]) {
+      if (each["name"] == name && each["state"] != "lost") return {};
+    }
     ::poll(nullptr, 0, 10);
   }
   return NotStarted(log);
 }
+
+void LiveCluster::CrashWorker(const std::string& name) { Crash(workers_.at(name)); }
 
 Status LiveCluster::Write(const std::string& name, const std::string& text) const {
   return ReplaceFile(PosixEnv(), Path(name), text);
@@ -118,10 +128,13 @@ Result<Json> LiveCluster::Submit(std::vector<std::string> arguments, int exit_co
   return last;
 }
 
-void LiveCluster::CrashCoordinator() {
-  coordinator_.Signal(SIGKILL);
-  coordinator_.WaitUntil(Later(kStopMax));
+Result<submit::ChildProcess> LiveCluster::SubmitInBackground(
+    std::vector<std::string> arguments) const {
+  arguments.insert(arguments.begin(), {"-c", control_});
+  return submit::ChildProcess::Start(Command("mrsubmit", arguments), Path("background.log"));
 }
+
+void LiveCluster::CrashCoordinator() { Crash(coordinator_); }
 
 Status LiveCluster::ReviveCoordinator() { return StartCoordinator(); }
 

@@ -1,7 +1,8 @@
-// A coordinator with its page, and one worker: the real programs on free ports of this machine,
+// A coordinator with its page, and its workers: the real programs on free ports of this machine,
 // with a directory of their own. For tests of the page.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,13 +15,15 @@ namespace mr::test {
 
 class LiveCluster {
  public:
-  // Returns when the worker is there.
-  static Result<std::unique_ptr<LiveCluster>> Start();
+  // Returns when the first worker, w1, is there. `options`: more for mrcoordinator.
+  static Result<std::unique_ptr<LiveCluster>> Start(std::vector<std::string> options = {});
   ~LiveCluster();  // ends the programs and removes the directory
   LiveCluster(const LiveCluster&) = delete;
   LiveCluster& operator=(const LiveCluster&) = delete;
 
   const std::string& url() const { return url_; }  // "http://127.0.0.1:40113"
+  // For `mrsubmit -c`.
+  const std::string& control() const { return control_; }
   const std::string& directory() const { return directory_; }
   // The path of a file there.
   std::string Path(const std::string& name) const { return directory_ + "/" + name; }
@@ -30,6 +33,14 @@ class LiveCluster {
   // Runs `mrsubmit --json ARGUMENTS…` and returns the last object that it prints. `exit_code`: the
   // expected one. Errors: kInternal with its messages if there is another one.
   Result<Json> Submit(std::vector<std::string> arguments, int exit_code = 0) const;
+  // Starts `mrsubmit ARGUMENTS…`, which writes to background.log. It is killed with the result.
+  Result<submit::ChildProcess> SubmitInBackground(std::vector<std::string> arguments) const;
+
+  // Starts a worker and returns when it is there. `options`: more for mrworker, such as --labels.
+  Status AddWorker(const std::string& name, int slots = 2,
+                   const std::vector<std::string>& options = {});
+  // Ends a worker with SIGKILL.
+  void CrashWorker(const std::string& name);
 
   // Ends the coordinator with SIGKILL.
   void CrashCoordinator();
@@ -39,15 +50,15 @@ class LiveCluster {
  private:
   explicit LiveCluster(std::string directory) : directory_(std::move(directory)) {}
   Status StartCoordinator();
-  Status StartWorker();
   std::vector<std::string> Command(const std::string& program,
                                    const std::vector<std::string>& arguments) const;
 
   std::string directory_;
   std::string control_ = "tcp://127.0.0.1:0";
   std::string url_ = "http://127.0.0.1:0";
+  std::vector<std::string> coordinator_options_;
   submit::ChildProcess coordinator_;
-  submit::ChildProcess worker_;
+  std::map<std::string, submit::ChildProcess> workers_;  // by name
 };
 
 }  // namespace mr::test
