@@ -187,6 +187,13 @@ struct ListReplaysRequest {
   MR_FIELDS(ListReplaysRequest, job, offset)
 };
 
+// One worker, with its attempts and its recent use of resources.
+struct GetWorkerRequest {
+  static constexpr uint8_t kTag = 27;
+  std::string worker;  // its name
+  MR_FIELDS(GetWorkerRequest, worker)
+};
+
 // ---- requests from workers ----------------------------------------------------------------------
 
 struct RegisterRequest {
@@ -280,9 +287,10 @@ struct ReportRequest {
   std::vector<AttemptId> queued = {};       // assigned, but not begun
   // Given back without having begun. Repeated until ReportResponse::recorded names them.
   std::vector<AttemptId> returned = {};
+  std::optional<ResourceSample> resources = {};  // each sample is in one report only
   MR_FIELDS(ReportRequest, worker, draining, scratch_free_bytes, progress, outcomes,
             commit_requests, leaving, trouble, stuck_slots, logs, now_unix_ms, seen_files,
-            compared_maps, queued, returned)
+            compared_maps, queued, returned, resources)
 };
 
 using RequestBody =
@@ -290,7 +298,7 @@ using RequestBody =
                     WatchJobRequest, ListJobsRequest, ListTasksRequest, GetLogRequest, KillRequest,
                     GetSpecRequest, ExplainRequest, DrainRequest, SetJobRequest, RegisterRequest,
                     WorkRequest, ReportRequest, GcRequest, GetTaskRequest, ListReplaysRequest,
-                    ProbePathRequest, ListEventsRequest, ListFailuresRequest>;
+                    ProbePathRequest, ListEventsRequest, ListFailuresRequest, GetWorkerRequest>;
 
 struct Request {
   uint32_t protocol = kProtocolVersion;
@@ -445,6 +453,14 @@ struct ListFailuresResponse {
   MR_FIELDS(ListFailuresResponse, failures)
 };
 
+struct GetWorkerResponse {
+  static constexpr uint8_t kTag = 27;
+  WorkerView worker;
+  std::vector<WorkerAttempt> attempts;
+  std::vector<ResourceSample> history;  // oldest first
+  MR_FIELDS(GetWorkerResponse, worker, attempts, history)
+};
+
 // A map output that a reduce reads.
 struct TaskSource {
   MapOutput output;
@@ -555,7 +571,7 @@ using ResponseBody =
                     GetLogResponse, KillResponse, GetSpecResponse, ExplainResponse, DrainResponse,
                     SetJobResponse, RegisterResponse, WorkResponse, ReportResponse, GcResponse,
                     NotLeaderResponse, GetTaskResponse, ListReplaysResponse, ProbePathResponse,
-                    ListEventsResponse, ListFailuresResponse>;
+                    ListEventsResponse, ListFailuresResponse, GetWorkerResponse>;
 
 struct Response {
   uint32_t protocol = kProtocolVersion;

@@ -14,6 +14,7 @@
 #include "common/wire/fields.h"
 #include "common/wire/key_pair.h"
 #include "common/wire/map_outputs.h"
+#include "common/wire/resources.h"
 #include "common/wire/sandbox.h"
 #include "common/wire/sizes.h"
 #include "common/wire/stage_times.h"
@@ -565,7 +566,8 @@ struct AttemptOutcome {
   std::optional<Failure> failure;
   Counters counters;  // counted only if the attempt completed
   AttemptTimes times;
-  MR_FIELDS(AttemptOutcome, attempt, result, failure, counters, times)
+  TimeUse time_use = {};
+  MR_FIELDS(AttemptOutcome, attempt, result, failure, counters, times, time_use)
 };
 
 }  // namespace mr::wire

@@ -188,8 +188,9 @@ struct JobSummary {
   std::vector<std::string> warnings;
   int64_t cpu_ms = 0;
   uint64_t peak_memory_bytes = 0;
+  TimeUse time_use = {};
   MR_FIELDS(JobSummary, started_unix_ms, map, reduce, findings, partitions, failure, warnings,
-            cpu_ms, peak_memory_bytes)
+            cpu_ms, peak_memory_bytes, time_use)
 };
 
 struct JobEnded {

@@ -15,7 +15,9 @@ inline constexpr Addition kAdditions[] = {
     {1, "RegisterRequest", "minor"},    {1, "S3Settings", "anonymous"},
     {1, "MapResult", "rows"},           {1, "MapWork", "defers_output"},
     {1, "Split", "first_row"},          {1, "BadRecord", "row"},
-    {1, "AutopsyRequest", "row"},
+    {1, "AutopsyRequest", "row"},       {1, "AttemptOutcome", "time_use"},
+    {1, "JobSummary", "time_use"},      {1, "JobView", "time_use"},
+    {1, "WorkerView", "resources"},     {1, "ReportRequest", "resources"},
 };
 
 }  // namespace mr::wire

@@ -92,11 +92,12 @@ struct JobView {
   std::vector<PartitionView> partitions;  // the ten largest, largest first
   std::vector<uint64_t> partition_bytes;  // of all partitions, in order
   std::map<std::string, std::string> labels;
+  TimeUse time_use = {};  // of its map and reduce attempts that have ended
   MR_FIELDS(JobView, id, version, name, user, plugin_name, job_name, priority, state, reason,
             submitted_unix_ms, started_unix_ms, ended_unix_ms, output_dir, input_files, input_bytes,
             map, shuffle, reduce, workers, slots_busy, slots_total, counters, files, failure,
             warnings, cpu_ms, peak_memory_bytes, kept_maps, left_behind, kept_until_unix_ms,
-            findings, partitions, partition_bytes, labels)
+            findings, partitions, partition_bytes, labels, time_use)
 };
 
 // The time from the job's submission until its end, or until now. If the end is not known, 0.
@@ -160,10 +161,21 @@ struct WorkerView {
   int64_t clock_ahead_ms = 0;  // its clock compared with the coordinator's
   std::string taken_out_by;    // a principal's name
   Sandbox sandbox;             // of its tasks
+  // The latest one. Absent if the worker is lost, or has sent none recently.
+  std::optional<ResourceSample> resources = {};
   MR_FIELDS(WorkerView, ref, name, host, version, alive, draining, slots, busy, last_seen_unix_ms,
             tasks_completed, tasks_failed, scratch_free_bytes, labels, taken_out, note,
             outputs_held, quarantined, abi_major, abi_minor, data_endpoint, clock_ahead_ms,
-            taken_out_by, sandbox)
+            taken_out_by, sandbox, resources)
+};
+
+// An attempt that a worker runs, or has in its queue.
+struct WorkerAttempt {
+  AttemptView attempt;
+  std::string job_name;  // JobView::name
+  std::string user;
+  bool queued = false;
+  MR_FIELDS(WorkerAttempt, attempt, job_name, user, queued)
 };
 
 // The first state that applies. "draining": it still has tasks or map outputs, or is stopping.

@@ -468,6 +468,19 @@ void ClientRequests::Handle(const Asker& asker, const wire::ExplainRequest& requ
   core_.Answer(asker, std::move(response));
 }
 
+// Null: the request has been answered with an error.
+const Worker* ClientRequests::FindWorker(const Asker& asker, const std::string& name) {
+  if (const Worker* worker = core_.workers.FindByName(name)) return worker;
+  core_.AnswerError(asker, {ErrorCode::kNotFound, StrCat("there is no worker ", Printable(name, 80),
+                                                         "; see mrsubmit workers")});
+  return nullptr;
+}
+
+void ClientRequests::Handle(const Asker& asker, const wire::GetWorkerRequest& request) {
+  if (const Worker* worker = FindWorker(asker, request.worker))
+    core_.Answer(asker, MakeWorkerDetails(core_, *worker));
+}
+
 void ClientRequests::Handle(const Asker& asker, const wire::ListFailuresRequest& request) {
   const JobRun* run = FindWithTasks(asker, request.job);
   if (run == nullptr) return;

@@ -22,6 +22,7 @@ class ClientRequests {
       : core_(core), outputs_(outputs), lifecycle_(lifecycle) {}
 
   void Handle(const Asker& asker, const wire::GetClusterRequest& request);
+  void Handle(const Asker& asker, const wire::GetWorkerRequest& request);
   void Handle(const Asker& asker, const wire::PutBlobRequest& request);
   void Handle(const Asker& asker, const wire::GetBlobRequest& request);
   void Handle(const Asker& asker, const wire::SubmitJobRequest& request);
@@ -61,6 +62,7 @@ class ClientRequests {
 
  private:
   Error NoSuchJob(JobId job) const;
+  const Worker* FindWorker(const Asker& asker, const std::string& name);
   const JobRun* FindWithTasks(const Asker& asker, JobId job);
   Status CheckSubmission(const wire::SubmitJobRequest& request) const;
   Status CheckLimitsOfUser(const Asker& asker, const wire::JobConfig& config) const;

@@ -50,12 +50,8 @@ void ClientRequests::Remember(const Asker& asker) {
 // The worker keeps its running tasks and its map outputs, and gets no new tasks. This applies to
 // its name, whatever process has it, until the drain is undone.
 void ClientRequests::Handle(const Asker& asker, const wire::DrainRequest& request) {
-  const Worker* worker = core_.workers.FindByName(request.worker);
-  if (worker == nullptr) {
-    return core_.AnswerError(
-        asker, {ErrorCode::kNotFound, StrCat("there is no worker ", Printable(request.worker, 80),
-                                             "; see mrsubmit workers")});
-  }
+  const Worker* worker = FindWorker(asker, request.worker);
+  if (worker == nullptr) return;
   if (IsRepeated(asker))
     return core_.Answer(asker, wire::DrainResponse{MakeWorkerView(core_, *worker)});
   const std::string reason = request.undo ? "" : Printable(request.reason, kMaxReasonBytes);

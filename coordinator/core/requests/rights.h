@@ -50,6 +50,8 @@ constexpr RuleIsMissing<Request> kRule;
 template <>
 inline constexpr Rule kRule<wire::GetClusterRequest>{kViewers, "see the cluster"};
 template <>
+inline constexpr Rule kRule<wire::GetWorkerRequest>{kViewers, "see the cluster"};
+template <>
 inline constexpr Rule kRule<wire::ListJobsRequest>{kViewers, "list jobs"};
 template <>
 inline constexpr Rule kRule<wire::WatchJobRequest>{kViewers, "watch jobs"};

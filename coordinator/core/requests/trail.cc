@@ -24,6 +24,7 @@ struct Deed {
 // ---- one function for each kind of request, so that none can be forgotten -----------------------
 
 Deed DeedOf(const wire::GetClusterRequest&) { return {"status"}; }
+Deed DeedOf(const wire::GetWorkerRequest& get) { return {"workers", get.worker}; }
 Deed DeedOf(const wire::PutBlobRequest& put) {
   // Inputs belong to the submission that follows, which has its own line.
   return put.is_input_page ? Deed{"store inputs", put.sha256}

@@ -288,6 +288,18 @@ wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker) {
   return view;
 }
 
+wire::GetWorkerResponse MakeWorkerDetails(const CoreContext& core, const Worker& worker) {
+  wire::GetWorkerResponse details;
+  details.worker = MakeWorkerView(core, worker);
+  for (const AttemptId& id : worker.running) {
+    const Attempt& attempt = core.RunOf(id.task.job).pool.At(id);
+    const wire::JobConfig& config = core.JobOf(id.task.job).spec.config;
+    details.attempts.push_back(
+        {MakeAttemptView(attempt), config.name, config.user, !attempt.begun});
+  }
+  return details;
+}
+
 wire::ListTasksResponse ListTasks(const JobEntry& job, const JobRun& run,
                                   const wire::ListTasksRequest& request) {
   wire::ListTasksResponse response;

@@ -16,6 +16,7 @@ wire::JobView MakeJobView(const CoreContext& core, JobId job, bool full);
 wire::TaskView MakeTaskView(const JobEntry& job, const JobRun& run, const TaskId& task,
                             bool with_counters = true);
 wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker);
+wire::GetWorkerResponse MakeWorkerDetails(const CoreContext& core, const Worker& worker);
 
 // The matching tasks, sorted by phase and index. The finish task is only in answers to requests for
 // its phase.

@@ -139,6 +139,9 @@ struct ResponsePrinter {
       text += StrCat("\n    ", (*this)(attempt));
     return text;
   }
+  std::string operator()(const wire::GetWorkerResponse& response) const {
+    return StrCat("worker ", response.worker.name, " attempts ", response.attempts.size());
+  }
   std::string operator()(const wire::ListFailuresResponse& response) const {
     std::string text = StrCat("failures ", response.failures.size());
     for (const wire::FailureReport& group : response.failures) {

@@ -68,6 +68,7 @@ struct Row {
 const std::map<uint8_t, Row> kTable{
     //                                       view submit operate worker member
     {wire::GetClusterRequest::kTag, /*   */ {'a', 'a', 'a', '-', '-'}},
+    {wire::GetWorkerRequest::kTag, /*    */ {'a', 'a', 'a', '-', '-'}},
     {wire::ListJobsRequest::kTag, /*     */ {'a', 'a', 'a', '-', '-'}},
     {wire::WatchJobRequest::kTag, /*     */ {'a', 'a', 'a', '-', '-'}},
     {wire::ListTasksRequest::kTag, /*    */ {'a', 'a', 'a', '-', '-'}},
