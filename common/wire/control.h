@@ -147,7 +147,12 @@ struct SetJobRequest {
   std::optional<uint32_t> max_running;
   PluginBuild plugin_build;  // with plugin_sha256
   std::optional<Priority> priority = {};
-  MR_FIELDS(SetJobRequest, job, plugin_sha256, plugin_name, max_running, plugin_build, priority)
+  // News from the command that runs the job's pipeline (common/web/api/pipeline_report.h). Views of
+  // the job show these labels in place of the submitted ones. They are not stored, and the job may
+  // have ended. If there are any, the other fields are ignored.
+  std::map<std::string, std::string> pipeline_report = {};
+  MR_FIELDS(SetJobRequest, job, plugin_sha256, plugin_name, max_running, plugin_build, priority,
+            pipeline_report)
 };
 
 // Removes leftovers of ended jobs: kept map outputs, plugins that no job uses, and orphaned files

@@ -10,14 +10,23 @@ namespace mr::wire {
 inline constexpr uint32_t kOwnMinor = 1;
 
 inline constexpr Addition kAdditions[] = {
-    {1, "Failure", "key_text"},         {1, "InputFile", "cuts"},
-    {1, "JobConfig", "task_per_split"}, {1, "MapComparison", "key_type"},
-    {1, "RegisterRequest", "minor"},    {1, "S3Settings", "anonymous"},
-    {1, "MapResult", "rows"},           {1, "MapWork", "defers_output"},
-    {1, "Split", "first_row"},          {1, "BadRecord", "row"},
-    {1, "AutopsyRequest", "row"},       {1, "AttemptOutcome", "time_use"},
-    {1, "JobSummary", "time_use"},      {1, "JobView", "time_use"},
-    {1, "WorkerView", "resources"},     {1, "ReportRequest", "resources"},
+    {1, "Failure", "key_text"},
+    {1, "InputFile", "cuts"},
+    {1, "JobConfig", "task_per_split"},
+    {1, "MapComparison", "key_type"},
+    {1, "RegisterRequest", "minor"},
+    {1, "S3Settings", "anonymous"},
+    {1, "MapResult", "rows"},
+    {1, "MapWork", "defers_output"},
+    {1, "Split", "first_row"},
+    {1, "BadRecord", "row"},
+    {1, "AutopsyRequest", "row"},
+    {1, "AttemptOutcome", "time_use"},
+    {1, "JobSummary", "time_use"},
+    {1, "JobView", "time_use"},
+    {1, "WorkerView", "resources"},
+    {1, "ReportRequest", "resources"},
+    {1, "SetJobRequest", "pipeline_report"},
 };
 
 }  // namespace mr::wire

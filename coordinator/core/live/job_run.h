@@ -76,6 +76,7 @@ struct JobRun {
   uint64_t config_changes = 0;    // in this life of the coordinator
   int64_t cpu_ms = 0;
   uint64_t peak_memory_bytes = 0;
+  std::map<std::string, std::string> pipeline_report;  // see wire::SetJobRequest
 
   struct PagedFinish {
     std::string bytes;  // the encoded wire::FinishWork

@@ -156,6 +156,7 @@ bool ShowsFinish(const JobRun& run, const wire::ListTasksRequest& request) {
 wire::JobView LastView(const CoreContext& core, const JobEntry& job, const JobRun& run, bool full) {
   wire::JobView view = *job.last_view;
   view.version = run.version();
+  for (const auto& [name, value] : run.pipeline_report) view.labels[name] = value;
   view.findings.clear();
   view.partitions.clear();
   view.partition_bytes.clear();
@@ -201,6 +202,7 @@ wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full) {
   view.job_name = config.job_name;
   view.priority = config.priority;
   view.labels = config.labels;
+  for (const auto& [name, value] : run.pipeline_report) view.labels[name] = value;
   view.state = StateOf(job, run);
   view.reason = view.state == wire::JobState::kQueued   ? WaitReason(core, job)
                 : view.state == wire::JobState::kPaused ? job.pause_reason
