@@ -11,6 +11,7 @@ const kRoutes = [
   [/^\/jobs\/([A-Za-z0-9]+)\/tasks\/([a-z]\d+)$/, kTaskPage],
   [/^\/jobs\/([A-Za-z0-9]+)\/spec$/, kSpecPage], [/^\/jobs\/([A-Za-z0-9]+)\/events$/, kEventsPage],
   [/^\/workers$/, kWorkersPage], [/^\/workers\/([^/]+)$/, kWorkerPage], [/^\/config$/, kConfigPage],
+  [/^\/pipelines$/, kPipelinesPage], [/^\/pipelines\/([^/]+)$/, kPipelinePage],
 ];
 
 const kVisibleMs = 1000, kHiddenMs = 10000, kRetryMaxS = 15;
@@ -23,6 +24,7 @@ let timer = 0;
 let visit = 0;  // counts page changes and refreshes, so that late answers can be ignored
 let shownAt = 0, silentSince = 0, failures = 0, problem = '';
 let lastState = '';
+let shownPath = '', shownData = null;
 
 function FindRoute() {
   const address =
@@ -52,7 +54,12 @@ function SetTitle(title) { document.title = Visible(`${title} – Millrace`); }
 function Show(data) {
   const title = route.page.title(data, route);
   SetTitle(title);
+  // Another page starts afresh: without the zoom and the open folds of the last one.
+  if (shownPath !== route.path) main.replaceChildren();
+  shownPath = route.path;
+  shownData = data;
   Patch(main, route.page.view(data, route).flat(Infinity).filter(Boolean));
+  DestroyRemovedPlots();
   const state = data.job ? `${data.job.id} ${data.job.state}` : '';
   if (state && lastState && state !== lastState) Announce(state);
   lastState = state;
@@ -151,10 +158,11 @@ async function Refresh() {
 function OpenPage() {
   route = FindRoute();
   lastState = '';
+  shownData = null;
   ++visit;
   clearTimeout(timer);
   for (const link of document.querySelectorAll('#pages a')) {
-    const here = route.path.startsWith(link.dataset.path);
+    const here = '/' + route.path.split('/')[1] === link.getAttribute('href');
     if (here) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
@@ -201,7 +209,8 @@ function OnKey(event) {
     if (event.key === 'Escape') event.target.blur();
     return;
   }
-  const goesTo = afterG && {j: '/jobs', w: '/workers'}[event.key];
+  const goesTo = afterG && !saved &&
+      {o: '/', j: '/jobs', p: '/pipelines', w: '/workers'}[event.key];
   afterG = event.key === 'g';
   const actions = {
     '/': () => main.querySelector('.filter input, .filter select')?.focus(),
@@ -219,8 +228,15 @@ document.addEventListener('click', OnClick);
 document.addEventListener('keydown', OnKey);
 document.addEventListener('visibilitychange', () => document.hidden || !route.page || Refresh());
 window.addEventListener(saved ? 'hashchange' : 'popstate', OpenPage);
+document.querySelector('.skip').onclick = event => {
+  event.preventDefault();  // in a report, the fragment is the route
+  main.focus();
+};
 byId('help-open').onclick = () => byId('help').showModal();
 byId('help-close').onclick = () => byId('help').close();
+// A canvas does not follow the style sheet by itself.
+for (const media of ['(prefers-color-scheme: dark)', 'print'])
+  matchMedia(media).addEventListener('change', () => shownData && Show(shownData));
 setInterval(ShowBanner, 1000);
 if (saved) {  // it has no pages of the cluster
   byId('pages').remove();

@@ -4,10 +4,6 @@
 const kLabelWidth = 96;  // pixels left of the lanes, for the names of workers
 const kHatched = new Set(['backup', 'killed', 'lost']);
 
-function StyleColour(name) {
-  return getComputedStyle(document.documentElement).getPropertyValue('--' + name).trim();
-}
-
 function LaneHeight(lanes) { return lanes <= 40 ? 14 : lanes <= 200 ? 7 : 3; }
 
 // How many pixels the timeline asks for. It does not change with every resize, so that answers can
@@ -172,24 +168,5 @@ function Timeline(job, timeline, width) {
       DescribeRect(timeline, timelineCursor.at, width) || ' '),
     h('p', {class: 'legend'}, legend.map(kind => h('span', {class: 'kind ' + kind}, kind))),
     h('details', null, h('summary', null, 'as a table'), TimelineTable(timeline, width)),
-  ];
-}
-
-// `shown` turns a value into text.
-function Histogram(histogram, what, shown) {
-  const most = Math.max(1, ...histogram.counts), count = histogram.counts.length;
-  const bars = histogram.counts.map((value, i) => {
-    // Even a single task must be visible beside thousands.
-    const height = value ? Math.max(2, 60 * value / most) : 0;
-    return `M${i * 10} 60h9v${-height}h-9z`;
-  });
-  const {p50, p95, max} = histogram;
-  const numbers = `median ${shown(p50)} · p95 ${shown(p95)} · max ${shown(max)}`;
-  return [
-    h('svg', {viewBox: `0 0 ${count * 10} 60`, preserveAspectRatio: 'none', role: 'img',
-              'aria-label': `${what}: ${numbers}`}, h('path', {d: bars.join('')})),
-    h('p', {class: 'axis', 'aria-hidden': 'true'}, h('span', null, shown(histogram.edges[0])),
-      h('span', null, shown(histogram.edges[count]))),
-    h('p', null, numbers),
   ];
 }

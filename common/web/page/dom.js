@@ -2,10 +2,9 @@
 // only what differs, so that focus, selection and scroll positions survive each refresh.
 'use strict';
 
-const kSvgTags = new Set(['svg', 'path']);
-
 // Describes an element. Properties: attributes; `on…` handlers; `style`, an object; `key`, which
-// identifies the element among its siblings; `draw`, called with the element after each refresh.
+// identifies the element among its siblings; `draw`, called with the element after each refresh;
+// `keep`, if other code manages its children.
 function h(tag, props, ...children) {
   const shown = children.flat(Infinity).filter(child => child != null && child !== false);
   return {tag, props: props || {}, children: shown};
@@ -19,16 +18,16 @@ function Visible(text) {
 }
 
 function SetProperty(node, name, value) {
-  if (name === 'key' || name === 'draw' || name === 'value') return;
+  if (name === 'key' || name === 'draw' || name === 'keep' || name === 'value') return;
   if (name.startsWith('on')) node[name] = value ?? null;
   else if (name === 'style') Object.assign(node.style, value);  // the CSP forbids the attribute
   else if (value == null || value === false) node.removeAttribute(name);
   else node.setAttribute(name, value === true ? '' : Visible(value));
 }
 
-function Create(wanted) {
+function Create(wanted, parent) {
   if (!wanted.tag) return document.createTextNode('');
-  const node = kSvgTags.has(wanted.tag)
+  const node = wanted.tag === 'svg' || parent instanceof SVGElement
       ? document.createElementNS('http://www.w3.org/2000/svg', wanted.tag)
       : document.createElement(wanted.tag);
   node.wasProps = {};
@@ -52,7 +51,7 @@ function PatchNode(node, wanted) {
   for (const name in was) if (!(name in now)) SetProperty(node, name, null);
   for (const name in now) if (was[name] !== now[name]) SetProperty(node, name, now[name]);
   node.wasProps = now;
-  Patch(node, wanted.children);
+  if (!now.keep) Patch(node, wanted.children);
   // What the user has typed stays until the page itself wants another value.
   if ('value' in now && was.value !== now.value) node.value = now.value;
   if (now.draw) now.draw(node);
@@ -71,7 +70,7 @@ function Patch(parent, wanted) {
   let next = parent.firstChild;
   for (const child of wanted) {
     let node = keyed.get(child.props?.key) || next;
-    if (!node || !Fits(node, child)) node = Create(child);
+    if (!node || !Fits(node, child)) node = Create(child, parent);
     if (node === next) next = next.nextSibling;
     else parent.insertBefore(node, next);
     PatchNode(node, child);

@@ -33,7 +33,7 @@ function JobHeader(job) {
       ' · ', job.user, ' · submitted ', When(job.submitted_at), ' · ',
       ended ? 'took ' + Seconds(job.elapsed_s) : 'for ' + Clock(job.elapsed_s + age),
       !ended && job.eta_s != null && ` · about ${Clock(job.eta_s - age)} left`),
-    h('p', null, 'output ', h('code', null, job.output)),
+    h('p', null, 'output ', h('code', null, job.output), ' ', PipelineLink(job)),
     h('nav', {'aria-label': 'this job', class: 'tabs'},
       Link(JobHref(id, '/tasks'), 'tasks'), Link(JobHref(id, '/spec'), 'spec'),
       Link(JobHref(id, '/events'), 'events'), JsonLink(JobPath(id), 'the job'),
@@ -132,7 +132,8 @@ function SlowestTasks(job, histogram) {
 function HistogramPanel(job, id, title, what, histogram, shown, more) {
   if (!histogram?.max) return null;  // nothing has been measured
   return Panel(id, title, JsonLink(JobPath(job.id, '/histogram'), title, {what}),
-               Histogram(histogram, title, shown), more || SlowestTasks(job, histogram));
+               HistogramChart({id, label: title, x: {unit: shown === Bytes ? 'bytes' : 'seconds'},
+                               counted: 'task', colour: 'map', histogram}), more || SlowestTasks(job, histogram));
 }
 
 // The largest partitions with the keys that make them large.
@@ -168,14 +169,14 @@ function FailureGroups(job, answer) {
 
 function JobView({job, width, timeline, map, reduce, partitions, failures, stages}) {
   return [
-    JobHeader(job), FailureBlock(job), Findings(job), Phases(job), Flow(job),
+    JobHeader(job), FailureBlock(job), Findings(job), Phases(job), Flow(job), JobResources(job),
     stages && Panel('pipeline', 'Pipeline', null,
                     h('p', null, 'output ', h('code', null, PipelineOf(job))),
                     JobsTable(stages.jobs)),
     timeline?.lanes.length > 0 && Panel(
         'timeline', 'Timeline', JsonLink(JobPath(job.id, '/timeline'), 'the timeline', {width}),
         Timeline(job.id, timeline, width)),
-    h('div', {key: 'histograms', class: 'columns'},
+    h('div', {key: 'histograms', class: 'grid'},
       HistogramPanel(job, 'histogram-map', 'Map seconds', 'map_seconds', map, Seconds),
       HistogramPanel(job, 'histogram-reduce', 'Reduce seconds', 'reduce_seconds', reduce, Seconds),
       HistogramPanel(job, 'partitions', 'Partitions', 'partition_bytes', partitions, Bytes,

@@ -26,13 +26,20 @@ std::string_view TextOf(std::string_view name) {
   return found == all.end() ? std::string_view() : found->text;
 }
 
+std::string Joined(std::string_view extension) {
+  std::string text;
+  for (const EmbeddedFile& source : Sources())
+    if (source.path.ends_with(extension)) text += source.text;
+  return text;
+}
+
 const std::string& Script() {
-  static const std::string joined = [] {
-    std::string text;
-    for (const EmbeddedFile& source : Sources())
-      if (source.path.ends_with(".js")) text += source.text;
-    return text;
-  }();
+  static const std::string joined = Joined(".js");
+  return joined;
+}
+
+const std::string& Style() {
+  static const std::string joined = Joined(".css");
   return joined;
 }
 
@@ -58,8 +65,8 @@ std::string Inline(std::string_view json) {
 }  // namespace
 
 std::span<const File> Files() {
-  static const std::array<std::string_view, 4> texts = {TextOf("index.html"), Script(),
-                                                        TextOf("app.css"), TextOf("favicon.svg")};
+  static const std::array<std::string_view, 4> texts = {TextOf("index.html"), Script(), Style(),
+                                                        TextOf("favicon.svg")};
   static const std::array<std::string, 4> etags = [] {
     std::array<std::string, 4> tags;
     for (size_t i = 0; i < tags.size(); ++i)
@@ -81,7 +88,7 @@ std::string Report(std::string_view saved) {
   Replace(html, kScriptElement,
           StrCat("<script type=\"application/json\" id=\"saved\">", Inline(saved),
                  "</script>\n<script>\n", Script(), "</script>"));
-  Replace(html, kStyleElement, StrCat("<style>\n", TextOf("app.css"), "</style>"));
+  Replace(html, kStyleElement, StrCat("<style>\n", Style(), "</style>"));
   Replace(html, kIconElement, StrCat(kReportPolicy, "\n<link rel=\"icon\" href=\"data:,\">"));
   return html;
 }

@@ -2,19 +2,11 @@
 // to show, and `title`.
 'use strict';
 
-function PipelineOf(job) { return job.labels?.['mr.pipeline']; }
-
-// Leads to all jobs of the job's pipeline. A report has no list of jobs.
-function PipelineLink(job, text) {
-  return saved ? text : Link(RouteHref('/jobs', {label: 'mr.pipeline=' + PipelineOf(job)}), text,
-                             {title: PipelineOf(job)});
-}
-
 function JobRow(job) {
   const earlier = job.earlier_jobs > 0 && PipelineLink(job, `+${Count(job.earlier_jobs)} earlier`);
   return [
     [Link(JobHref(job.id), `${job.id} ${job.name}`), earlier && [' ', earlier]], State(job.state),
-    [Bar(JobShare(job), 'progress of ' + job.id), ' ', Percent(JobShare(job))],
+    [Bar(JobShare(job), 'progress of ' + job.id, job.state), ' ', Percent(JobShare(job))],
     job.user, When(job.submitted_at),
     IsEnded(job.state) ? Seconds(job.elapsed_s) : Clock(job.elapsed_s),
   ];
@@ -37,37 +29,6 @@ function JobsTable(jobs) {
     return {key: job.id, cells: hasPipelines ? [...JobRow(job), pipeline] : JobRow(job)};
   }));
 }
-
-function Sparkline(values) {
-  const most = Math.max(0, ...values || []);
-  if (!most || values.length < 2) return null;
-  const points = values.map((value, i) => `${i ? 'L' : 'M'}${i * 4} ${30 - 28 * value / most}`);
-  const title = `Busy slots in the last 10 minutes, at most ${Count(most)}`;
-  return h('figure', null,
-    h('svg', {class: 'spark', viewBox: `0 0 ${values.length * 4} 30`, role: 'img',
-              preserveAspectRatio: 'none', 'aria-label': title}, h('path', {d: points.join('')})),
-    h('figcaption', {class: 'dim', 'aria-hidden': 'true'}, title));
-}
-
-const kHomePage = {
-  title: () => 'overview',
-  load: async () => {
-    const [running, latest, cluster] = await Promise.all(
-        [api.jobs({state: 'running', limit: 25}), api.jobs({group: 'pipeline', limit: 20}),
-         api.cluster()]);
-    return {running, latest, cluster};
-  },
-  view: ({running, latest, cluster}) => [
-    h('h1', null, cluster?.cluster || 'Cluster'),
-    (cluster?.alarms || []).map(alarm => h('p', {class: 'warning'}, '⚠ ', Tree(alarm))),
-    h('p', null, `version ${cluster?.version} · started `, When(cluster?.started_at),
-      cluster?.replicated && ` · member ${cluster.node} leads in term ${cluster.term}`,
-      cluster?.throughput_bps > 0 && ' · ' + Rate(cluster.throughput_bps)),
-    Sparkline(cluster?.slots_busy_10m),
-    h('h2', null, 'Running jobs'), JobsTable(running.jobs),
-    h('h2', null, 'Latest jobs'), JobsTable(latest.jobs.filter(job => job.state !== 'running')),
-  ],
-};
 
 const kJobStates =
     ['', 'queued', 'running', 'finishing', 'paused', 'succeeded', 'failed', 'killed'];
@@ -173,17 +134,6 @@ const kWorkersPage = {
             WorkerLink(worker.name), State(worker.state), `${worker.busy}/${worker.slots}`,
             Count(worker.tasks_completed), Count(worker.tasks_failed),
             Bytes(worker.scratch_free_bytes), When(worker.last_seen_at), worker.note]}))),
-  ],
-};
-
-const kWorkerPage = {
-  title: (data, {id}) => id,
-  load: ({id}) => api.worker(id),
-  view: worker => [
-    h('h1', null, worker.name, ' ', JsonLink('/workers/' + encodeURIComponent(worker.name),
-                                             'the worker')),
-    h('p', null, State(worker.state), worker.note && ': ' + worker.note),
-    h('p', null, Command('mrsubmit drain ' + ShellWord(worker.name))), Tree(worker),
   ],
 };
 

@@ -19,12 +19,13 @@ function WorkerLink(name) {
 
 function JsonLink(path, what, query) {
   if (saved) return null;
-  return h('a', {class: 'json', href: ApiUrl(path, query), 'aria-label': `JSON of ${what}`}, '{}');
+  return h('a', {class: 'json', href: ApiUrl(path, query), 'aria-label': `JSON of ${what}`,
+                 title: 'The same data as JSON, from the HTTP API'}, 'JSON');
 }
 
 // A state by sign, word and colour.
 function State(state, props) {
-  return h('span', {class: 'state ' + state, ...props},
+  return h('span', {class: `badge state ${state} tone-${kStateTones[state] || 'idle'}`, ...props},
            h('span', {'aria-hidden': 'true'}, (kStateSigns[state] || '·') + ' '), state);
 }
 
@@ -34,9 +35,9 @@ function When(time) {
                   saved ? DateTime(time) : Ago(time)) : '–';
 }
 
-function Panel(id, title, json, ...content) {
-  return h('section', {key: id, 'data-testid': id, 'aria-labelledby': 'title-' + id},
-           h('h2', {id: 'title-' + id}, title, ' ', json), content);
+function Panel(id, title, actions, ...content) {
+  return h('section', {key: id, class: 'card', 'data-testid': id, 'aria-labelledby': 'title-' + id},
+           h('div', {class: 'card-head'}, h('h2', {id: 'title-' + id}, title), actions), content);
 }
 
 async function CopyText(text, button) {
@@ -61,10 +62,11 @@ function Command(line, props) {
                         'aria-label': 'copy: ' + line}, 'copy'));
 }
 
-function Bar(share, label) {
+// The bar of work that has stopped short is hatched.
+function Bar(share, label, state = 'running') {
   const percent = Math.floor(100 * Math.min(1, share || 0));
-  return h('div', {class: 'bar', role: 'progressbar', 'aria-label': label, 'aria-valuemin': 0,
-                   'aria-valuemax': 100, 'aria-valuenow': percent},
+  return h('div', {class: 'bar bar-' + state, role: 'progressbar', 'aria-label': label,
+                   'aria-valuemin': 0, 'aria-valuemax': 100, 'aria-valuenow': percent},
            h('div', {style: {width: percent + '%'}}));
 }
 

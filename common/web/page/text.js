@@ -5,16 +5,27 @@ const kStateSigns = {
   queued: '◷', pending: '◷', blocked: '◷', running: '▶', finishing: '▶', alive: '●',
   succeeded: '✓', completed: '✓', failed: '✗', lost: '✗', killed: '■', aborted: '■',
   cancelled: '■', paused: '‖',
-  draining: '◐', drained: '○', quarantined: '⚠',
+  draining: '◐', drained: '○', quarantined: '⚠', waiting: '◷', reused: '↺', skipped: '–',
+};
+
+// States without a tone are grey.
+const kStateTones = {
+  running: 'info', finishing: 'info', alive: 'good', succeeded: 'good', completed: 'good',
+  reused: 'good', failed: 'bad', lost: 'bad', quarantined: 'bad', paused: 'warn', draining: 'warn',
+  drained: 'warn',
 };
 
 function Counted(number, what) { return `${Count(number)} ${what}${number === 1 ? '' : 's'}`; }
 
 function Count(number) { return number == null ? '' : Number(number).toLocaleString('en'); }
 
+function Capitalized(text) { return text.charAt(0).toUpperCase() + text.slice(1); }
+
+const kByteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
 function Bytes(bytes) {
   if (bytes == null) return '';
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const units = kByteUnits;
   let value = Number(bytes), unit = 0;
   for (; value >= 1024 && unit < units.length - 1; ++unit) value /= 1024;
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;

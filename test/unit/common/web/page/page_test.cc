@@ -36,7 +36,7 @@ TEST(Page, Files_AreSmallTogether) {
   size_t bytes = 0;
   for (const File& file : Files()) bytes += file.text.size();
   EXPECT_GT(bytes, 10'000u);
-  EXPECT_LE(bytes, 120'000u);
+  EXPECT_LE(bytes, 400'000u);  // half of it is Chart.js
 }
 
 TEST(Page, Files_HaveDifferentEtagsInQuotes) {
