@@ -15,7 +15,7 @@ mr_embed(${PAGE_SOURCE} common/web/page/sources.h mr::page::Sources ${CMAKE_CURR
   chart_axes.js chart_frame.js chart_series.js charts.js
   job.js task.js
   pages.js
-  overview.js
+  lists.js config.js overview.js
   worker.js resources.js
   pipeline.js
   app.js)
