@@ -14,7 +14,7 @@ common/codec          common/base common/io common/wire common/codec
 common/store          common/base common/io common/json common/wire common/store
 common/web/charts         common/base common/json common/wire common/web/charts
 common/web/api            common/base common/web/charts common/json common/options common/output common/wire common/web/api
-common/web/page           common/base common/web/page
+common/web/page           common/base common/wire common/web/page
 common/json           common/base common/options common/wire common/json
 common/options        common/abi common/base common/options common/wire
 common/daemon         common/base common/web/http common/io common/daemon common/options

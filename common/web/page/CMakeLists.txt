@@ -12,8 +12,8 @@ mr_embed(${PAGE_SOURCE} common/web/page/sources.h mr::page::Sources ${CMAKE_CURR
   index.html favicon.svg
   app.css overview.css pipeline.css worker.css
   dom.js ${MR_CHART_JS} text.js api.js parts.js layout.js
-  chart_axes.js chart_frame.js chart_series.js charts.js
-  job.js task.js
+  chart_axes.js chart_frame.js chart_series.js timeline.js
+  counters.js stack.js job.js task.js
   pages.js
   lists.js config.js overview.js
   worker.js resources.js

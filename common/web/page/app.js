@@ -65,10 +65,23 @@ function Show(data) {
   lastState = state;
 }
 
+function ShowAgain() {
+  if (shownData) Show(shownData);
+}
+
+// In place of a page.
+function ShowMessage(content) {
+  shownData = null;
+  Patch(main, content);
+  DestroyRemovedPlots();
+  ForgetTimelineDetail();
+}
+
 function ShowNotice(title, text) {
   SetTitle(title);
-  Patch(main, [h('h1', null, title), h('p', null, text), h('p', null, Link(RouteHref('/jobs'),
-                                                                           'all jobs'))]);
+  ShowMessage([PageHeader({title: Capitalized(title)}),
+               h('div', {class: 'card'}, h('p', null, text),
+                 !saved && h('p', null, Link(RouteHref('/jobs'), 'All jobs')))]);
 }
 
 function AskForToken() {
@@ -78,11 +91,12 @@ function AskForToken() {
     Refresh();
   };
   const onkeydown = event => event.key === 'Enter' && enter();
-  Patch(main, [
-    h('h1', null, 'This coordinator asks for a token'),
-    h('p', null, 'It is in the file that was given to mrcoordinator as --http-token-file.'),
-    h('label', null, 'token ', h('input', {id: 'token', type: 'password', onkeydown})), ' ',
-    h('button', {onclick: enter}, 'continue'),
+  ShowMessage([
+    PageHeader({title: 'This coordinator asks for a token'}),
+    h('div', {class: 'card'},
+      h('p', null, 'It is in the file that was given to mrcoordinator as --http-token-file.'),
+      h('label', null, 'Token ', h('input', {id: 'token', type: 'password', onkeydown})), ' ',
+      h('button', {onclick: enter}, 'Continue')),
   ]);
 }
 
@@ -159,6 +173,7 @@ function OpenPage() {
   route = FindRoute();
   lastState = '';
   shownData = null;
+  if (shownPath !== route.path) ForgetTimelineDetail();
   ++visit;
   clearTimeout(timer);
   for (const link of document.querySelectorAll('#pages a')) {
@@ -236,7 +251,7 @@ byId('help-open').onclick = () => byId('help').showModal();
 byId('help-close').onclick = () => byId('help').close();
 // A canvas does not follow the style sheet by itself.
 for (const media of ['(prefers-color-scheme: dark)', 'print'])
-  matchMedia(media).addEventListener('change', () => shownData && Show(shownData));
+  matchMedia(media).addEventListener('change', ShowAgain);
 setInterval(ShowBanner, 1000);
 if (saved) {  // it has no pages of the cluster
   byId('pages').remove();

@@ -67,7 +67,7 @@ function TickLabels(unit, ticks) {
   return ticks.map({
     time: value => TimeOfDay(value).slice(0, step % 60000 === 0 ? 5 : 8),
     seconds: value => top >= 120 && step >= 1 ? Clock(value)
-        : top < 1 ? Decimal(value * 1000) + ' ms' : Decimal(value) + ' s',
+        : top < 1 && value ? Decimal(value * 1000) + ' ms' : Decimal(value) + ' s',
     bytes: value => value ? bytes(value) : '0',
     rate: value => value ? bytes(value) + '/s' : '0',
     share: value => Decimal(100 * value) + ' %',
@@ -83,7 +83,7 @@ function TickLabels(unit, ticks) {
 function ValueText(unit, value) {
   switch (unit) {
     case 'time': return TimeOfDay(value);
-    case 'seconds': return value > 0 && value < 1 ? Decimal(value * 1000, 1) + ' ms' : Seconds(value);
+    case 'seconds': return Seconds(value);
     case 'bytes': return Bytes(value);
     case 'rate': return Bytes(value) + '/s';
     case 'share': return Decimal(100 * value, 1) + ' %';

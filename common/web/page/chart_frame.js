@@ -20,18 +20,18 @@
  * @property {number} leastSpan The limit of the zoom.
  * @property {number} height In pixels.
  * @property {Content=} legend
- * @property {*=} version If given, the chart is drawn again only when this has changed.
- * @property {function(Range): {datasets: object[], y: object}} build Chart.js's datasets and y scale.
- * @property {function(object): void=} paint Draws more on the Chart.js chart that it is given.
- * @property {function(number, number, number): *} pick The cursor for the values x and y, or null.
- *     The third argument is the width of a pixel.
+ * @property {Array=} version If given, the chart is drawn again only when one of these changes.
+ * @property {function(Range): {datasets: object[], y: object}} build Datasets and the y scale.
+ * @property {function(object, Range): void=} paint Draws more on the given Chart.js chart.
+ * @property {function(number, number, number, Range): *} pick The cursor for the values x and y,
+ *     or null. The third argument is the width of a pixel.
  * @property {function(*, string, Range): *} move The cursor after an arrow key.
- * @property {function(*): ?Tip} describe
+ * @property {function(*, Range): ?Tip} describe
  * @property {function(?Range): void=} onZoom
  */
 
 const kDragPixels = 6;  // a shorter drag is a click
-const kTickPixels = 80;
+const kTickPixels = 68;
 const plots = new Set();
 
 class PlotState {
@@ -68,7 +68,8 @@ class PlotState {
   /** @param {ChartSpec} spec */
   update(spec) {
     const colour = StyleColour('card');
-    const same = spec.version && spec.version === this.spec?.version && colour === this.colour;
+    const same =
+        colour === this.colour && spec.version?.every((v, i) => v === this.spec.version[i]);
     this.spec = spec;
     this.colour = colour;
     if (this.zoom && this.zoom[1] <= spec.x.min) this.zoom = null;  // the history has moved on
@@ -95,7 +96,8 @@ class PlotState {
     }
     Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
     Chart.defaults.font.size = 11;
-    const plugins = [{id: 'paint', beforeDatasetsDraw: chart => { this.spec.paint?.(chart); }}];
+    const beforeDatasetsDraw = chart => { this.spec.paint?.(chart, this.range); };
+    const plugins = [{id: 'paint', beforeDatasetsDraw}];
     this.chart = new Chart(this.canvas, {type: 'line', data: {datasets}, options, plugins});
   }
 
@@ -133,7 +135,7 @@ class PlotState {
   }
 
   /** @returns {?Tip} */
-  tip() { return this.cursor === null ? null : this.spec.describe(this.cursor); }
+  tip() { return this.cursor === null ? null : this.spec.describe(this.cursor, this.range); }
 
   /** @param {*} cursor */
   point(cursor) {
@@ -189,7 +191,7 @@ class PlotState {
     const {chartArea: area, scales: {y}} = this.chart, [from, to] = this.range;
     const inside = offsetX >= area.left && offsetY >= area.top && offsetY <= area.bottom;
     this.point(inside ? this.spec.pick(this.valueAt(offsetX), y.getValueForPixel(offsetY),
-                                       (to - from) / area.width) : null);
+                                       (to - from) / area.width, this.range) : null);
   }
 
   /** @param {PointerEvent} event */
@@ -284,14 +286,14 @@ function DestroyRemovedPlots() {
 function ChartFrame(spec) {
   const button = (name, text, label, act) => h('button', {
     class: name, 'aria-label': `${label}: ${spec.label}`, title: label,
-    onclick: ({currentTarget}) => act(currentTarget.closest('figure').querySelector('canvas').plot),
+    onclick: ({target}) => act(target.closest('figure').querySelector('.plot canvas').plot),
   }, text);
   const reset = plot => {
     plot.setZoom(null);
     plot.canvas.focus();  // the button disappears
   };
   const draw = figure => {
-    const canvas = figure.querySelector('canvas');
+    const canvas = figure.querySelector('.plot canvas');
     (canvas.plot ??= new PlotState(canvas)).update(spec);
   };
   return h('figure', {key: spec.id, class: 'chart', 'data-testid': 'chart-' + spec.id, draw},

@@ -31,8 +31,9 @@ function StyledSeries(series) {
  * @returns {Content}
  */
 function SeriesKey({name, colour, dash}) {
+  const style = {stroke: `var(--${colour})`};
   return h('span', {class: 'key'},
-           h('svg', {viewBox: '0 0 18 8', 'aria-hidden': 'true', style: {stroke: `var(--${colour})`}},
+           h('svg', {viewBox: '0 0 18 8', 'aria-hidden': 'true', style},
              h('path', {d: 'M0 4h18', 'stroke-dasharray': dash.join(' ') || null})), name);
 }
 
@@ -69,8 +70,9 @@ function LineDatasets(series, type, [from, to]) {
     const fill = type !== 'line' && !limit && below;
     if (stacks) below = index;
     return {
-      data, fill, stepped, borderDash: dash, borderWidth: limit ? 1 : 1.75, borderJoinStyle: 'round',
-      borderColor: StyleColour(colour), backgroundColor: StyleColour(colour) + (stacks ? '55' : '26'),
+      data, fill, stepped, borderDash: dash, borderWidth: limit ? 1 : 1.75,
+      borderJoinStyle: 'round', borderColor: StyleColour(colour),
+      backgroundColor: StyleColour(colour) + (stacks ? '55' : '26'),
       pointRadius: points.length === 1 ? 2 : 0, clip: {left: 0, right: 0, top: 2, bottom: 2},
     };
   });
@@ -116,17 +118,17 @@ function Plot({id, label, type = 'line', x: givenX, y, series: givenSeries, heig
 }
 
 /**
- * @param {{id: string, label: string, x: Axis, counted: string, colour: string,
+ * @param {{id: string, label: string, x: Axis, counted: string, colour: string, legend: Content,
  *          histogram: {edges: number[], counts: number[]}}} options `counted`: a singular noun.
  * @returns {Content}
  */
-function HistogramChart({id, label, x, counted, colour, histogram}) {
+function HistogramChart({id, label, x, counted, colour, histogram, legend}) {
   const {edges, counts} = histogram, width = edges[1] - edges[0];
   const filled = [...counts.keys()].filter(i => counts[i] > 0);
   const middles = filled.map(i => (edges[i] + edges[i + 1]) / 2);
   return ChartFrame({
     id, label, x: {...x, min: edges[0], max: edges.at(-1)}, height: 180, leastSpan: 2 * width,
-    version: histogram,
+    legend, version: [histogram],
     build: ([from, to]) => {
       const visible = filled.filter(i => edges[i + 1] > from && edges[i] < to);
       const y = ValueScale({unit: 'count', title: Capitalized(counted) + 's'},
@@ -145,7 +147,7 @@ function HistogramChart({id, label, x, counted, colour, histogram}) {
     describe: i => ({
       x: [edges[i], edges[i + 1]],
       content: [h('strong', null, Counted(counts[i], counted)),
-                h('p', null, `${ValueText(x.unit, edges[i])} to ${ValueText(x.unit, edges[i + 1])}`)],
+                h('p', null, edges.slice(i, i + 2).map(at => ValueText(x.unit, at)).join(' to '))],
     }),
   });
 }

@@ -67,7 +67,8 @@ function Tiles(...tiles) { return GridOf('tiles', tiles); }
  * @returns {Content}
  */
 function Tile({id, label, value, note, tone, href}) {
-  return h('div', {key: id, class: tone ? `tile tone-${tone}` : 'tile', 'data-testid': 'tile-' + id},
+  const classes = tone ? `tile tone-${tone}` : 'tile';
+  return h('div', {key: id, class: classes, 'data-testid': 'tile-' + id},
            h('div', {class: 'label'}, href ? Link(href, label) : label),
            h('div', {class: 'value'}, ToneSign(tone), value), h('div', {class: 'note'}, note));
 }

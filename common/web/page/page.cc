@@ -6,6 +6,7 @@
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/web/page/sources.h"
+#include "common/wire/engine_counters.h"
 
 namespace mr::page {
 namespace {
@@ -33,8 +34,22 @@ std::string Joined(std::string_view extension) {
   return text;
 }
 
+// The engine's counters with their meanings, as a script for counters.js.
+std::string CounterMeanings() {
+  std::string text = "'use strict';\nconst kCounterMeanings = {\n";
+  for (const wire::EngineCounter& counter : wire::kEngineCounters) {
+    text += StrCat("  '", counter.name, "': '");
+    for (const char c : counter.meaning) {
+      if (c == '\'' || c == '\\' || c == '/') text += '\\';  // "</" could end a report's script
+      text += c;
+    }
+    text += "',\n";
+  }
+  return text + "};\n";
+}
+
 const std::string& Script() {
-  static const std::string joined = Joined(".js");
+  static const std::string joined = CounterMeanings() + Joined(".js");
   return joined;
 }
 

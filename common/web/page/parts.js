@@ -59,7 +59,7 @@ async function CopyText(text, button) {
 function Command(line, props) {
   return h('span', {class: 'command', ...props}, h('code', null, line), ' ',
            h('button', {onclick: event => CopyText(line, event.currentTarget),
-                        'aria-label': 'copy: ' + line}, 'copy'));
+                        'aria-label': 'copy: ' + line}, 'Copy'));
 }
 
 // The bar of work that has stopped short is hatched.
@@ -105,26 +105,6 @@ function Tree(value) {
   return [h('dl', null, shown.map(([name, v]) => NamedValue(name, v))), more];
 }
 
-const kCounterRows = 200;
-
-// A counter of doubles keeps all its digits. Infinities and NaN arrive as text.
-function CounterText(value) {
-  return Number.isInteger(value) && Math.abs(value) <= 2 ** 63 ? Count(value) : String(value);
-}
-
-function Counters(counters) {
-  const rows = ['user', 'engine'].flatMap(kind =>
-      Object.entries(counters?.[kind] || {}).map(([name, value]) =>
-          ({key: kind + ' ' + name, cells: [name, kind, CounterText(value)]})));
-  if (!rows.length) return h('p', {class: 'dim'}, 'none');
-  const more = rows.length - kCounterRows;
-  return [
-    Table([['counter', 'main'], ['of'], ['value', 'number']], rows.slice(0, kCounterRows),
-          {class: 'narrow'}),
-    more > 0 && h('p', {class: 'dim'}, `and ${Count(more)} more`),
-  ];
-}
-
 // By the name of the field, and the value.
 const kOptionTexts = {failed: {1: 'yes'}};
 
@@ -140,7 +120,7 @@ function Filter(route, fields) {
     const field = values
         ? h('select', props, values.map(option))
         : h('input', {...props, type: 'search', autocomplete: 'off'});
-    return h('label', null, name, ' ', field);
+    return h('label', null, Capitalized(name), ' ', field);
   }));
 }
 
@@ -148,6 +128,6 @@ function Pager(route, list, nextTestId) {
   const {cursor} = route.query, next = list.next_cursor;
   const to = place => RouteHref(route.path, {...route.query, cursor: place});
   return h('nav', {class: 'pager', 'aria-label': 'pages'},
-           cursor && Link(to(''), 'first page'),
-           next && Link(to(next), 'next page', {'data-testid': nextTestId, rel: 'next'}));
+           cursor && Link(to(''), 'First page'),
+           next && Link(to(next), 'Next page', {'data-testid': nextTestId, rel: 'next'}));
 }

@@ -39,9 +39,10 @@ const kAttemptRows = [
   ['worker', attempt => WorkerLink(attempt.worker)],
   ['started', attempt => When(attempt.started_at)],
   ['time', attempt => Seconds(DurationOf(attempt))],
-  ['CPU', attempt => Seconds(attempt.cpu_s)],
-  ['memory', attempt => Bytes(attempt.peak_memory_bytes)],
-  ['bytes', attempt => `${Bytes(attempt.bytes_done)} of ${Bytes(attempt.bytes_total)}`],
+  ['CPU time', attempt => Seconds(attempt.cpu_s)],
+  ['peak memory', attempt => Bytes(attempt.peak_memory_bytes)],
+  ['read', attempt => attempt.bytes_total > 0 &&
+      `${Bytes(attempt.bytes_done)} of ${Bytes(attempt.bytes_total)}`],
   ['records', attempt => Count(attempt.records_done)],
   ['stages', attempt => Object.entries(attempt.stage_s || {})
       .map(([name, seconds]) => `${name} ${Seconds(seconds)}`).join(', ')],
@@ -51,11 +52,12 @@ const kAttemptRows = [
 
 function AttemptTable(attempts) {
   const shown = attempts.slice(-8);
-  return h('div', {class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'attempts'},
+  const rows = kAttemptRows.filter(([, cell]) => shown.some(cell));
+  return h('div', {class: 'scroll', tabindex: 0, role: 'group', 'aria-label': 'all attempts'},
     h('table', {class: 'side-by-side'},
-      h('thead', null, h('tr', null, h('th', {scope: 'col'}, 'attempt'),
-                         shown.map(attempt => h('th', {scope: 'col'}, AttemptNumber(attempt))))),
-      h('tbody', null, kAttemptRows.map(([name, cell]) =>
+      h('thead', null, h('tr', null, h('td'), shown.map(attempt =>
+          h('th', {scope: 'col'}, 'Attempt ' + AttemptNumber(attempt))))),
+      h('tbody', null, rows.map(([name, cell]) =>
           h('tr', {key: name}, h('th', {scope: 'row'}, name),
             shown.map(attempt => h('td', null, cell(attempt) || '–')))))));
 }
@@ -78,7 +80,8 @@ function LogPanel(route, {data, number, logError}) {
     Filter(route, [['attempt', ['', ...numbers], 'last'], ['follow', ['', 'no'], 'yes'], ['text']]),
     logError && h('p', {class: 'warning'}, logError),
     taskLog.dropped > 0 && h('p', {class: 'dim'}, Bytes(taskLog.dropped), ' were dropped'),
-    h('pre', {class: 'log', tabindex: 0, 'aria-label': 'log', draw, onscroll}, lines || 'empty'));
+    h('pre', {class: 'log', tabindex: 0, 'aria-label': 'log', draw, onscroll},
+      lines || 'The log is empty.'));
 }
 
 const kTaskPage = {
@@ -87,10 +90,15 @@ const kTaskPage = {
   view: (loaded, route) => {
     const {data} = loaded, {id, task} = route;
     return [
-      h('h1', null, `Task ${task} of `, Link(JobHref(id), id), ' ',
-        JsonLink(TaskPath(id, task), 'the task')),
-      h('p', null, State(data.state), data.input && ' · ' + data.input),
-      AttemptTable(data.attempts), LogPanel(route, loaded),
+      PageHeader({
+        title: `Task ${task}`, badge: State(data.state),
+        trail: [JobsLink(), Link(JobHref(id), id), Link(JobHref(id, '/tasks'), 'Tasks')],
+        facts: [data.input && ['Input ', h('code', null, data.input)]],
+        actions: JsonLink(TaskPath(id, task), 'the task'),
+      }),
+      Panel('attempts', 'Attempts', null,
+            data.attempts.length ? AttemptTable(data.attempts) : Empty('It has not started.')),
+      LogPanel(route, loaded),
       Panel('counters', 'Counters', null, Counters(data.counters)),
     ];
   },

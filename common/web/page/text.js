@@ -6,13 +6,14 @@ const kStateSigns = {
   succeeded: '✓', completed: '✓', failed: '✗', lost: '✗', killed: '■', aborted: '■',
   cancelled: '■', paused: '‖',
   draining: '◐', drained: '○', quarantined: '⚠', waiting: '◷', reused: '↺', skipped: '–',
+  stopped: '■', stalled: '⚠', unknown: '?',
 };
 
 // States without a tone are grey.
 const kStateTones = {
   running: 'info', finishing: 'info', alive: 'good', succeeded: 'good', completed: 'good',
   reused: 'good', failed: 'bad', lost: 'bad', quarantined: 'bad', paused: 'warn', draining: 'warn',
-  drained: 'warn',
+  drained: 'warn', stalled: 'warn',
 };
 
 function Counted(number, what) { return `${Count(number)} ${what}${number === 1 ? '' : 's'}`; }
@@ -35,10 +36,11 @@ function Rate(bytesPerSecond) { return bytesPerSecond ? Bytes(bytesPerSecond) + 
 
 function Percent(share) { return Math.floor(100 * Math.min(1, share || 0)) + ' %'; }
 
-// 0 s, 0.61 s, 14.2 s, 2:05, 1:02:05
+// 0 s, 610 ms, 1.25 s, 14.2 s, 2:05, 1:02:05
 function Seconds(seconds) {
   if (seconds == null) return '';
   if (seconds === 0) return '0 s';
+  if (seconds < 0.9995) return Number((1000 * seconds).toPrecision(3)) + ' ms';
   if (seconds < 10) return seconds.toFixed(2) + ' s';
   if (seconds < 60) return seconds.toFixed(1) + ' s';
   return Clock(seconds);
