@@ -3,7 +3,7 @@
 usage: add_licenses.py WHEEL OUTPUT COMPRESSION_LEVEL PACKAGE...
 
 The shared libraries are those that auditwheel has bundled. PACKAGE are the Debian packages whose
-headers were compiled into the programs.
+headers were compiled into the programs, or whose scripts (libjs-*) are embedded in them.
 """
 
 from __future__ import annotations
@@ -48,7 +48,9 @@ def with_packages(libraries: list[str]) -> Iterator[tuple[str, str]]:
 
 
 def license_files(libraries: list[str], header_packages: list[str]) -> dict[str, bytes]:
-    used = [*with_packages(libraries), *((package, "headers") for package in header_packages)]
+    used = [*with_packages(libraries)]
+    for package in header_packages:
+        used.append((package, "script" if package.startswith("libjs-") else "headers"))
     form = "--showformat=${Package} ${source:Package} ${source:Version}\n"
     sources = {words[0]: words[1:] for words in dpkg_query("--show", form, *dict(used))}
     files = {}

@@ -152,6 +152,7 @@ case_libraries_and_licences() {
     says '[Cc]opyright' "$licenses/bundled/${source%% *}.copyright"
   done
   says 'Niels Lohmann' "$licenses/bundled/nlohmann-json3.copyright"
+  says 'Chart.js Contributors' "$licenses/bundled/node-chart.js.copyright"
   says 'LESSER GENERAL' "$licenses/bundled/common-licenses/LGPL-2.1"
   same "$source_dir/LICENSE" "$licenses/LICENSE"
   ! has_parquet || says 'Apache Arrow' "$engine/share/doc/millrace-parquet/arrow/NOTICE.txt"
