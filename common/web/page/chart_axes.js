@@ -65,7 +65,8 @@ function TickLabels(unit, ticks) {
   const power = Math.max(0, Math.min(5, Math.floor(Math.log2(top || 1) / 10)));
   const bytes = value => `${Decimal(value / 1024 ** power, 4)} ${kByteUnits[power]}`;
   return ticks.map({
-    time: value => TimeOfDay(value).slice(0, step % 60000 === 0 ? 5 : 8),
+    time: value => step >= 1000 * kDaySeconds && ticks.length > 1
+        ? DateTime(value).split(',')[0] : TimeOfDay(value).slice(0, step % 60000 === 0 ? 5 : 8),
     seconds: value => top >= 120 && step >= 1 ? Clock(value)
         : top < 1 && value ? Decimal(value * 1000) + ' ms' : Decimal(value) + ' s',
     bytes: value => value ? bytes(value) : '0',

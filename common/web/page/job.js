@@ -113,7 +113,7 @@ function Findings(job) {
                     fix && h('p', null, fix), tasks.length > 0 && h('p', null, 'Tasks: ', tasks)));
   });
   return Panel('findings', 'Findings', JsonLink(JobPath(job.id, '/findings'), 'the findings'),
-               h('ul', {class: 'plain'}, items));
+               h('ul', {class: 'plain findings'}, items));
 }
 
 function Phases(job) {

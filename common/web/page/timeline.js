@@ -164,9 +164,11 @@ function PaintLanes({ctx: context, chartArea: area, scales: {x}}, lanes, seconds
       const top = area.top + i * pitch + gap / 2, height = Math.max(least, pitch - gap);
       for (const [begin, end, itsKind, attempt] of rects) {
         if (itsKind !== kind) continue;
-        const left = Math.max(area.left, origin + begin * perColumn);
-        const width = Math.min(area.right, origin + end * perColumn) - left;
-        if (width <= 0) continue;
+        const from = origin + begin * perColumn, to = origin + end * perColumn;
+        if (to <= area.left || from >= area.right) continue;
+        // Whole pixels, or neighbours would have pale seams.
+        const left = Math.floor(Math.max(area.left, from));
+        const width = Math.floor(Math.min(area.right, to)) - left;
         context.fillRect(left, top, Math.max(least, width > 3 ? width - 1 : width), height);
         if (attempt && !lines && height >= 12 && width >= 24)
           labels.push([ShortTask(attempt), left + 4, top + height / 2 + 0.5, width - 8]);
@@ -257,11 +259,12 @@ function Timeline(job, whole) {
       if (index < 0) return {x: range, y, content: [h('strong', null, 'idle'), place]};
       const [begin, end, kind, attempt] = rects[index], x = [begin, end].map(source.secondsAt);
       const isCut = source.isDetail && (begin === 0 || end === kTimelineColumns);
+      const isInstant = x[1] - x[0] < 1e-3;  // the API's times are in milliseconds
+      const length = isInstant ? 'under 1 ms' : 'about ' + Seconds(x[1] - x[0]);
       return {x, y, href: attempt && TaskHref(job, ShortTask(attempt)), content: [
         h('strong', null, `${attempt ?? 'Several attempts'}: ${kAttemptKinds[kind].text}`), place,
-        h('p', null, `${isCut ? 'at least' : 'about'} ${ValueText('seconds', x[1] - x[0])}` +
-                     (isCut ? '' : `, from ${ValueText('seconds', x[0])}`)),
-        !attempt && !saved && h('p', {class: 'dim'}, 'Zoom in to tell them apart.'),
+        h('p', null, isCut ? 'reaches beyond this range' : `${length}, from ${Seconds(x[0])}`),
+        !attempt && !saved && !isInstant && h('p', {class: 'dim'}, 'Zoom in to tell them apart.'),
       ]};
     },
   }), TimelineTable(whole.lanes)];
