@@ -21,6 +21,7 @@
 #include "common/base/clock.h"
 #include "common/wire/control.h"
 #include "coordinator/core/components/core_context.h"
+#include "coordinator/core/components/shares.h"
 #include "coordinator/core/requests/client_requests.h"
 #include "coordinator/core/requests/worker_sessions.h"
 #include "coordinator/core/scheduling/lifecycle.h"
@@ -67,6 +68,7 @@ class CoordinatorCore {
   // See Scheduler.
   std::string FindIdleMatch() const { return scheduler_.FindIdleMatch(); }
   uint64_t looks() const { return scheduler_.looks(); }
+  std::vector<Contender> Contenders() const { return ContendersOf(core_); }
   wire::ClusterResponse ClusterView() const { return clients_.ClusterView(); }
   std::vector<wire::JobView> JobViews(const wire::ListJobsRequest& request) const {
     return clients_.JobViews(request);

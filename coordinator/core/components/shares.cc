@@ -50,6 +50,8 @@ uint32_t SlotsOf(const JobEntry& job, const TaskPool& pool) {
          finishing * job.SlotsOf(Phase::kFinish);
 }
 
+}  // namespace
+
 std::vector<Contender> ContendersOf(const CoreContext& core) {
   std::vector<Contender> jobs;
   jobs.reserve(core.active.size());
@@ -63,8 +65,6 @@ std::vector<Contender> ContendersOf(const CoreContext& core) {
   }
   return jobs;
 }
-
-}  // namespace
 
 std::vector<JobId> OrderByTurn(const std::vector<Contender>& jobs, const CoreOptions& options) {
   const bool fair = options.scheduling == Scheduling::kFair;

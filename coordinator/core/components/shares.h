@@ -29,6 +29,9 @@ struct Contender {
   uint64_t last_turn = 0;  // as in JobRun
 };
 
+// All active jobs, oldest first.
+std::vector<Contender> ContendersOf(const CoreContext& core);
+
 // The jobs whose next task may start. Without those whose task would take their user above
 // CoreOptions::max_slots_per_user.
 std::vector<JobId> OrderByTurn(const std::vector<Contender>& jobs, const CoreOptions& options);
