@@ -109,6 +109,8 @@ class Server {
 
   WebTime web_time_;
   Activity activity_;
+  LoadHistory load_;
+  Duration snapshot_cost_{0};    // of the last one
   uint64_t snapshot_epoch_ = 0;  // of the core in the last snapshot
   Time last_snapshot_;
   Time last_interest_;

@@ -2,6 +2,7 @@
 // publishes snapshots.
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/strings.h"
@@ -15,6 +16,28 @@ constexpr Duration kSnapshotInterval = std::chrono::milliseconds(100);
 constexpr Duration kIdleSnapshotInterval = std::chrono::seconds(1);
 constexpr Duration kInterestLasts = std::chrono::seconds(10);
 constexpr uint32_t kSnapshotJobs = 200;
+// The snapshots of a large cluster are less frequent, so that they take 0.5 % of the time.
+constexpr int kSnapshotTimesCost = 200;
+
+// The newest jobs and all active ones, newest first.
+std::vector<wire::JobView> JobsOfSnapshot(const CoordinatorCore& core, size_t active) {
+  wire::ListJobsRequest request;
+  request.limit = kSnapshotJobs;
+  std::vector<wire::JobView> jobs = core.JobViews(request);
+  const auto is_active = [](const wire::JobView& job) { return !wire::IsEnded(job.state); };
+  if (static_cast<size_t>(std::ranges::count_if(jobs, is_active)) >= active) return jobs;
+  const JobId oldest = jobs.back().id;
+  request.limit = UINT32_MAX;
+  using enum wire::JobState;
+  for (const wire::JobState state : {kQueued, kRunning, kPaused, kFinishing}) {
+    request.state = state;
+    for (wire::JobView& job : core.JobViews(request)) {
+      if (job.id < oldest) jobs.push_back(std::move(job));
+    }
+  }
+  std::ranges::sort(jobs, [](const auto& a, const auto& b) { return a.id > b.id; });
+  return jobs;
+}
 
 }  // namespace
 
@@ -37,8 +60,10 @@ void Server::PublishSnapshot() {
   if (parts_.http == nullptr) return;
   const Now now = parts_.clock.Read();
   if (parts_.http->TakeInterest()) last_interest_ = now.mono;
-  const Duration interval =
-      now.mono - last_interest_ < kInterestLasts ? kSnapshotInterval : kIdleSnapshotInterval;
+  const Duration interval = now.mono - last_interest_ < kInterestLasts
+                                ? std::clamp(snapshot_cost_ * kSnapshotTimesCost, kSnapshotInterval,
+                                             kIdleSnapshotInterval)
+                                : kIdleSnapshotInterval;
   // Whether this member leads decides where it sends viewers.
   const bool has_news = std::exchange(snapshot_epoch_, lead_.epoch()) != lead_.epoch();
   if (!has_news && now.mono - last_snapshot_ < interval) return;
@@ -51,9 +76,9 @@ void Server::PublishSnapshot() {
     snapshot->active_memory = core->active_memory();
     snapshot->ended_memory = core->ended_memory();
     snapshot->task_log_bytes = core->logs().total_bytes();
-    wire::ListJobsRequest newest;
-    newest.limit = kSnapshotJobs;
-    snapshot->jobs = core->JobViews(newest);
+    snapshot->jobs =
+        JobsOfSnapshot(*core, snapshot->cluster.jobs_running + snapshot->cluster.jobs_queued);
+    snapshot->users = UserLoadsOf(*core);
   } else {
     const CoreOptions options = parts_.core_options();
     snapshot->cluster.cluster = options.cluster;
@@ -62,9 +87,13 @@ void Server::PublishSnapshot() {
     snapshot->cluster.http = options.http;
   }
   ShowMembers(snapshot->cluster);
-  uint64_t bytes_read = 0;
-  for (const wire::JobView& job : snapshot->jobs) bytes_read += job.map.bytes_done;
-  activity_.Add(now.mono, wire::CountLive(snapshot->cluster.workers).slots_busy, bytes_read);
+  snapshot->levels = LevelsOf(snapshot->cluster.workers, snapshot->users);
+  // A new leader would otherwise count all that its jobs have ever done.
+  if (has_news || lead_.core() == nullptr) load_ = {};
+  if (lead_.core() != nullptr) load_.Add(now, snapshot->levels, snapshot->jobs);
+  snapshot->history = load_.samples();
+  snapshot->stalled_jobs = load_.Stalled();
+  activity_.Add(now.mono, static_cast<uint32_t>(snapshot->levels.slots_busy), load_.input_bytes());
   snapshot->slots_busy = activity_.slots_busy();
   snapshot->bytes_per_second = activity_.bytes_per_second();
   snapshot->replica = ViewOfReplica();
@@ -80,7 +109,8 @@ void Server::PublishSnapshot() {
   snapshot->records_total = lead_.records_total();
   snapshot->replies_total = lead_.replies_total();
   parts_.http->Publish(std::move(snapshot));
-  web_time_.Add(parts_.clock.Read().mono - now.mono);
+  snapshot_cost_ = parts_.clock.Read().mono - now.mono;
+  web_time_.Add(snapshot_cost_);
 }
 
 // Always healthy: a disk that does not answer holds up the main loop, which then does not get here.

@@ -60,9 +60,9 @@ void ApiCall::Send(const Json& value, std::vector<http::Field> fields) const {
 
 void ApiCall::SendView(const JobMirror& job, const std::function<Result<Json>()>& make) const {
   const Shared as = ShareAs(job, request.path, AnswerCache::Reuse::kBriefly);
-  SendShared(sources.shared.Get(as.key, as.version, as.reuse,
-                                [&] { return MakeShared(make(), TagOf(as.version)); }),
-             sources.pace.OnQuestion(sources.clock.Read().mono));
+  const http::Response& response = sources.shared.Get(
+      as.key, as.version, as.reuse, [&] { return MakeShared(make(), TagOf(as.version)); });
+  Answer(SharedResponse(request, response, sources.pace.OnQuestion(sources.clock.Read().mono)));
 }
 
 void ApiCall::SendChart(std::function<Result<Json>(const JobMirror& job)> make) const {
@@ -70,13 +70,13 @@ void ApiCall::SendChart(std::function<Result<Json>(const JobMirror& job)> make) 
     const Shared known = call->ShareAs(seen, call->request.target, AnswerCache::Reuse::kSparingly);
     AnswerCache& answers = call->sources.shared;
     if (const http::Response* response = answers.Find(known.key, known.version, known.reuse))
-      return call->SendShared(*response, answers.ValidFor(known.key));
+      return call->Answer(SharedResponse(call->request, *response, answers.ValidFor(known.key)));
     call->WithTasks([call, make](const JobMirror& job) {
       const Shared as = call->ShareAs(job, call->request.target, AnswerCache::Reuse::kSparingly);
       AnswerCache& answers = call->sources.shared;
       const http::Response& response = answers.Get(as.key, as.version, as.reuse,
                                                    [&] { return call->MakeShared(make(job), ""); });
-      call->SendShared(response, answers.ValidFor(as.key));
+      call->Answer(SharedResponse(call->request, response, answers.ValidFor(as.key)));
     });
   });
 }
@@ -97,14 +97,28 @@ http::Response ApiCall::MakeShared(const Result<Json>& value, const std::string&
   return made;
 }
 
-void ApiCall::SendShared(const http::Response& response, Duration valid) const {
+http::Response SharedResponse(const http::Request& request, const http::Response& response,
+                              Duration valid) {
   const bool is_known =
       response.status == 200 && request.Header("if-none-match") == response.fields.front().value;
   http::Response answer =
       is_known ? http::Response{304, http::kPlainText, "", {response.fields.front()}} : response;
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(valid).count();
   if (seconds > 1) answer.fields.push_back({"Cache-Control", StrCat("max-age=", seconds)});
-  Answer(std::move(answer));
+  return answer;
+}
+
+void ApiCall::Answer(http::Response response) const {
+  answer_(AcceptsStale(request) ? sources.pages.Keep(request, std::move(response))
+                                : std::move(response));
+}
+
+void ApiCall::AskCore(wire::RequestBody body, CoreClient::Then then) const {
+  wire::Principal who = request.by_owner ? wire::Principal::Owner() : CoreClient::Visitor();
+  if (AcceptsStale(request))
+    sources.lists.Ask(std::move(body), std::move(then), std::move(who));
+  else
+    sources.core.Ask(std::move(body), std::move(then), std::move(who));
 }
 
 void ApiCall::Send(const Result<Json>& value) const {

@@ -18,6 +18,7 @@
 #include "coordinator/web/answer_cache.h"
 #include "coordinator/web/core_client.h"
 #include "coordinator/web/job_mirrors.h"
+#include "coordinator/web/page_cache.h"
 #include "coordinator/web/page_pace.h"
 #include "coordinator/web/web_snapshot.h"
 
@@ -29,6 +30,8 @@ struct ApiSources {
   JobMirrors& jobs;
   AnswerCache& shared;
   PagePace& pace;
+  PageCache& pages;
+  ListCache& lists;
   const Clock& clock;
   std::function<std::shared_ptr<const WebSnapshot>()> snapshot;
   // Each ApiCall has a copy, which tells how many there are.
@@ -60,20 +63,17 @@ class ApiCall : public std::enable_shared_from_this<ApiCall> {
   // The same for what depends on the query and on all tasks. These are brought up to date only if
   // the answer has to be made.
   void SendChart(std::function<Result<Json>(const JobMirror& job)> make) const;
-  void Answer(http::Response response) const { answer_(std::move(response)); }
+  void Answer(http::Response response) const;
 
   // ---- questions. If one fails, the client gets the error, and `then` is not called.
   // `T`: the type of the core's answer.
   template <class T, class Then>
   void Ask(wire::RequestBody body, Then then) const {
-    sources.core.Ask(
-        std::move(body),
-        [call = shared_from_this(),
-         then = std::move(then)](const Result<wire::ResponseBody>& answer) {
-          if (!answer) return call->Refuse(answer.error());
-          call->Try([&] { then(std::get<T>(*answer)); });
-        },
-        request.by_owner ? wire::Principal::Owner() : CoreClient::Visitor());
+    AskCore(std::move(body), [call = shared_from_this(),
+                              then = std::move(then)](const Result<wire::ResponseBody>& answer) {
+      if (!answer) return call->Refuse(answer.error());
+      call->Try([&] { then(std::get<T>(*answer)); });
+    });
   }
   using WithMirror = std::function<void(const JobMirror& job)>;
   // The job in the path.
@@ -96,6 +96,7 @@ class ApiCall : public std::enable_shared_from_this<ApiCall> {
   }
 
  private:
+  void AskCore(wire::RequestBody body, CoreClient::Then then) const;
   // An answer that clients share. `what` tells it from others about the job.
   struct Shared {
     std::string key;
@@ -105,8 +106,6 @@ class ApiCall : public std::enable_shared_from_this<ApiCall> {
   Shared ShareAs(const JobMirror& job, const std::string& what, AnswerCache::Reuse reuse) const;
   // Without `tag`, the content gives the tag.
   http::Response MakeShared(const Result<Json>& value, const std::string& tag) const;
-  // `valid`: tells pages for how long they need not ask again.
-  void SendShared(const http::Response& response, Duration valid) const;
   // Null if the path has an impossible id, which is then refused.
   JobMirror* MirrorOfPath() const;
   JobMirror::Then Continue(const JobMirror& job, WithMirror then) const;
@@ -117,6 +116,10 @@ class ApiCall : public std::enable_shared_from_this<ApiCall> {
 
 // As the field ETag has it.
 std::string TagOf(uint64_t number);
+// A copy of a response whose first field is its ETag, or 304 if the client has it. `valid`: tells
+// pages for how long they need not ask again.
+http::Response SharedResponse(const http::Request& request, const http::Response& response,
+                              Duration valid);
 // Errors: too large values are refused.
 http::Response ResponseOf(const Json& value, std::vector<http::Field> fields = {});
 // An error as JSON, with the HTTP status that fits it. `retry_after_s`: for errors that pass.

@@ -26,7 +26,9 @@ struct HttpServer::Impl {
   JobMirrors jobs{core, clock};
   AnswerCache shared{clock};
   PagePace pace;
-  ApiSources sources{core, jobs, shared, pace, clock, [this] { return Newest(); }};
+  PageCache pages{clock, pace};
+  ListCache lists{core, clock};
+  ApiSources sources{core, jobs, shared, pace, pages, lists, clock, [this] { return Newest(); }};
   http::RequestCounts requests;
   std::unique_ptr<http::Server> server;  // the last member: its thread uses the others
 

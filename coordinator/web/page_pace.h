@@ -1,4 +1,4 @@
-// How often open pages ask about their jobs: each of them once a second, but all together not much
+// How often open pages ask for news: each of them once a second, but all together not much
 // more than 100 times. Pure; one thread.
 #pragma once
 
@@ -12,8 +12,9 @@ class PagePace {
  public:
   static constexpr int64_t kQuestionsPerSecond = 100;
 
-  // Call it for every question. Returns for how long a page may keep the answer.
-  std::chrono::seconds OnQuestion(Time now) {
+  // Call it for every question. Returns for how long a page may keep the answer. An answer that
+  // was costly to make counts as `weight` questions.
+  std::chrono::seconds OnQuestion(Time now, int64_t weight = 1) {
     const Duration passed = now - began_;
     if (passed >= std::chrono::seconds(1)) {
       // Each page has asked once in its pause.
@@ -22,7 +23,7 @@ class PagePace {
       began_ = now;
       questions_ = 0;
     }
-    ++questions_;
+    questions_ += weight;
     return pause_;
   }
 

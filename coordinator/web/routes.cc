@@ -10,6 +10,8 @@
 #include "common/options/version.h"
 #include "common/web/api/answers.h"
 #include "coordinator/web/leader.h"
+#include "coordinator/web/overview.h"
+#include "coordinator/web/worker_list.h"
 
 namespace mr::coordinator {
 namespace {
@@ -49,10 +51,18 @@ void SendCluster(const Call& call) {
   call->Send(std::move(answer));
 }
 
+void SendOverview(const Call& call) {
+  const std::shared_ptr<const WebSnapshot> snapshot = call->sources.snapshot();
+  call->Answer(call->sources.shared.Get("overview", static_cast<uint64_t>(snapshot->unix_ms),
+                                        AnswerCache::Reuse::kSameVersion,
+                                        [&] { return ResponseOf(OverviewAnswer(*snapshot)); }));
+}
+
 void SendWorkers(const Call& call) {
-  call->Ask<wire::ClusterResponse>(
-      wire::GetClusterRequest{},
-      [call](const wire::ClusterResponse& cluster) { call->Send(api::WorkersAnswer(cluster)); });
+  call->Ask<wire::ClusterResponse>(wire::GetClusterRequest{},
+                                   [call](const wire::ClusterResponse& cluster) {
+                                     call->Send(WorkersPage(cluster, call->query));
+                                   });
 }
 
 void SendWorker(const Call& call) {
@@ -277,6 +287,7 @@ const ApiRoute kApiRoutes[] = {
      "the cluster; with local=1, as this member of the coordinator sees it",
      {"local"},
      SendCluster},
+    {"/api/v1/overview", "whether the cluster is healthy and busy", {}, SendOverview},
     {"/api/v1/jobs",
      "jobs, newest first",
      {"state", "user", "name", "label", "since", "group", "limit", "cursor"},
@@ -308,7 +319,7 @@ const ApiRoute kApiRoutes[] = {
     {"/api/v1/jobs/{job}/failures", "its failures; similar ones are one entry", {}, SendFailures},
     {"/api/v1/jobs/{job}/spec", "how it was submitted", {}, SendSpec},
     {"/api/v1/jobs/{job}/events", "what has happened to it", {"after", "limit"}, SendEvents},
-    {"/api/v1/workers", "all workers", {}, SendWorkers},
+    {"/api/v1/workers", "all workers", {"text", "state", "sort", "offset", "limit"}, SendWorkers},
     {"/api/v1/workers/{worker}", "one worker", {}, SendWorker},
 };
 
@@ -353,6 +364,9 @@ http::Route ServeRoute(const ApiRoute& route, ApiSources& sources) {
     if (!IsForAnyMember(route, *query)) {
       if (auto elsewhere = SendToLeader(request, *sources.snapshot()))
         return answer(std::move(*elsewhere));
+    }
+    if (AcceptsStale(request)) {
+      if (auto recent = sources.pages.Find(request)) return answer(std::move(*recent));
     }
     const int64_t calls = sources.calls.use_count() - 1;
     if (calls >= kMaxCalls)

@@ -14,6 +14,7 @@
 #include "common/wire/control.h"
 #include "coordinator/core/live/totals.h"
 #include "coordinator/core/state/job_memory.h"
+#include "coordinator/web/load.h"
 
 namespace mr::coordinator {
 
@@ -48,9 +49,13 @@ struct ReplicaView {
 struct WebSnapshot {
   int64_t unix_ms = 0;
   wire::ClusterResponse cluster;
-  std::vector<wire::JobView> jobs;   // newest first
+  std::vector<wire::JobView> jobs;   // the newest and all active ones, newest first
   std::vector<uint32_t> slots_busy;  // in the last ten minutes, oldest first
   double bytes_per_second = 0;       // of input that all jobs read
+  std::vector<UserLoad> users;
+  LoadLevels levels;
+  std::vector<LoadSample> history;
+  std::map<JobId, Duration> stalled_jobs;  // see LoadHistory
   ReplicaView replica;
   Totals totals;
   JobMemory active_memory;  // of the jobs, estimated

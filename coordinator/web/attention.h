@@ -1,0 +1,17 @@
+// What in the cluster needs an operator's attention. Pure.
+#pragma once
+
+#include <cstddef>
+
+#include "common/json/json.h"
+#include "coordinator/web/web_snapshot.h"
+
+namespace mr::coordinator {
+
+inline constexpr size_t kExamplesOfProblem = 3;
+
+// The `attention` of /api/v1/overview: one entry for each kind of problem that there is, worst
+// first. An entry counts all cases, and names the first kExamplesOfProblem.
+Json AttentionJson(const WebSnapshot& snapshot);
+
+}  // namespace mr::coordinator
