@@ -18,6 +18,10 @@ info:
     A member of a replicated coordinator that is not the leader returns 307 and the leader's
     address. 503 means: try again after `Retry-After` seconds. If the coordinator has a token, send
     it as `Authorization: Bearer TOKEN`.
+
+    A client that polls can send `Cache-Control: max-stale`, as the web page does. It may then get a
+    response that was made for another client a few seconds ago. The response has an `ETag`, and
+    while many clients poll, a `max-age` before which the client should not ask again.
 servers:
   - url: http://127.0.0.1:4611
     description: the default of mrcoordinator --http
@@ -88,20 +92,60 @@ paths:
                   - required: [now, throughput_bps, slots_busy_10m, replicated, node, leader, leads]
         '400': {$ref: '#/components/responses/BadRequest'}
 
+  /api/v1/overview:
+    get:
+      summary: whether the cluster is healthy and busy
+      description: The size of the response does not grow with the cluster. It can be two seconds old.
+      responses:
+        '200':
+          description: the overview
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Overview'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+
   /api/v1/workers:
     get:
       summary: all workers
+      parameters:
+        - name: text
+          in: query
+          description: a part of the worker's name, of its host, or of a label as NAME=VALUE
+          schema: {type: string}
+          example: rack=b2
+        - name: state
+          in: query
+          schema: {type: string, enum: [lost, quarantined, draining, drained, alive]}
+          example: alive
+        - name: sort
+          in: query
+          description: name, state (lost ones first), busy, cpu, memory, scratch_free, completed or
+            failed; with a leading minus, in descending order. Workers without the figure come last.
+          schema: {type: string}
+          example: -cpu
+        - name: offset
+          in: query
+          description: skips this many
+          schema: {type: integer, default: 0}
+          example: 1
+        - name: limit
+          in: query
+          description: at most this many; by default, all
+          schema: {type: integer}
+          example: 1
       responses:
         '200':
-          description: workers by name
+          description: the workers that match
           content:
             application/json:
               schema:
                 type: object
                 additionalProperties: false
-                required: [workers]
+                required: [workers, total, matching]
                 properties:
                   workers: {type: array, items: {$ref: '#/components/schemas/Worker'}}
+                  total: {type: integer, description: all workers}
+                  matching: {type: integer, description: those that match `text` and `state`}
         '400': {$ref: '#/components/responses/BadRequest'}
 
   /api/v1/workers/{worker}:
@@ -925,6 +969,116 @@ components:
                 properties:
                   what: {type: string}
                   why: {type: string}
+    Overview:
+      type: object
+      additionalProperties: false
+      required: [cluster, version, started_at, now, attention, members, workers, slots_busy, slots_total,
+                 jobs_running, jobs_queued, tasks_waiting, throughput_bps, cpu_millicores,
+                 cpu_total_millicores, memory_bytes, memory_total_bytes, users_total, users, active_jobs,
+                 ended_jobs, history]
+      properties:
+        cluster: {type: string, description: its name}
+        version: {type: string}
+        started_at: {type: string, format: date-time}
+        now: {type: string, format: date-time}
+        attention:
+          type: array
+          description: one entry for each kind of problem, worst first; empty if the cluster is healthy
+          items:
+            type: object
+            additionalProperties: false
+            required: [kind, severity, count, examples]
+            properties:
+              kind:
+                type: string
+                enum: [alarm, member_silent, no_workers, worker_lost, worker_quarantined, worker_impaired,
+                       scratch_low, job_paused, job_stuck, job_failed]
+              severity: {type: string, enum: [critical, warning]}
+              count: {type: integer}
+              examples:
+                type: array
+                description: at most three
+                items:
+                  type: object
+                  additionalProperties: false
+                  required: [text]
+                  properties:
+                    member: {type: integer}
+                    worker: {type: string}
+                    job: {$ref: '#/components/schemas/JobId'}
+                    name: {type: string, description: of the job}
+                    text: {type: string, description: details; may be empty}
+        members: {type: integer, description: of a replicated coordinator; otherwise 0}
+        workers: {type: object, description: how many have each state, additionalProperties: {type: integer}}
+        slots_busy: {type: integer}
+        slots_total: {type: integer}
+        jobs_running: {type: integer}
+        jobs_queued: {type: integer}
+        tasks_waiting: {type: integer, description: tasks that wait for nothing but a slot}
+        throughput_bps: {type: number, description: input that all jobs read}
+        cpu_millicores:
+          type: integer
+          nullable: true
+          description: in use on the hosts of live workers. This and the next three count each host
+            once, and are null if no worker reports them.
+        cpu_total_millicores: {type: integer, nullable: true}
+        memory_bytes: {type: integer, nullable: true}
+        memory_total_bytes: {type: integer, nullable: true}
+        users_total: {type: integer, description: users with active jobs}
+        users:
+          type: array
+          description: the eight with the most slots
+          items:
+            type: object
+            additionalProperties: false
+            required: [user, jobs, slots, fair_slots, tasks_waiting]
+            properties:
+              user: {type: string}
+              jobs: {type: integer, description: active ones}
+              slots: {type: integer, description: that the user's tasks occupy}
+              fair_slots: {type: integer, nullable: true, description: by weight; null with FIFO scheduling}
+              tasks_waiting: {type: integer}
+        active_jobs:
+          type: array
+          description: at most eight, oldest first, and queued ones last
+          items: {$ref: '#/components/schemas/JobRow'}
+        ended_jobs:
+          type: array
+          description: the newest eight, grouped as in /api/v1/jobs?group=pipeline
+          items: {$ref: '#/components/schemas/JobRow'}
+        history:
+          type: object
+          description: means of five seconds each, for at most ten minutes, oldest first. All arrays
+            have the same length. A new leader starts with empty ones.
+          additionalProperties: false
+          required: [unix_ms, slots_busy, slots_total, tasks_waiting, tasks_per_s, input_bps, shuffle_bps,
+                     cpu_percent, memory_percent]
+          properties:
+            unix_ms: {type: array, items: {type: integer}, description: the end of each interval}
+            slots_busy: {type: array, items: {type: number}}
+            slots_total: {type: array, items: {type: number}}
+            tasks_waiting: {type: array, items: {type: number}}
+            tasks_per_s: {type: array, items: {type: number}, description: completed tasks}
+            input_bps: {type: array, items: {type: number}}
+            shuffle_bps: {type: array, items: {type: number}}
+            cpu_percent: {type: array, items: {type: number, nullable: true}}
+            memory_percent: {type: array, items: {type: number, nullable: true}}
+    JobRow:
+      type: object
+      description: some fields of a Job, with the same meanings; a long reason is shortened
+      additionalProperties: false
+      required: [id, name, state, user, labels, submitted_at, elapsed_s, phases, reason]
+      properties:
+        id: {$ref: '#/components/schemas/JobId'}
+        name: {type: string}
+        state: {$ref: '#/components/schemas/JobState'}
+        user: {type: string}
+        labels: {type: object, additionalProperties: {type: string}}
+        submitted_at: {type: string, format: date-time}
+        elapsed_s: {type: number}
+        phases: {type: object}
+        reason: {type: string}
+        earlier_jobs: {type: integer}
     Cluster:
       type: object
       additionalProperties: false

@@ -34,7 +34,7 @@ function ErrorText(body) {
 
 // Returns {status, fields, text}, where the status is 304 if `etag` is still right.
 async function Send(url, etag) {
-  const headers = {};
+  const headers = {'Cache-Control': 'max-stale'};  // so that open pages can share answers
   if (etag) headers['If-None-Match'] = etag;
   if (token) headers.Authorization = 'Bearer ' + token;
   let response, text;
@@ -104,6 +104,7 @@ const kSlow = {maxAgeMs: 5000};
 
 const api = {
   cluster: () => GetOptional('/cluster', {}, {maxAgeMs: 900}),
+  overview: () => Get('/overview'),
   version: () => Get('/version'),
   jobs: query => Get('/jobs', query),
   job: id => Get(JobPath(id), {}, {wait: true}),
@@ -114,7 +115,7 @@ const api = {
   failures: id => GetOptional(JobPath(id, '/failures'), {}, kSlow),
   spec: id => Get(JobPath(id, '/spec'), {}, {maxAgeMs: 60000}),
   events: (id, query) => Get(JobPath(id, '/events'), query),
-  workers: () => Get('/workers'),
+  workers: query => Get('/workers', query),
   worker: name => Get('/workers/' + encodeURIComponent(name)),
 
   // The part of an attempt's log from `offset` on, or its last 64 KiB: {text, next, dropped}.
