@@ -22,6 +22,8 @@ constexpr const char* kPaths[] = {"/",
                                   "/jobs/{job}/tasks/{task}",
                                   "/jobs/{job}/spec",
                                   "/jobs/{job}/events",
+                                  "/pipelines",
+                                  "/pipelines/{pipeline}",
                                   "/workers",
                                   "/workers/{worker}",
                                   "/config"};

@@ -11,6 +11,7 @@
 #include "common/web/api/answers.h"
 #include "coordinator/web/leader.h"
 #include "coordinator/web/overview.h"
+#include "coordinator/web/pipeline_routes.h"
 #include "coordinator/web/worker_list.h"
 
 namespace mr::coordinator {
@@ -319,6 +320,11 @@ const ApiRoute kApiRoutes[] = {
     {"/api/v1/jobs/{job}/failures", "its failures; similar ones are one entry", {}, SendFailures},
     {"/api/v1/jobs/{job}/spec", "how it was submitted", {}, SendSpec},
     {"/api/v1/jobs/{job}/events", "what has happened to it", {"after", "limit"}, SendEvents},
+    {"/api/v1/pipelines",
+     "runs of pipelines and chains, newest first",
+     {"state", "user", "name", "output", "limit", "cursor"},
+     SendPipelines},
+    {"/api/v1/pipelines/{pipeline}", "one run, with its stages", {}, SendPipeline},
     {"/api/v1/workers", "all workers", {"text", "state", "sort", "offset", "limit"}, SendWorkers},
     {"/api/v1/workers/{worker}", "one worker", {}, SendWorker},
 };

@@ -125,6 +125,12 @@ bool Cluster::encrypted() const {
   return has_key_file_ || (client_ && std::ranges::any_of(client_->endpoints(), has_key));
 }
 
+void Cluster::Tell(wire::RequestBody body) {
+  constexpr Duration kPatience = std::chrono::milliseconds(500);
+  if (client_) [[maybe_unused]]
+    const Result<wire::ResponseBody> answer = client_->Call(std::move(body), kPatience);
+}
+
 Error Cluster::Unreachable() const {
   const std::string where = net::EndpointsText(client_->endpoints());
   const double seconds = static_cast<double>(ToMs(timeout_)) / 1000.0;

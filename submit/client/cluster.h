@@ -49,6 +49,9 @@ class Cluster {
     return answer;
   }
 
+  // Sends a request that the command can do without. Waits only briefly, and prints nothing.
+  void Tell(wire::RequestBody body);
+
   // The newest state of `job` (0: this user's newest job). Waits up to `wait_ms` for a version
   // newer than `since`.
   Result<wire::JobView> Watch(JobId job, uint64_t since, uint32_t wait_ms, int interrupt_fd = -1);

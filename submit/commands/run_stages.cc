@@ -12,6 +12,7 @@
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
 #include "submit/commands/job_end.h"
+#include "submit/commands/run_reporter.h"
 
 namespace mr::submit {
 namespace {
@@ -49,6 +50,7 @@ class StageExecutor {
         outputs_(outputs),
         mode_(mode),
         display_(display),
+        reporter_(site, whole, stages, end_.progress),
         needs_parquet_(stages.size()) {
     graph_.reserve(stages.size());
     for (const RunnableStage& stage : stages) graph_.push_back(stage.node);
@@ -63,6 +65,7 @@ class StageExecutor {
       Execute(action);
     }
     site_.context.clear();
+    reporter_.SendEnd(end_.exit_code);
     if (site_.is_watching) site_.events.SetDeparture({Duration::zero(), "", std::nullopt});
     KeepEndedJobs(/*no_job_follows=*/true);
     for (const auto& [stage, line] : log_notes_) site_.in.console.Note(line);
@@ -181,6 +184,7 @@ class StageExecutor {
     const size_t shown = ShownAs(action.stage);
     if (progress.phase == StagePhase::kBegun) have_run_.insert(shown);
     progress.phase = StagePhase::kDone;
+    reporter_.Completed(action.stage, outputs_.ResultBytes(action.stage, action.unit));
     const size_t next = action.stage + 1;
     const bool copy_follows =
         next < stages_.size() && graph_[next].is_wanted && ShownAs(next) == shown;
@@ -268,6 +272,7 @@ class StageExecutor {
       return cluster_is_full_ ||
              (shares_cluster && JobInTheWay(refusal) && ++lost_races_ <= kLostRacesMax);
     };
+    reporter_.Label(action.stage, config);
     const Step<JobId> id = SubmitJob(site_, options, *stage.plugin, *ready, nonce, tolerates);
     if (!id) return tl::unexpected(id.error());
     return WatchedJob{*id, std::move(config), options.output};
@@ -291,7 +296,11 @@ class StageExecutor {
     lost_races_ = 0;
     const JobId id = running.job.id;
     const std::string page = PageOf(site_, id);
-    if (whole_.open_page && !watch_) OpenPage(site_.in.console, page);
+    reporter_.Watches(id, running.attached);
+    // The id of a job also leads to the page of its run.
+    if (whole_.open_page && !std::exchange(has_opened_page_, true))
+      OpenPage(site_.in.console,
+               page.empty() ? "" : StrCat(site_.page, "/pipelines/", ToString(id)));
     if (display_ == nullptr) return Finish(running, WatchAlone(site_, options, running.job));
     if (!watch_) {
       // The options were checked when the display was made.
@@ -323,6 +332,7 @@ class StageExecutor {
   void Wait() {
     SetDeparture();
     KeepEndedJobs(/*no_job_follows=*/false);
+    reporter_.SendNews();
     const WatchEnd end = watch_->Wait();
     if (end.stopped || !end.job) {
       end_.exit_code = end.exit_code;
@@ -341,6 +351,7 @@ class StageExecutor {
   void Finish(const RunningJob& running, const WatchEnd& end) {
     const WatchedJob& job = running.job;
     const Console& console = site_.in.console;
+    if (end.job) reporter_.Ended(running.stage, *end.job);
     if (display_ != nullptr && site_.local && end.exit_code == kExitDone) {
       unkept_.emplace_back(running, end);
     } else {
@@ -381,6 +392,8 @@ class StageExecutor {
   PipelineDisplay* const display_;
   std::vector<StageNode> graph_;
   StagesEnd end_;
+  RunReporter reporter_;
+  bool has_opened_page_ = false;
   bool has_stopped_ = false;  // jobs may still run
   std::unique_ptr<JobWatch> watch_;
   std::map<uint64_t, RunningJob> running_;  // by number

@@ -493,6 +493,17 @@ Status RecipeOutputs::Complete(size_t stage, uint32_t unit) {
 
 // ---- reports
 
+uint64_t RecipeOutputs::ResultBytes(size_t stage, uint32_t unit) const {
+  const StageRecord& record = records_[stage];
+  uint64_t bytes = 0;
+  const auto add = [&](const StoredOutput& output) {
+    for (const wire::OutputFile& file : output.receipt.files) bytes += file.size_bytes;
+  };
+  if (pipeline_.stages[stage].repeat) add(record.rounds.at(unit));
+  for (const Batch& batch : record.plan.batches) add(batch.output);
+  return bytes;
+}
+
 std::string RecipeOutputs::WhyGivenUp(size_t stage) const {
   const StageRepeat repeat = pipeline_.stages[stage].repeat.value_or(StageRepeat());
   const std::map<uint32_t, CounterValue>& counts = records_[stage].counts;

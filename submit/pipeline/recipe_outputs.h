@@ -63,6 +63,7 @@ class RecipeOutputs final : public StageOutputs {
                 StageProgress& progress) override;
   Status Remove(size_t stage, uint32_t unit) override;
   Status Complete(size_t stage, uint32_t unit) override;
+  uint64_t ResultBytes(size_t stage, uint32_t unit) const override;
   std::string WhyGivenUp(size_t stage) const override;
 
   StageForecast Forecast(size_t stage) const;

@@ -42,6 +42,8 @@ class StageOutputs {
   virtual Status Remove(size_t /*stage*/, uint32_t /*unit*/) { return {}; }
   // The stage has its result, which is in `unit` if it is a loop.
   virtual Status Complete(size_t /*stage*/, uint32_t /*unit*/) { return {}; }
+  // The size of a complete stage's result; 0 if it is unknown.
+  virtual uint64_t ResultBytes(size_t /*stage*/, uint32_t /*unit*/) const { return 0; }
   // The report on a loop that has not converged.
   virtual std::string WhyGivenUp(size_t /*stage*/) const { return ""; }
 };

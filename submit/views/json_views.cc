@@ -6,6 +6,7 @@
 #include "common/json/spec.h"
 #include "common/json/views.h"
 #include "common/options/job_options.h"
+#include "common/web/api/pipeline_report.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/job_request.h"
 
@@ -104,6 +105,7 @@ std::string SubmittedJson(const wire::JobView& job, const std::string& page, int
                {"input_bytes", job.input_bytes},
                {"output", job.output_dir},
                {"page", page.empty() ? Json() : Json(page)}});
+  if (const std::string run = api::RunPageOf(job, page); !run.empty()) line["pipeline_page"] = run;
   return DumpJson(line);
 }
 

@@ -120,7 +120,8 @@ std::string PipelineHeadLine(const PipelineView& pipeline, const FrameOptions& o
     parts.push_back(StrCat(job.slots_busy, "/", job.slots_total, " slots busy"));
   }
   return StrCat(options.style.Bold(Printable(pipeline.name)), "   ",
-                JoinWithDots(parts, options.style));
+                JoinWithDots(parts, options.style), pipeline.page.empty() ? "" : "   ",
+                pipeline.page);
 }
 
 // The indexes of all stages, from the most to the least interesting.
@@ -416,6 +417,7 @@ std::string PipelineSummary(const PipelineView& pipeline, const PipelineEnd& end
   text += StageListLine("ran", ran) + ReusedLine(pipeline);
   text += StageListLine("not run", StagesIn(pipeline, State::kWaiting));
   text += StageTroubleLines(pipeline, style);
+  if (end.hints && !pipeline.page.empty()) text += SummaryLine("page", InOneLine(pipeline.page));
   if (!pipeline.summary.empty()) return text + OwnSummaryLines(pipeline, end.output, style);
   if (const std::string counters = UserCounters(last.counters, style);
       last_ran && !counters.empty())
@@ -443,6 +445,7 @@ std::string PipelineResultJson(const PipelineView& pipeline, const PipelineEnd& 
        {"elapsed_s", JsonSeconds(std::max<int64_t>(end.unix_ms - pipeline.started_unix_ms, 0))},
        {"output", end.output},
        {"stages", stages}});
+  if (!pipeline.page.empty()) line["page"] = pipeline.page;
   for (const SummaryEntry& entry : pipeline.summary)
     line["summary"].push_back({{"label", entry.label}, {"text", entry.text}});
   return DumpJson(line);

@@ -67,6 +67,7 @@ struct PipelineView {
   std::vector<StageView> stages;
   int64_t started_unix_ms = 0;
   std::vector<SummaryEntry> summary = {};
+  std::string page = {};  // its web page; empty: none yet
 };
 
 // Adds what an ended job has done to its stage.

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "common/base/strings.h"
+#include "common/web/api/pipeline_report.h"
 
 namespace mr::submit {
 namespace {
@@ -57,7 +58,10 @@ std::string HeadLine(const wire::JobView& job, const FrameOptions& options) {
       StrCat(options.style.Bold(ToString(job.id)), " ", Printable(job.name), "   ",
              Counted(job.map.total, "map task"), ", ", Counted(job.reduce.total, "reduce task"),
              ", ", FormatSize(job.input_bytes), " in ", FormatCounted(job.input_files, "file"));
-  if (!options.page.empty()) line += StrCat("   ", options.page);
+  // The page of a chain leads to those of all its jobs.
+  const bool is_in_chain = job.labels.contains(api::kChainOutputLabel);
+  const std::string page = is_in_chain ? api::RunPageOf(job, options.page) : options.page;
+  if (!page.empty()) line += StrCat("   ", page);
   return CutToWidth(line, options.width);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/web/api/pipeline_report.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/views/report.h"
 
@@ -93,12 +94,16 @@ void PipelineDisplay::Starts(size_t stage, JobId job, const JobRole& role,
   if (options.mode == ProgressMode::kBar) options.mode = ProgressMode::kNone;
   options.page = page;
   options.label = StrCat("[", JobLabel(view, role), "]");
-  jobs_[job.value] = {stage, role, std::make_unique<ProgressDisplay>(console_, std::move(options))};
+  jobs_[job.value] = {stage, role, std::make_unique<ProgressDisplay>(console_, std::move(options)),
+                      page};
 }
 
 void PipelineDisplay::Submitted(const wire::JobView& job, Now now) {
   const Job& known = jobs_.at(job.id.value);
   known.lines->Submitted(job, now);
+  // Until this command has a job of its own, only the run of the other command has a page.
+  if (!known.role.attached || pipeline_.page.empty())
+    pipeline_.page = api::RunPageOf(job, known.page);
   pipeline_.stages[known.stage].running.push_back(job);
 }
 

@@ -54,6 +54,7 @@ class PipelineDisplay final : public WatchDisplay {
     size_t stage = 0;
     JobRole role;
     std::unique_ptr<ProgressDisplay> lines;  // prints its plain and JSON lines
+    std::string page;
   };
 
   std::vector<std::string> Frame(const FrameOptions& options) const override;

@@ -17,6 +17,6 @@ mr_embed(${PAGE_SOURCE} common/web/page/sources.h mr::page::Sources ${CMAKE_CURR
   pages.js
   lists.js config.js overview.js
   worker.js resources.js
-  pipeline.js
+  pipeline_graph.js pipeline.js
   app.js)
 mr_room(mr_common_page SOURCES page.cc ${PAGE_SOURCE} DEPS mr_common_base)

@@ -1,9 +1,11 @@
 // Requests that change something other than the list of jobs: drain a worker, change a running job,
 // remove what ended jobs have left behind.
+#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "common/base/logging.h"
+#include "common/base/shown_name.h"
 #include "common/base/strings.h"
 #include "common/wire/contract.h"
 #include "coordinator/core/live/plugin_abi.h"
@@ -30,6 +32,18 @@ std::string WhyNotContinue(const JobEntry& job, bool any_output,
       "): ",
       any_output ? "it cannot read the job's map outputs" : "the job was submitted for the old one",
       ". Submit a new job: mrsubmit run --like ", ToString(job.id), " PLUGIN -o OUTPUT");
+}
+
+// The report must not replace other labels: commands rely on them.
+Status CheckPipelineReport(const std::map<std::string, std::string>& labels) {
+  constexpr std::string_view kPrefix = "mr.pipeline-report";
+  constexpr size_t kLabelsMax = 100;
+  const auto is_of_report = [&](const auto& label) { return label.first.starts_with(kPrefix); };
+  if (labels.size() <= kLabelsMax && std::ranges::all_of(labels, is_of_report))
+    return CheckLabels("the report's label", labels);
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("the report of a pipeline has at most ", kLabelsMax,
+                     " labels, and their names begin with ", kPrefix));
 }
 
 wire::RequestKey KeyOf(const Asker& asker) { return {asker.client, asker.request_id}; }
@@ -106,6 +120,15 @@ void ClientRequests::Handle(const Asker& asker, const wire::SetJobRequest& reque
   const JobEntry* job = core_.state().Find(request.job);
   if (job == nullptr) return core_.AnswerError(asker, NoSuchJob(request.job));
   JobRun& run = core_.ShallowRunOf(request.job);
+  if (!request.pipeline_report.empty()) {
+    if (Status valid = CheckPipelineReport(request.pipeline_report); !valid)
+      return core_.AnswerError(asker, valid.error());
+    run.pipeline_report = request.pipeline_report;
+    run.Changed();
+    wire::SetJobResponse response;
+    response.state = StateOf(*job, run);
+    return core_.Answer(asker, response);
+  }
   const wire::JobConfig& config = job->spec.config;
   const bool same_plugin =
       !request.plugin_sha256 || (*request.plugin_sha256 == config.plugin_sha256 && !job->paused());

@@ -46,7 +46,10 @@ Deed DeedOf(const wire::ExplainRequest& explain) { return {"explain", ToString(e
 Deed DeedOf(const wire::DrainRequest& drain) {
   return {drain.undo ? "drain --undo" : "drain", drain.worker, true};
 }
-Deed DeedOf(const wire::SetJobRequest& set) { return {"set", ToString(set.job), true}; }
+Deed DeedOf(const wire::SetJobRequest& set) {
+  return set.pipeline_report.empty() ? Deed{"set", ToString(set.job), true}
+                                     : Deed{"report pipeline", ToString(set.job)};
+}
 Deed DeedOf(const wire::GcRequest& gc) {
   return {"gc", gc.forget ? "ended jobs" : "", !gc.dry_run};
 }
