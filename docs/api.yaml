@@ -522,6 +522,55 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '410': {$ref: '#/components/responses/Gone'}
 
+  /api/v1/pipelines:
+    get:
+      summary: runs of pipelines and chains, in the order of their newest jobs
+      description: A run is one `mrsubmit make` or `mrsubmit run --then`. It is listed while one of
+        its jobs is among the newest 1,000 that the coordinator remembers.
+      parameters:
+        - {name: state, in: query, schema: {$ref: '#/components/schemas/PipelineState'}, example: failed}
+        - {name: user, in: query, schema: {type: string}, example: alice}
+        - {name: name, in: query, description: a part of the name, schema: {type: string}, example: rank}
+        - {name: output, in: query, description: the whole path or URL, schema: {type: string}, example: /data/ranks}
+        - name: limit
+          in: query
+          description: at most this many, 1 to 500
+          schema: {type: integer, default: 50}
+          example: 1
+        - {$ref: '#/components/parameters/cursor'}
+      responses:
+        '200':
+          description: one page of runs, without their stages
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [pipelines, next_cursor]
+                properties:
+                  pipelines: {type: array, items: {$ref: '#/components/schemas/Pipeline'}}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+
+  /api/v1/pipelines/{pipeline}:
+    get:
+      summary: one run, with its stages
+      parameters:
+        - name: pipeline
+          in: path
+          required: true
+          description: the id of the run, or of one of its jobs
+          schema: {type: string}
+          example: j999999
+      responses:
+        '200':
+          description: the run
+          content:
+            application/json:
+              schema: {allOf: [{$ref: '#/components/schemas/Pipeline'}, {required: [stages]}]}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '404': {$ref: '#/components/responses/NotFound'}
+
   /metrics:
     get:
       summary: metrics for Prometheus
@@ -1219,6 +1268,97 @@ components:
         worker: {type: string}
         text: {type: string}
         left_out: {type: integer, description: how many events right before this one were dropped}
+    PipelineState:
+      type: string
+      description: '`stopped`: the command was interrupted, or a job was killed. `stalled`: no job
+        has run for 20 s, and the command has not reported its end.'
+      enum: [running, succeeded, failed, stopped, stalled]
+    Pipeline:
+      type: object
+      description: totals include the jobs that the coordinator has forgotten
+      additionalProperties: false
+      required: [id, name, kind, user, output, state, reason, exit_code, started_at, ended_at, elapsed_s,
+        cpu_s, input_bytes, output_bytes, jobs_total, reported, stages_omitted, stage_counts, links]
+      properties:
+        id: {type: string, example: 3f2a9c0d41b7e685}
+        name: {type: string}
+        kind: {type: string, enum: [pipeline, chain]}
+        user: {type: string}
+        output: {type: string}
+        state: {$ref: '#/components/schemas/PipelineState'}
+        reason: {type: string}
+        exit_code: {type: integer, nullable: true, description: 'of the command, once it has reported its end'}
+        started_at: {type: string, format: date-time, description: when its first job was submitted}
+        ended_at: {type: string, format: date-time, nullable: true}
+        elapsed_s: {type: number}
+        cpu_s: {type: number}
+        input_bytes: {type: integer}
+        output_bytes: {type: integer}
+        jobs_total: {type: integer}
+        reported: {type: boolean, description: 'if false, only the stages that its jobs name are known'}
+        stages_omitted: {type: integer, description: 'of a very large pipeline; the totals lack them too'}
+        stage_counts: {type: object, additionalProperties: {type: integer}, description: by state}
+        links: {type: object, additionalProperties: {type: string}}
+        stages: {type: array, items: {$ref: '#/components/schemas/PipelineStage'}}
+    PipelineStage:
+      type: object
+      additionalProperties: false
+      required: [name, kind, state, reason, after, started_at, elapsed_s, cpu_s, input_bytes, output_bytes,
+        result_bytes, jobs_total, jobs]
+      properties:
+        name: {type: string}
+        kind: {type: string, enum: [plain, loop, incremental]}
+        state:
+          type: string
+          description: '`skipped`: it will not run. `unknown`: an older client has reused it, or its
+            job is forgotten.'
+          enum: [waiting, running, succeeded, reused, failed, stopped, stalled, skipped, unknown]
+        reason: {type: string}
+        after: {type: array, items: {type: string}, description: the earlier stages that it reads}
+        started_at: {type: string, format: date-time, nullable: true}
+        elapsed_s: {type: number}
+        cpu_s: {type: number}
+        input_bytes: {type: integer, description: of all its jobs in this run}
+        output_bytes: {type: integer, description: of all its jobs in this run}
+        result_bytes: {type: integer, nullable: true, description: 'of its final output, including reused batches'}
+        rounds:
+          type: object
+          additionalProperties: false
+          required: [done, reused, max, counter]
+          properties:
+            done: {type: integer, description: in this run}
+            reused: {type: integer}
+            max: {type: integer, nullable: true, description: '`at-most`'}
+            counter: {type: string, nullable: true, description: '`until-zero`'}
+        batches:
+          type: object
+          additionalProperties: false
+          required: [done, reused, total]
+          properties:
+            done: {type: integer, description: in this run}
+            reused: {type: integer}
+            total: {type: integer, nullable: true}
+        jobs_total: {type: integer}
+        jobs:
+          type: array
+          description: those that the coordinator remembers, oldest first
+          items:
+            type: object
+            additionalProperties: false
+            required: [id, state, progress, submitted_at, elapsed_s, cpu_s, input_files, input_bytes, output_bytes]
+            properties:
+              id: {$ref: '#/components/schemas/JobId'}
+              state: {$ref: '#/components/schemas/JobState'}
+              progress: {type: number, description: from 0 to 1}
+              submitted_at: {type: string, format: date-time}
+              elapsed_s: {type: number}
+              cpu_s: {type: number}
+              input_files: {type: integer}
+              input_bytes: {type: integer}
+              output_bytes: {type: integer}
+              batch: {type: string}
+              round: {type: integer, description: from 1}
+              counter: {$ref: '#/components/schemas/CounterValue'}
     Timeline:
       type: object
       additionalProperties: false
@@ -1282,6 +1422,7 @@ x-mrsubmit:
         input_bytes: {type: integer}
         output: {type: string}
         page: {type: string, nullable: true, description: address of the job's page}
+        pipeline_page: {type: string, description: address of the page of its pipeline or chain}
     progress: &progress
       type: object
       additionalProperties: false
@@ -1419,6 +1560,7 @@ x-mrsubmit:
         elapsed_s: {type: number}
         output: {type: string}
         stages: {type: array, items: *pipeline_stage}
+        page: {type: string, description: 'address of the page of this run, if it has one'}
     pipeline_plan:
       description: with `--dry-run`, one for each stage
       type: object

@@ -47,6 +47,7 @@ mr_fuzz(log_reader SOURCES log_reader_fuzz.cc DEPS mr_coordinator_raft mr_test_s
 mr_fuzz(old_layout SOURCES old_layout_fuzz.cc DEPS mr_coordinator_migration mr_common_net mr_test_old_layout)
 mr_fuzz(peer SOURCES peer_fuzz.cc DEPS mr_coordinator_replica)
 mr_fuzz(plain_pairs SOURCES plain_pairs_fuzz.cc)
+mr_fuzz(pipeline_labels SOURCES pipeline_labels_fuzz.cc DEPS mr_common_api)
 mr_fuzz(references SOURCES references_fuzz.cc DEPS mr_submit_pipeline)
 mr_fuzz(requests SOURCES requests_fuzz.cc DEPS mr_test_coordinator)
 mr_fuzz(run_reader SOURCES run_reader_fuzz.cc DEPS mr_worker_run mr_test_support)

@@ -86,6 +86,19 @@ case_failed_and_restarted() {
   stop_cluster
 }
 
+case_pipelines() {
+  cluster
+  printf '%s\n' '[stage.count]' 'plugin = "wordcount"' 'input = ["@input"]' 'incremental = true' \
+    '[stage.again]' 'plugin = "wordcount"' 'input = ["@count"]' \
+    'repeat = { replaces = "count", until-zero = "none" }' >loop.toml
+  fits make loop.toml in.txt -o rounds
+  says "\"page\":\"$(address)/pipelines/[0-9a-f]*\"" out.txt
+  routes_fit 'after a pipeline' pipeline=j1
+  fits run "$plugins/wordcount.so" in.txt -o chain --then "$plugins/topk.so"
+  routes_fit 'after a chain' "pipeline=$(sed -n '/"pipeline_page"/{s/.*pipelines\/\([0-9a-f]*\).*/\1/p;q}' out.txt)"
+  stop_cluster
+}
+
 commands_about_jobs() {
   fits run "$plugins/wordcount.so" in.txt -o out -r 1
   fits run "$plugins/wordcount.so" in.txt -o never --dry-run

@@ -114,7 +114,7 @@ std::pair<RunState, std::string> StateOfStage(const RunStage& stage) {
   const StageReport& told = stage.totals;
   if (HasActiveJob(stage.jobs)) return {kRunning, ""};
   if (const wire::JobView* job = JobInState(stage.jobs, wire::JobState::kFailed))
-    return {kFailed, StrCat(ToString(job->id), " has failed: ", job->reason)};
+    return {kFailed, job->reason};
   if (const wire::JobView* job = JobInState(stage.jobs, wire::JobState::kKilled))
     return {kStopped, StrCat(ToString(job->id), " was killed")};
   if (told.state == ToldState::kDone) return {kSucceeded, ""};

@@ -5,7 +5,7 @@
 /** @typedef {object} Stage One of its stages. */
 
 const kRunStates = ['', 'running', 'succeeded', 'failed', 'stopped', 'stalled'];
-const kUnitRows = 20;        // rounds or batches in a table, unless the user asks for all
+const kUnitRows = 10;        // rounds or batches in a table, unless the user asks for all
 const kLoopsWithCharts = 4;  // the first ones
 
 /**
@@ -78,7 +78,7 @@ const kPipelinesPage = {
       Filter(route, [['name'], ['user'], ['output'], ['state', kRunStates]]),
       list.pipelines.length
           ? Table([['pipeline', 'main'], ['state'], ['stages'], ['user'], ['started'],
-                   ['time', 'number'], ['jobs', 'number'], ['read', 'number'], ['output']],
+                   ['time', 'number'], ['jobs', 'number'], ['input', 'number'], ['output']],
                   list.pipelines.map(RunRow))
           : Empty(['No runs. They come from ', h('code', null, 'mrsubmit make'), ' and ',
                    h('code', null, 'mrsubmit run --then'), '.']),
@@ -97,7 +97,8 @@ function StageUnitsText({state, rounds, batches, jobs}) {
     const have = batches.done + batches.reused, {total} = batches;
     if (total == null && !have) return 'incremental';
     return `${Count(have)}${total > have ? ' of ' + Count(total) : ''} ` +
-           (Math.max(have, total) === 1 ? 'batch' : 'batches');
+           (Math.max(have, total) === 1 ? 'batch' : 'batches') +
+           (batches.reused > 0 && state !== 'reused' ? `, ${Count(batches.reused)} reused` : '');
   }
   if (!rounds) return '';
   const have = rounds.done + rounds.reused, round = jobs.at(-1)?.round;
@@ -138,7 +139,8 @@ function HasUnits(stage) { return stage.kind !== 'plain' && stage.jobs.length > 
  */
 function StageLink(stage, index) {
   if (!stage.jobs.length) return stage.name;
-  return Link(HasUnits(stage) ? '#title-units-' + index : JobHref(stage.jobs.at(-1).id), stage.name);
+  const href = HasUnits(stage) ? '#title-units-' + index : JobHref(stage.jobs.at(-1).id);
+  return Link(href, stage.name);
 }
 
 /**
@@ -151,11 +153,12 @@ function StageBox(stage, index) {
   const tone = kStateTones[state] || 'idle';
   return {
     props: {class: `pipe-box pipe-${state} pipe-${stage.kind} tone-${tone}`,
-            'data-testid': 'stage-' + name, title: stage.reason ? `${name}: ${stage.reason}` : name},
+            'data-testid': 'stage-' + name,
+            title: stage.reason ? `${name}: ${stage.reason}` : name},
     content: [
-      h('div', {class: 'pipe-name'}, StageLink(stage, index)),
-      h('div', {class: 'pipe-state'}, State(state), ' ',
-        stage.jobs_total > 0 && Seconds(stage.elapsed_s)),
+      h('div', {class: 'pipe-head'}, h('span', {class: 'pipe-name'}, StageLink(stage, index)), ' ',
+        h('span', {class: 'small'}, stage.jobs_total > 0 && Seconds(stage.elapsed_s))),
+      h('div', {class: 'pipe-state'}, State(state)),
       h('div', {class: 'dim small'}, volume),
       h('div', {class: 'dim small'}, StageUnitsText(stage)),
       after.length > 0 && h('span', {class: 'for-readers'}, 'after ' + after.join(', ')),
@@ -200,9 +203,9 @@ function StagesTable(run) {
     ]};
   });
   return Table([['stage', 'main pipe-label'], ['state'], ['last job', 'nowrap'],
-                ['when', 'pipe-when'], ['time', 'number'], ['CPU time', 'number'],
-                ['read', 'number'], ['written', 'number'], ['result', 'number'], ['note', 'pipe-note']],
-               rows);
+                [`when, in ${Seconds(run.elapsed_s)}`, 'pipe-when'], ['time', 'number'],
+                ['CPU time', 'number'], ['input', 'number'], ['output', 'number'],
+                ['result', 'number'], ['note', 'pipe-note']], rows);
 }
 
 // ---- rounds and batches -------------------------------------------------------------------------
@@ -224,7 +227,8 @@ function RoundCharts({name, rounds, jobs}, index) {
   const counter = job => Number.isFinite(job.counter) ? job.counter : null;
   const unit = ended.every(job => Number.isInteger(job.counter)) ? 'count' : 'number';
   return h('div', {class: 'grid two'},
-    rounds.counter && plot('counter', 'The counter', {unit, title: 'Counter'}, rounds.counter, counter),
+    rounds.counter &&
+        plot('counter', 'The counter', {unit, title: 'Counter'}, rounds.counter, counter),
     plot('round-time', 'The time', {unit: 'seconds', title: 'Time'}, 'time of the round',
          job => job.elapsed_s));
 }
@@ -265,11 +269,11 @@ function UnitsPanel(stage, index, hasCharts, route) {
     UnitsNote(stage), hasCharts && RoundCharts(stage, index),
     Table([[unit, 'main'], ['job'], ['state'],
            ...rounds?.counter ? [[rounds.counter, 'number pipe-counter']] : [], ['time', 'number'],
-           ['CPU time', 'number'], ['files', 'number'], ['read', 'number'], ['written', 'number']],
+           ['CPU time', 'number'], ['files', 'number'], ['input', 'number'], ['output', 'number']],
           rows),
     shown.length < stage.jobs.length &&
         h('p', null, Link(RouteHref(route.path, {all: stage.name}),
-                          `Show all ${Count(stage.jobs.length)} jobs`, {'data-testid': 'all-units'})));
+                          `Show all ${Count(stage.jobs.length)} jobs`)));
 }
 
 // ---- one run ------------------------------------------------------------------------------------
@@ -306,8 +310,8 @@ function RunTiles(run) {
     Tile({id: 'time', label: 'Time', value: Seconds(run.elapsed_s),
           note: Counted(run.jobs_total, 'job')}),
     Tile({id: 'cpu', label: 'CPU time', value: Seconds(run.cpu_s), note: 'of all tasks'}),
-    Tile({id: 'data', label: 'Data read', value: Bytes(run.input_bytes),
-          note: Bytes(run.output_bytes) + ' written'}));
+    Tile({id: 'data', label: 'Input of all jobs', value: Bytes(run.input_bytes),
+          note: Bytes(run.output_bytes) + ' of output'}));
 }
 
 const kPipelinePage = {

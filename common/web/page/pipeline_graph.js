@@ -155,7 +155,7 @@ function StageGraph(stages, describe) {
   const page = document.getElementById('main').clientWidth;
   const graph = LayOutGraph(stages.map(stage => stage.after.map(name => indexes.get(name))),
                             page - (page > 700 ? 84 : 52));  // the padding of the page and the card
-  if (!graph) return Empty(stages.length ? 'The graph is too large to draw.' : 'No stage is known.');
+  if (!graph) return Empty(stages.length ? 'The graph is too large to draw.' : 'No stages.');
   const {width, height, boxWidth, boxes, arrows} = graph;
   const px = number => number + 'px';
   const paths = part => [...new Set(arrows.map(arrow => arrow[part]))].join('');

@@ -6,7 +6,7 @@ mr_test(unit_common_daemon SOURCES daemon/audit_log_test.cc daemon/daemon_option
 mr_test(unit_common_options SOURCES options/help_test.cc options/job_command_test.cc options/job_options_test.cc options/option_test.cc options/toml_edit_test.cc options/toml_reader_test.cc
   options/input_format_test.cc options/version_test.cc
   DEPS mr_submit mr_coordinator_options mr_worker_options mr_coordinator_core nlohmann_json::nlohmann_json)
-mr_test(unit_common_api SOURCES web/api/answers_test.cc web/api/pace_test.cc web/api/query_test.cc web/api/task_table_test.cc
+mr_test(unit_common_api SOURCES web/api/answers_test.cc web/api/pace_test.cc web/api/pipeline_test.cc web/api/query_test.cc web/api/task_table_test.cc
   DEPS mr_common_api)
 mr_test(unit_common_charts SOURCES web/charts/histogram_test.cc web/charts/json_test.cc web/charts/timeline_test.cc DEPS mr_common_charts)
 mr_test(unit_common_json SOURCES json/deprecated_test.cc json/json_test.cc json/seal_test.cc json/spec_test.cc json/views_test.cc DEPS mr_common_json)
