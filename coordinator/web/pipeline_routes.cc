@@ -13,6 +13,14 @@ wire::ListJobsRequest RequestForRunJobs() {
   return request;
 }
 
+// False if the run in the path has none of these jobs.
+bool SendRunAmong(const std::vector<wire::JobView>& jobs, const ApiCall& call) {
+  const std::vector<api::RunJobs> runs = api::GroupRuns(jobs);
+  const api::RunJobs* run = api::FindRun(runs, call.request.parts.at(0));
+  if (run != nullptr) call.Send(api::PipelineAnswer(*run, jobs, call.now_unix_ms()));
+  return run != nullptr;
+}
+
 }  // namespace
 
 void SendPipelines(const std::shared_ptr<const ApiCall>& call) {
@@ -26,12 +34,14 @@ void SendPipelines(const std::shared_ptr<const ApiCall>& call) {
 void SendPipeline(const std::shared_ptr<const ApiCall>& call) {
   call->Ask<wire::ListJobsResponse>(RequestForRunJobs(), [call](
                                                              const wire::ListJobsResponse& list) {
-    const std::string& id = call->request.parts.at(0);
-    const std::vector<api::RunJobs> runs = api::GroupRuns(list.jobs);
-    if (const api::RunJobs* run = api::FindRun(runs, id))
-      return call->Send(api::PipelineAnswer(*run, list.jobs, call->now_unix_ms()));
+    if (SendRunAmong(list.jobs, *call)) return;
+    // The list that pages share may be a few seconds older than a new run.
+    const std::shared_ptr<const WebSnapshot> snapshot = call->sources.snapshot();
+    const bool has_news = !snapshot->jobs.empty() &&
+                          (list.jobs.empty() || snapshot->jobs.front().id > list.jobs.front().id);
+    if (has_news && SendRunAmong(snapshot->jobs, *call)) return;
     call->Refuse({ErrorCode::kNotFound,
-                  StrCat("there is no run ", Printable(id, 40),
+                  StrCat("there is no run ", Printable(call->request.parts.at(0), 40),
                          " of a pipeline or chain. The coordinator may have forgotten its jobs")});
   });
 }

@@ -348,3 +348,10 @@ const kPipelinePage = {
     ];
   },
 };
+
+// The layout of the graph depends on the width, and the page of an ended run is seldom refreshed.
+let graphResizeTimer = 0;
+window.addEventListener('resize', () => {
+  clearTimeout(graphResizeTimer);
+  graphResizeTimer = setTimeout(() => route.page === kPipelinePage && Refresh(), 150);
+});

@@ -109,7 +109,7 @@ function PlaceSlots(layers, stageSize) {
  * @param {number[][]} after
  * @param {number} width
  * @returns {?{width: number, height: number, boxWidth: number, boxes: number[][],
- *             arrows: Array<{line: string, head: string}>}} `boxes`: the left and top of each stage.
+ *             arrows: Array<{line: string, head: string}>}} `boxes`: each stage's left and top.
  */
 function LayOutGraph(after, width) {
   const layers = GraphLayers(after);
