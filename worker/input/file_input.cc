@@ -40,6 +40,7 @@ bool NeedsDecoder(const wire::InputFile& file) {
 
 Result<std::unique_ptr<FileInput>> FileInput::Open(AttemptContext& context,
                                                    const wire::Split& split) {
+  const WaitScope opening(WaitKind::kInput);
   if (NeedsDecoder(split.file)) {
     MR_ASSIGN_OR_RETURN(auto copy, DecompressToScratch(context, split.file));
     MR_ASSIGN_OR_RETURN(const FileStat stat, copy->Stat());

@@ -85,7 +85,10 @@ Attempted<void> MapInput::MapSplit(const Target& target, const wire::Split& spli
   mr_records records = EnterSplit(split);
   records.host = this;
   records.leave_out = LeaveOut;
-  auto reader = OpenForJob(context_.env, split, config_, def_, records, task_bytes_);
+  auto reader = [&] {
+    const WaitScope opening(WaitKind::kInput);
+    return OpenForJob(context_.env, split, config_, def_, records, task_bytes_);
+  }();
   if (!reader) return tl::unexpected(ReadFailure(reader.error(), split));
   box_.Beat();
   const table::SourceFile* const source = (*reader)->source_file();

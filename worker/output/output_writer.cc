@@ -5,6 +5,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/io/wait_meter.h"
 #include "common/output/announcement.h"
 #include "common/output/checksum.h"
 #include "common/output/claim.h"
@@ -100,6 +101,7 @@ class FileWriter final : public PartWriter {
 
  private:
   Result<std::unique_ptr<WritableFile>> CreateFile(const std::string& name) override {
+    const WaitScope creating(WaitKind::kOutput);
     return env_.CreateNew(JoinPath(directory_, name));
   }
 
@@ -171,6 +173,7 @@ Result<std::unique_ptr<OutputWriter>> OutputWriter::Create(Env& env, const wire:
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("job ", ToString(attempt.task.job), " has no output directory"));
   }
+  const WaitScope claiming(WaitKind::kOutput);
   MR_RETURN_IF_ERROR(ClaimForJob(env, attempt.task.job, config));
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(config.output_dir));
   if (store != nullptr) return OpenStoreWriter(env, *store, config, attempt);

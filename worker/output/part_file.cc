@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/logging.h"
+#include "common/io/wait_meter.h"
 #include "common/io/writeback.h"
 
 namespace mr::worker {
@@ -56,6 +57,7 @@ Status PartFile::Put(std::string_view bytes) {
   if (bytes.empty()) return {};
   hash_.Update(bytes);
   info_.size_bytes += bytes.size();
+  const WaitScope writing(WaitKind::kOutput);
   MR_RETURN_IF_ERROR(file_->Append(bytes));
   if (info_.size_bytes - handed_on_ >= kWritebackBytes) {
     handed_on_ = info_.size_bytes;

@@ -5,6 +5,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/logging.h"
+#include "common/io/wait_meter.h"
 #include "worker/run/run_index.h"
 #include "worker/run/short_bytes.h"
 
@@ -129,6 +130,7 @@ bool RunWriter::EndPartition() {
 }
 
 bool RunWriter::Write(std::string_view bytes) {
+  const WaitScope writing(WaitKind::kScratch);
   status_ = file_->Append(bytes);
   if (status_) offset_ += bytes.size();
   return status_.has_value();

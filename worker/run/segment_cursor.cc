@@ -7,6 +7,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/io/wait_meter.h"
 
 namespace mr::worker {
 
@@ -141,6 +142,7 @@ Result<const char*> SegmentCursor::NextHeader() {
     return input_.memory.data() + position_;
   }
   if (!std::exchange(header_ready_, false)) {
+    const WaitScope reading(WaitKind::kScratch);
     MR_ASSIGN_OR_RETURN(size_t got, input_.file->ReadAt(input_.offset + position_,
                                                         std::span(header_, kBlockHeaderBytes)));
     if (got != kBlockHeaderBytes) return Damaged("the file ends there");
@@ -158,6 +160,7 @@ Result<std::string_view> SegmentCursor::Stored(const BlockHeader& header) {
   bool more = input_.bytes - at - header.stored_bytes >= kBlockHeaderBytes;
   size_t want = header.stored_bytes + (more ? kBlockHeaderBytes : 0);
   char* buffer = stored_.Reserve(want);
+  const WaitScope reading(WaitKind::kScratch);
   MR_ASSIGN_OR_RETURN(size_t got, input_.file->ReadAt(input_.offset + at, std::span(buffer, want)));
   if (got != want) return Damaged("the file ends there");
   if (more) std::memcpy(header_, buffer + header.stored_bytes, kBlockHeaderBytes);

@@ -9,6 +9,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/io/wait_meter.h"
 #include "worker/shuffle/fetch_route.h"
 #include "worker/shuffle/run_files.h"
 
@@ -196,6 +197,7 @@ class Fetch {
       if (each.route->is_busy()) return;
       polls.push_back({each.route->descriptor(), each.route->events(), 0});
     }
+    const WaitScope waiting(WaitKind::kShuffle);
     // A signal ends the wait early, which does no harm.
     ::poll(polls.data(), polls.size(), kTickMs);
   }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "common/base/clock.h"
+#include "common/io/wait_meter.h"
 #include "common/wire/stage_times.h"
 
 namespace mr::worker {
@@ -48,10 +49,29 @@ class StageClock {
   Time since_{};
 };
 
+// What an attempt waits for if it blocks in this stage, unless a WaitScope further in knows better.
+constexpr WaitKind WaitOfStage(wire::Stage stage) {
+  switch (stage) {
+    case wire::Stage::kWait:
+      return WaitKind::kTasks;
+    case wire::Stage::kRead:
+      return WaitKind::kInput;
+    case wire::Stage::kFetch:
+    case wire::Stage::kSpill:
+    case wire::Stage::kMerge:
+      return WaitKind::kScratch;
+    case wire::Stage::kWrite:
+      return WaitKind::kOutput;
+    default:
+      return WaitKind::kOther;
+  }
+}
+
 // Its lifetime counts for `stage`, apart from stages that begin and end meanwhile.
 class StageScope {
  public:
-  StageScope(StageClock& clock, wire::Stage stage) : clock_(clock), before_(clock.Enter(stage)) {}
+  StageScope(StageClock& clock, wire::Stage stage)
+      : clock_(clock), before_(clock.Enter(stage)), waiting_(WaitOfStage(stage)) {}
   ~StageScope() { clock_.Enter(before_); }
   StageScope(const StageScope&) = delete;
   StageScope& operator=(const StageScope&) = delete;
@@ -59,6 +79,7 @@ class StageScope {
  private:
   StageClock& clock_;
   const std::optional<wire::Stage> before_;
+  const WaitScope waiting_;
 };
 
 }  // namespace mr::worker

@@ -36,6 +36,7 @@
 #include "worker/task/attempt/job_files.h"
 #include "worker/task/attempt/job_user.h"
 #include "worker/task/attempt/side_files.h"
+#include "worker/task/attempt/time_use.h"
 #include "worker/userjob/host_scope.h"
 #include "worker/userjob/record_gate.h"
 
@@ -502,6 +503,7 @@ wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size
   outcome.attempt = assignment.attempt;
   outcome.times.started_unix_ms = clock_.Read().unix_ms;
   const int64_t cpu_before_ms = CpuMillisecondsWithChildren();
+  WaitMeter waits;
   ResetBlackBox(assignment.attempt);
   ReachStores(assignment.config);
   const auto log = [this](int level, std::string_view message) {
@@ -554,6 +556,9 @@ wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size
   outcome.times.cpu_ms = CpuMillisecondsWithChildren() - cpu_before_ms;
   outcome.times.peak_memory_bytes = PeakMemoryBytes();
   outcome.times.stages = context.stages.Times();
+  if (const std::optional<WaitMeter::Times> times = waits.Read())
+    outcome.time_use =
+        TimeUseOf(assignment, *times, std::chrono::milliseconds(outcome.times.cpu_ms));
   outcome.counters["mr.cpu_ms"] += outcome.times.cpu_ms;
   return outcome;
 }

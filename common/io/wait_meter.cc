@@ -1,0 +1,83 @@
+#include "common/io/wait_meter.h"
+
+#include <algorithm>
+#include <ctime>
+#include <utility>
+
+#include "common/base/strings.h"
+#include "common/io/env.h"
+
+namespace mr {
+namespace {
+
+constexpr Duration kAccountEvery = std::chrono::milliseconds(1);
+// Less time off the CPU is not worth reading a file, and counts as running.
+constexpr Duration kNegligibleWait = std::chrono::microseconds(50);
+
+thread_local WaitMeter* meter_of_thread = nullptr;
+
+Duration ThreadRunningTime() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
+
+// The file has the time on a CPU, the time in the run queue, and the number of time slices. It is
+// not kept open, because user code shares the process and its descriptors.
+std::optional<Duration> ThreadRunnableTime() {
+  const auto file = PosixEnv().OpenForRead("/proc/thread-self/schedstat");
+  if (!file) return std::nullopt;
+  char text[80];
+  const auto words = Split(Trim({text, (*file)->ReadAt(0, text).value_or(0)}), ' ');
+  if (words.size() != 3 || words[2] == "0") return std::nullopt;  // zeros: accounting is off
+  const std::optional<int64_t> ns = ParseAs<int64_t>(words[1]);
+  return ns ? std::optional(Duration(*ns)) : std::nullopt;
+}
+
+}  // namespace
+
+WaitMeter::WaitMeter()
+    : outer_(std::exchange(meter_of_thread, this)),
+      runnable_(ThreadRunnableTime()),
+      running_(ThreadRunningTime()),
+      accounted_(SystemClock().Read().mono) {}
+
+WaitMeter::~WaitMeter() { meter_of_thread = outer_; }
+
+std::optional<WaitMeter::Times> WaitMeter::Read() {
+  Account(SystemClock().Read().mono);
+  return runnable_ ? std::optional(times_) : std::nullopt;
+}
+
+WaitKind WaitMeter::Enter(WaitKind next) {
+  if (next == current_) return next;
+  if (const Time now = SystemClock().Read().mono; now - accounted_ >= kAccountEvery) Account(now);
+  return std::exchange(current_, next);
+}
+
+void WaitMeter::Account(Time now) {
+  if (!runnable_) return;
+  const Duration passed = now - std::exchange(accounted_, now);
+  const Duration running = ThreadRunningTime();
+  Duration waited = std::min(passed - (running - std::exchange(running_, running)), passed);
+  if (waited < kNegligibleWait) waited = {};
+  times_.running += passed - waited;
+  if (waited == Duration{}) return;
+  // The counters are not read at the same instant, so what exceeds this wait belongs to the next.
+  const Duration before = *runnable_;
+  const Duration queued =
+      std::clamp(ThreadRunnableTime().value_or(before) - before, Duration{}, waited);
+  runnable_ = before + queued;
+  times_.runnable += queued;
+  times_.blocked.at(static_cast<size_t>(current_)) += waited - queued;
+}
+
+WaitScope::WaitScope(WaitKind what) {
+  if (meter_of_thread != nullptr) before_ = meter_of_thread->Enter(what);
+}
+
+WaitScope::~WaitScope() {
+  if (meter_of_thread != nullptr) meter_of_thread->Enter(before_);
+}
+
+}  // namespace mr
