@@ -11,6 +11,7 @@
 #include "common/base/limits.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
+#include "common/io/process_use.h"
 
 namespace mr {
 namespace {
@@ -18,21 +19,10 @@ namespace {
 // With the default --memory of 80 %, each task gets 256 MiB of this.
 constexpr uint64_t kDefaultSlotBytesMin = 320u << 20;
 
-// Files of the kernel report no size. Returns an empty text if the file cannot be read.
-std::string ReadGroupFile(Env& env, const std::string& path) {
-  const auto file = env.OpenForRead(path);
-  std::string text, chunk(16u << 10, '\0');
-  for (size_t got = chunk.size(); file && got == chunk.size();) {
-    got = (*file)->ReadAt(text.size(), chunk).value_or(0);
-    text.append(chunk, 0, got);
-  }
-  return text;
-}
-
 // Returns the first two words of a file as numbers; 0 for "max", "-1" or a missing word.
 std::pair<uint64_t, uint64_t> ReadGroupNumbers(Env& env, const std::string& group,
                                                std::string_view name) {
-  const std::string text = ReadGroupFile(env, JoinPath(group, name));
+  const std::string text = ReadKernelFile(env, JoinPath(group, name));
   std::vector<std::string_view> words = Split(Trim(text), ' ');
   words.resize(2);
   return {ParseAs<uint64_t>(words[0]).value_or(0), ParseAs<uint64_t>(words[1]).value_or(0)};
@@ -45,7 +35,7 @@ bool ListsController(std::string_view list, std::string_view controller) {
 // Returns the directories of this process's group for `controller` and of the visible groups above
 // it. cgroups(7) and proc(5) describe the two files.
 std::vector<std::string> GroupsOfController(Env& env, std::string_view controller) {
-  const std::string membership = ReadGroupFile(env, "/proc/self/cgroup");
+  const std::string membership = ReadKernelFile(env, "/proc/self/cgroup");
   std::string_view group;
   bool is_version_1 = false;
   for (const std::string_view line : Split(membership, '\n')) {  // "4:cpu,cpuacct:/a" or "0::/a"
@@ -55,7 +45,7 @@ std::vector<std::string> GroupsOfController(Env& env, std::string_view controlle
     if (is_version_1 || fields[1].empty())
       group = line.substr(fields[0].size() + fields[1].size() + 2);
   }
-  const std::string mounts = ReadGroupFile(env, "/proc/self/mountinfo");
+  const std::string mounts = ReadKernelFile(env, "/proc/self/mountinfo");
   std::vector<std::string> directories;
   for (const std::string_view line : Split(mounts, '\n')) {
     // "40 36 0:36 /docker/a /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory"
@@ -78,7 +68,7 @@ std::vector<std::string> GroupsOfController(Env& env, std::string_view controlle
 }
 
 uint64_t UnreclaimableBytes(Env& env, const std::string& group, bool is_version_1) {
-  const std::string statistics = ReadGroupFile(env, JoinPath(group, "memory.stat"));
+  const std::string statistics = ReadKernelFile(env, JoinPath(group, "memory.stat"));
   uint64_t bytes = 0;
   for (const std::string_view line : Split(statistics, '\n')) {
     const std::vector<std::string_view> words = Split(line, ' ');
@@ -108,7 +98,7 @@ std::optional<GroupMemory> ControlGroupMemory(Env& env) {
   return lowest;
 }
 
-std::optional<uint64_t> ControlGroupProcessors(Env& env) {
+std::optional<uint64_t> ControlGroupMillicores(Env& env) {
   std::optional<uint64_t> lowest;
   for (const std::string& group : GroupsOfController(env, "cpu")) {
     auto [quota_us, period_us] = ReadGroupNumbers(env, group, "cpu.max");
@@ -117,10 +107,15 @@ std::optional<uint64_t> ControlGroupProcessors(Env& env) {
       period_us = ReadGroupNumbers(env, group, "cpu.cfs_period_us").first;
     }
     if (quota_us == 0 || period_us == 0) continue;
-    const uint64_t processors = (quota_us + period_us - 1) / period_us;
-    lowest = std::min(lowest.value_or(processors), processors);
+    const uint64_t millicores = (quota_us * 1000 + period_us - 1) / period_us;
+    lowest = std::min(lowest.value_or(millicores), millicores);
   }
   return lowest;
+}
+
+std::optional<uint64_t> ControlGroupProcessors(Env& env) {
+  const std::optional<uint64_t> millicores = ControlGroupMillicores(env);
+  return millicores ? std::optional((*millicores + 999) / 1000) : std::nullopt;
 }
 
 uint64_t PhysicalMemoryBytes() {

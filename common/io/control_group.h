@@ -16,7 +16,9 @@ struct GroupMemory {
 
 // The group with the lowest memory limit, among that of this process and all above it.
 std::optional<GroupMemory> ControlGroupMemory(Env& env);
-// The lowest CPU quota of these groups, rounded up to whole processors.
+// The lowest CPU quota of these groups, in thousandths of a processor.
+std::optional<uint64_t> ControlGroupMillicores(Env& env);
+// The same, rounded up to whole processors.
 std::optional<uint64_t> ControlGroupProcessors(Env& env);
 
 uint64_t PhysicalMemoryBytes();

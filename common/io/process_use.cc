@@ -52,8 +52,8 @@ int64_t CpuMillisecondsWithChildren() {
          CpuMillisecondsOfRunningChildren();
 }
 
-uint64_t ResidentBytes(int pid) {
-  const auto statm = PosixEnv().OpenForRead(StrCat("/proc/", pid, "/statm"));
+uint64_t ResidentBytes(int pid, Env& env) {
+  const auto statm = env.OpenForRead(StrCat("/proc/", pid, "/statm"));
   char text[128] = {};
   if (!statm || !(*statm)->ReadAt(0, {text, sizeof text - 1})) return 0;
   uint64_t resident_pages = 0;
@@ -67,6 +67,16 @@ uint64_t ResidentBytes(int pid) {
 uint64_t OpenFileCount() {
   const auto open = PosixEnv().ListDirectory("/proc/self/fd");
   return open ? open->size() - 1 : 0;  // without the one used for listing
+}
+
+std::string ReadKernelFile(Env& env, const std::string& path) {
+  const auto file = env.OpenForRead(path);
+  std::string text, chunk(16u << 10, '\0');
+  for (size_t got = chunk.size(); file && got == chunk.size();) {
+    got = (*file)->ReadAt(text.size(), chunk).value_or(0);
+    text.append(chunk, 0, got);
+  }
+  return text;
 }
 
 }  // namespace mr

@@ -7,7 +7,8 @@ mr_room(mr_coordinator_state
   PRIVATE msgpackc-cxx zstd::libzstd_shared)
 mr_room(mr_coordinator_live
   SOURCES live/attempt_logs.cc live/event_log.cc live/failure_groups.cc live/hot_groups.cc live/job_run.cc
-    live/plugin_abi.cc live/row_starts.cc live/task_pool.cc live/task_pool_recovery.cc live/totals.cc live/worker_table.cc
+    live/plugin_abi.cc live/resource_history.cc live/row_starts.cc live/task_pool.cc live/task_pool_recovery.cc
+    live/totals.cc live/worker_table.cc
   DEPS mr_coordinator_state
   PRIVATE msgpackc-cxx)
 mr_room(mr_coordinator_components

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "common/web/http/metrics_text.h"
+#include "common/web/http/resource_metrics.h"
 #include "common/wire/engine_counters.h"
 
 namespace mr::worker {
@@ -90,6 +91,27 @@ void AddTotals(http::MetricsText& metrics, const WorkerStatus& status) {
   metrics.Sample("mr_worker_task_processes_total", "", status.totals.spawned);
 }
 
+std::string ResourceLines(const wire::ResourceSample& sample) {
+  using Figure = std::optional<uint64_t>;
+  const auto cores = [](Figure millicores) {
+    if (!millicores) return std::string("?");
+    const uint64_t hundredths = (*millicores + 5) / 10;
+    return StrCat(hundredths / 100, ".", hundredths / 10 % 10, hundredths % 10);
+  };
+  const auto size = [](Figure bytes) { return bytes ? FormatSize(*bytes) : "?"; };
+  const auto rate = [](Figure bytes) { return bytes ? FormatSize(*bytes) + "/s" : "?"; };
+  if (sample.unix_ms == 0) return "";
+  return StrCat(
+      "CPU          ", cores(sample.cpu_millicores), " of ", cores(sample.cpu_limit_millicores),
+      " cores; host: ", cores(sample.host_cpu_millicores), " of ",
+      cores(sample.host_cpu_total_millicores), "\nmemory       ", size(sample.memory_bytes), " of ",
+      size(sample.memory_limit_bytes), "; host: ", size(sample.host_memory_bytes), " of ",
+      size(sample.host_memory_total_bytes), "\nhost disks   ",
+      rate(sample.host_disk_read_bytes_per_s), " read, ", rate(sample.host_disk_write_bytes_per_s),
+      " written\nhost network ", rate(sample.host_network_receive_bytes_per_s), " received, ",
+      rate(sample.host_network_send_bytes_per_s), " sent\n");
+}
+
 std::string AttemptLine(const WorkerStatus::Attempt& attempt) {
   std::string line = StrCat("  ", ToString(attempt.id));
   if (attempt.pid == 0) return line + "  waiting for its plugin or process\n";
@@ -128,6 +150,7 @@ std::string StatusText(const WorkerStatus& status) {
     text += StrCat("map outputs  ", FormatSize(status.map_memory_used_bytes), " in memory, of ",
                    FormatSize(status.map_memory_bytes), "\n");
   }
+  text += ResourceLines(status.resources);
   text +=
       StrCat("up           ",
              FormatElapsed(std::max<int64_t>(status.unix_ms - status.started_unix_ms, 0)), "\n");
@@ -164,6 +187,7 @@ std::string MetricsText(const WorkerStatus& status) {
                  "Age of the current operation in the scratch directories; it grows while a disk "
                  "does not answer.");
   metrics.Seconds("mr_worker_chore_seconds", "", status.chore_ms);
+  http::AddResourceMetrics(metrics, "mr_worker_", {{"", &status.resources}});
   AddTotals(metrics, status);
   metrics.Process("mrworker", status.cpu_ms, status.resident_bytes, status.started_unix_ms,
                   status.open_files);

@@ -57,6 +57,7 @@ struct WorkerStatus {
   int64_t cpu_ms = 0;   // of mrworker itself, without its tasks
   uint64_t resident_bytes = 0;
   uint64_t open_files = 0;
+  wire::ResourceSample resources;  // the latest one
   std::vector<Attempt> attempts;
   WorkerTotals totals;
 };

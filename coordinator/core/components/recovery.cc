@@ -28,6 +28,7 @@ void RestoreSummary(const wire::JobSummary& summary, JobRun& run) {
   run.warnings = summary.warnings;
   run.cpu_ms = summary.cpu_ms;
   run.peak_memory_bytes = summary.peak_memory_bytes;
+  run.time_use = summary.time_use;
 }
 
 Attempt MakeAttempt(const AttemptId& id, wire::AttemptState state,

@@ -7,6 +7,7 @@
 #include "common/base/counter_values.h"
 #include "common/base/logging.h"
 #include "common/wire/engine_counters.h"
+#include "common/wire/resource_figures.h"
 #include "coordinator/core/state/job_memory.h"
 #include "coordinator/core/state/manifest.h"
 #include "coordinator/core/state/split_planner.h"
@@ -141,6 +142,19 @@ void JobRun::CountReduce(const Completion& completion) {
 void JobRun::CountCost(const wire::AttemptTimes& times) {
   cpu_ms = AddUpTo(cpu_ms, std::max<int64_t>(times.cpu_ms, 0));
   peak_memory_bytes = std::max(peak_memory_bytes, times.peak_memory_bytes);
+}
+
+// The process that runs user code has measured this, so it may be anything.
+void JobRun::CountTimeUse(const wire::TimeUse& attempt) {
+  constexpr uint64_t kMaxAttemptUs = uint64_t{1} << 45;  // about a year
+  constexpr uint64_t kMaxSumUs = uint64_t{1} << 60;      // all parts together still fit
+  const auto absurd = [&](const wire::TimeUsePart& part) {
+    return attempt.*part.us > kMaxAttemptUs;
+  };
+  if (attempt.attempts == 0 || std::ranges::any_of(wire::kTimeUseParts, absurd)) return;
+  ++time_use.attempts;
+  for (const wire::TimeUsePart& part : wire::kTimeUseParts)
+    time_use.*part.us = std::min(time_use.*part.us + attempt.*part.us, kMaxSumUs);
 }
 
 wire::FailureReport MakeFailureReport(const TaskEntry& task) {

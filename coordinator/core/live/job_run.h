@@ -76,6 +76,7 @@ struct JobRun {
   uint64_t config_changes = 0;    // in this life of the coordinator
   int64_t cpu_ms = 0;
   uint64_t peak_memory_bytes = 0;
+  wire::TimeUse time_use;  // of an active job: only since this coordinator began to lead
   std::map<std::string, std::string> pipeline_report;  // see wire::SetJobRequest
 
   struct PagedFinish {
@@ -111,6 +112,7 @@ struct JobRun {
   // Orders the reduces by the sums of their partitions. Call it when a map has ended for good.
   void OrderReduces(const JobEntry& job);
   void CountReduce(const Completion& completion);
+  void CountTimeUse(const wire::TimeUse& attempt);
   void CountCost(const wire::AttemptTimes& times);
 };
 

@@ -82,7 +82,11 @@ Result<Worker*> WorkerTable::FindOrAdd(const std::string& name) {
   Worker& worker = At(forgotten_.back());
   forgotten_.pop_back();
   worker.forgotten = false;
+  const size_t samples = samples_per_worker();
   by_name_[name] = worker.id;
+  if (samples_per_worker() < samples) {
+    for (Worker& each : workers_) each.resources.Trim(samples_per_worker());
+  }
   DCHECK_EQ(by_name_.size() + forgotten_.size(), workers_.size()) << "each worker has one name";
   return &worker;
 }

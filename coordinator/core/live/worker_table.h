@@ -18,6 +18,7 @@
 #include "common/base/ids.h"
 #include "common/base/result.h"
 #include "common/wire/control.h"
+#include "coordinator/core/live/resource_history.h"
 
 namespace mr::coordinator {
 
@@ -85,6 +86,7 @@ struct Worker {
   uint64_t scratch_empty_bytes = 0;  // free when it last held no map outputs; 0 = unknown
   uint64_t tasks_completed = 0;
   uint64_t tasks_failed = 0;
+  ResourceHistory resources;  // of all its sessions
 
   std::set<AttemptId> running;           // assigned to this session
   uint32_t queued = 0;                   // of these attempts, those that have not begun
@@ -137,6 +139,7 @@ class WorkerTable {
   std::vector<Worker>& workers() { return workers_; }
   const std::vector<Worker>& workers() const { return workers_; }
   uint32_t alive_count() const;
+  size_t samples_per_worker() const { return SamplesPerWorker(by_name_.size()); }
   void NoteHost(const std::string& host);
   // Whether all workers so far were on one host, so that no map output crosses a network.
   bool OnOneHost() const { return !several_hosts_; }

@@ -310,6 +310,8 @@ void WorkerSessions::Handle(const Asker& asker, const wire::ReportRequest& reque
   worker.last_seen_unix_ms = core_.now.unix_ms;
   core_.suspects.Heard(worker.id);
   OnCondition(worker, request);
+  if (fresh && request.resources)
+    worker.resources.Add(*request.resources, core_.now, core_.workers.samples_per_worker());
   core_.probes.Answered(worker.id, request.seen_files);
   for (const wire::ComparedMaps& compared : request.compared_maps)
     lifecycle_.OnCompared(worker.id, compared);

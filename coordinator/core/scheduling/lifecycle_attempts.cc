@@ -125,6 +125,7 @@ void Lifecycle::OnOutcome(Worker& worker, const wire::AttemptOutcome& outcome) {
   if (worker.running.contains(id)) {
     JobRun& run = core_.RunOf(id.task.job);
     run.CountCost(outcome.times);
+    if (id.task.phase != Phase::kFinish) run.CountTimeUse(outcome.time_use);
     Attempt& attempt = run.pool.At(id);
     // It has begun and ended since the last report.
     if (!attempt.begun)

@@ -26,6 +26,7 @@ wire::JobSummary Summarize(const CoreContext& core, JobId id) {
   summary.warnings = run.warnings;
   summary.cpu_ms = run.cpu_ms;
   summary.peak_memory_bytes = run.peak_memory_bytes;
+  summary.time_use = run.time_use;
   return summary;
 }
 

@@ -69,10 +69,13 @@ void FillBytes(const JobEntry& job, const JobRun& run, wire::JobView& view) {
 
 // The live workers of the cluster, and the map outputs of the job that they keep for --resume.
 void FillWorkers(const CoreContext& core, const JobEntry& job, wire::JobView& view) {
+  const bool may_keep = job.stage != JobStage::kEnded || !job.success;
   for (const Worker& worker : core.workers.workers()) {
     if (!worker.alive) continue;
-    const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker.id), job.id);
-    view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
+    if (may_keep) {
+      const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker.id), job.id);
+      view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
+    }
     ++view.workers;
     view.slots_total += worker.info.slots;
     view.slots_busy += worker.busy_slots;
@@ -223,6 +226,7 @@ wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full) {
   view.left_behind = job.left_behind;
   view.cpu_ms = run.cpu_ms;
   view.peak_memory_bytes = run.peak_memory_bytes;
+  view.time_use = run.time_use;
   if (full) {
     view.map.durations_ms = run.map_durations.values();
     view.reduce.durations_ms = run.reduce_durations.values();
@@ -287,6 +291,8 @@ wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker) {
   view.data_endpoint = worker.data_address();
   view.clock_ahead_ms = worker.clock_ahead_ms;
   view.sandbox = worker.info.sandbox;
+  const Duration current = std::max<Duration>(std::chrono::seconds(10), 3 * core.options.heartbeat);
+  if (worker.alive) view.resources = worker.resources.LatestSince(core.now.mono - current);
   return view;
 }
 
@@ -299,6 +305,7 @@ wire::GetWorkerResponse MakeWorkerDetails(const CoreContext& core, const Worker&
     details.attempts.push_back(
         {MakeAttemptView(attempt), config.name, config.user, !attempt.begun});
   }
+  details.history = worker.resources.Samples();
   return details;
 }
 

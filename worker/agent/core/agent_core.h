@@ -67,6 +67,7 @@ class AgentCore {
   void On(const ScratchObserved& event);
   void On(const ScratchSilent& event);
   void On(const ScratchListed& event);
+  void On(const ResourcesMeasured& event) { resources_ = event.sample; }
   void On(const FileSeen& event);
   void On(const MapsCompared& event);
   void On(const StopRequested&);
@@ -142,6 +143,7 @@ class AgentCore {
   bool reported_full_ = false;  // the last report said that there is no scratch space
   bool scratch_warned_ = false;
   Duration scratch_silent_for_{};
+  std::optional<wire::ResourceSample> resources_;  // for the next report
 
   // Shutdown.
   bool draining_ = false;

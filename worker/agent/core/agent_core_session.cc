@@ -93,6 +93,7 @@ wire::ReportRequest AgentCore::MakeReport() {
   if (!takes_work()) request.trouble = StateText();
   request.stuck_slots = stuck_slots_;
   request.now_unix_ms = now_.unix_ms;
+  request.resources = std::exchange(resources_, std::nullopt);
   request.seen_files = seen_files_.ready();
   request.compared_maps = compared_maps_.ready();
   attempts_.AddTo(request, kLogBytesPerReport + std::exchange(log_bytes_granted_, 0));

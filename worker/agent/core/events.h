@@ -123,6 +123,9 @@ struct ScratchObserved {
 struct ScratchSilent {
   Duration silent_for{};
 };
+struct ResourcesMeasured {
+  wire::ResourceSample sample;
+};
 // A helper thread has done what LookAtFile asked for.
 struct FileSeen {
   wire::SeenFile seen;
@@ -152,7 +155,7 @@ using AgentEvent =
                     PluginReleased, PluginUnavailable, TaskWantedCommit, TaskFetchedSources,
                     TaskWrote, TakenBack, TaskReported, TaskDied, SlotsStuck, TaskBrokeLink,
                     TaskObserved, TaskOutgrewLimit, ScratchObserved, ScratchSilent, ScratchListed,
-                    FileSeen, MapsCompared, StopRequested, TimeoutsChanged>;
+                    ResourcesMeasured, FileSeen, MapsCompared, StopRequested, TimeoutsChanged>;
 
 // ---- actions
 // -------------------------------------------------------------------------------------------------

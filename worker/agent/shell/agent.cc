@@ -34,6 +34,7 @@ Agent::Agent(AgentSettings settings, net::NetContext& context, Env& env, const C
       plugins_(loop_, env, scratch_.paths().front().plugins, coordinator_),
       tasks_(loop_, settings_, spawner, plugins_, scratch_),
       stacks_(loop_, tasks_, spawner, settings_.mrtask_path),
+      resources_(loop_, scratch_, memory_),
       chores_(std::move(chores)) {
   poller_.AddFd(spawner.descriptor(), kKeySpawner);
   poller_.AddFd(signals_.descriptor(), kKeySignal);
@@ -166,6 +167,7 @@ void Agent::Observe(Time now) {
   scratch_.Observe();
   memory_.Observe();
   tasks_.Observe();
+  resources_.Observe(now);
   if (settings_.publish) settings_.publish(std::make_shared<WorkerStatus>(MakeStatus()));
 }
 

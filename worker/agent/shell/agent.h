@@ -6,6 +6,7 @@
 //   plugin_supply      plugins, from the disk or the coordinator
 //   scratch_files      files of attempts, and free space
 //   output_memory      map outputs in memory
+//   resource_monitor   samples of CPU, memory, disks and network
 //   stacks             task stacks for the log (SIGUSR1)
 //
 // One thread. Helper threads do slow work (chores.h), and the segment server has its own.
@@ -27,6 +28,7 @@
 #include "worker/agent/shell/coordinator_link.h"
 #include "worker/agent/shell/output_memory.h"
 #include "worker/agent/shell/plugin_supply.h"
+#include "worker/agent/shell/resource_monitor.h"
 #include "worker/agent/shell/scratch_files.h"
 #include "worker/agent/shell/stacks.h"
 #include "worker/agent/shell/stop_signals.h"
@@ -98,6 +100,7 @@ class Agent {
   PluginSupply plugins_;
   Tasks tasks_;
   Stacks stacks_;
+  ResourceMonitor resources_;
 
   std::unique_ptr<Chores> chores_;  // last member: its threads use the others
 };

@@ -48,6 +48,7 @@ WorkerStatus Agent::MakeStatus() const {
   status.unix_ms = now.unix_ms;
   status.cpu_ms = CpuMilliseconds();
   status.resident_bytes = ResidentBytes(::getpid());
+  status.resources = resources_.latest().value_or(wire::ResourceSample{});
   status.open_files = OpenFileCount();
   for (const auto& [id, task] : tasks_.all()) {
     if (!task.slot || !task.assignment) continue;

@@ -1,5 +1,8 @@
 #include "worker/agent/shell/scratch_files.h"
 
+#include <sys/stat.h>
+
+#include <set>
 #include <utility>
 
 #include "common/base/logging.h"
@@ -14,6 +17,22 @@ std::vector<ScratchPaths> PathsOf(const std::vector<ScratchDisks::Disk>& disks) 
   std::vector<ScratchPaths> paths;
   for (const ScratchDisks::Disk& disk : disks) paths.emplace_back(disk.root);
   return paths;
+}
+
+// Directories in one file system count once.
+SpaceInfo SpaceOfAll(const std::vector<ScratchPaths>& paths,
+                     const std::vector<Result<SpaceInfo>>& spaces) {
+  SpaceInfo sum;
+  std::set<dev_t> devices;
+  for (size_t i = 0; i < paths.size(); ++i) {
+    const Result<SpaceInfo>& space = spaces[i];
+    struct stat status {};
+    if (!space || ::stat(paths[i].root.c_str(), &status) != 0) continue;
+    if (!devices.insert(status.st_dev).second) continue;
+    sum.total_bytes += space->total_bytes;
+    sum.free_bytes += space->free_bytes;
+  }
+  return sum;
 }
 
 std::vector<std::string> OutputDirsOf(const std::vector<ScratchPaths>& paths,
@@ -139,7 +158,11 @@ void ScratchFiles::Observe() {
   chores_.Add([this]() -> Chores::Sequel {
     std::vector<Result<SpaceInfo>> spaces;
     for (const ScratchPaths& scratch : paths_) spaces.push_back(env_.Space(scratch.root));
-    return [this, spaces = std::move(spaces)] { OnSpace(spaces); };
+    const SpaceInfo sum = SpaceOfAll(paths_, spaces);
+    return [this, sum, spaces = std::move(spaces)] {
+      space_ = sum;
+      OnSpace(spaces);
+    };
   });
 }
 

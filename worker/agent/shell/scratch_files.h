@@ -35,6 +35,8 @@ class ScratchFiles {
 
   const std::vector<ScratchPaths>& paths() const { return paths_; }
   const std::vector<ScratchDisks::Disk>& disks() const { return disks_.disks(); }  // as paths()
+  // Of all their file systems together, when last checked. Zero if that has failed.
+  SpaceInfo space() const { return space_; }
   size_t Next() { return disks_.Next(); }  // the index of the next attempt's directory
 
  private:
@@ -47,7 +49,8 @@ class ScratchFiles {
   ScratchDisks disks_;
   const std::vector<ScratchPaths> paths_;
   const std::vector<std::string> output_dirs_;  // where map outputs may lie
-  bool asks_for_space_ = false;                 // a check of the free space is in progress
+  SpaceInfo space_;
+  bool asks_for_space_ = false;  // a check of the free space is in progress
 };
 
 }  // namespace mr::worker

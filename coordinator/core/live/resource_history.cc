@@ -1,0 +1,62 @@
+#include "coordinator/core/live/resource_history.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "common/wire/resource_figures.h"
+
+namespace mr::coordinator {
+namespace {
+
+constexpr size_t kMaxSamplesPerWorker = 300;
+constexpr size_t kMaxSamplesOfAll = 300'000;
+// Workers send one sample a second. One that sends many more does not displace its history.
+constexpr Duration kMinSampleSpacing = std::chrono::milliseconds(400);
+
+}  // namespace
+
+size_t SamplesPerWorker(size_t workers) {
+  return std::min(kMaxSamplesPerWorker, kMaxSamplesOfAll / std::max<size_t>(workers, 1));
+}
+
+void ResourceHistory::Add(wire::ResourceSample sample, Now now, size_t capacity) {
+  Packed packed{sample.unix_ms = now.unix_ms};
+  static_assert(std::size(wire::kResourceFigures) == std::tuple_size_v<decltype(packed.figures)>);
+  for (size_t i = 0; i < packed.figures.size(); ++i) {
+    std::optional<uint64_t>& value = sample.*wire::kResourceFigures[i].value;
+    if (value > wire::kResourceFigures[i].max) value.reset();
+    packed.figures[i] = value ? static_cast<float>(*value) : -1;
+  }
+  latest_ = sample;
+  latest_at_ = now.mono;
+  if (!packed_.empty() && now.mono - packed_at_ < kMinSampleSpacing) return;
+  // The clock may have been set back.
+  while (!packed_.empty() && packed_.back().unix_ms >= packed.unix_ms) packed_.pop_back();
+  packed_.push_back(packed);
+  packed_at_ = now.mono;
+  Trim(capacity);
+}
+
+void ResourceHistory::Trim(size_t capacity) {
+  while (packed_.size() > capacity) packed_.pop_front();
+}
+
+std::optional<wire::ResourceSample> ResourceHistory::LatestSince(Time since) const {
+  return latest_at_ >= since ? latest_ : std::nullopt;
+}
+
+std::vector<wire::ResourceSample> ResourceHistory::Samples() const {
+  std::vector<wire::ResourceSample> samples;
+  samples.reserve(packed_.size());
+  for (const Packed& packed : packed_) {
+    wire::ResourceSample& sample = samples.emplace_back();
+    sample.unix_ms = packed.unix_ms;
+    for (size_t i = 0; i < packed.figures.size(); ++i) {
+      if (packed.figures[i] >= 0)
+        sample.*wire::kResourceFigures[i].value = static_cast<uint64_t>(packed.figures[i]);
+    }
+  }
+  return samples;
+}
+
+}  // namespace mr::coordinator

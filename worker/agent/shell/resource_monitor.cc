@@ -1,0 +1,57 @@
+#include "worker/agent/shell/resource_monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/wire/resource_figures.h"
+
+namespace mr::worker {
+namespace {
+
+// A worker that has just started has better things to do, and a short job needs no samples.
+constexpr Duration kFirstReadingAfter = std::chrono::milliseconds(400);
+constexpr Duration kSampleEvery = std::chrono::seconds(1);
+// With thousands of processes, samples become rarer, so that they take little of the time.
+constexpr int kPausePerReading = 20;
+constexpr Duration kSampleAtLeastEvery = std::chrono::seconds(4);
+
+}  // namespace
+
+ResourceMonitor::ResourceMonitor(const AgentLoop& loop, const ScratchFiles& scratch,
+                                 const OutputMemory& memory)
+    : loop_(loop),
+      scratch_(scratch),
+      memory_(memory),
+      reader_(PosixEnv(), OwnProcessTree),
+      due_(loop.clock.Read().mono + kFirstReadingAfter) {}
+
+void ResourceMonitor::Observe(Time now) {
+  if (now < due_) return;
+  due_ = Time::max();  // until the reading is done
+  loop_.chores.AddUnhurried(
+      [this, now]() -> Chores::Sequel {
+        const Time begun = loop_.clock.Read().mono;
+        const wire::ResourceSample sample = reader_.Read(begun);
+        const Duration took = loop_.clock.Read().mono - begun;
+        return [this, now, sample, took] {
+          due_ = now + std::clamp(took * kPausePerReading, kSampleEvery, kSampleAtLeastEvery);
+          if (std::exchange(has_baseline_, true)) OnRead(sample);
+        };
+      },
+      Chores::kMemory);
+}
+
+void ResourceMonitor::OnRead(wire::ResourceSample sample) {
+  sample.unix_ms = loop_.clock.Read().unix_ms;
+  if (sample.memory_bytes) *sample.memory_bytes += memory_.used_bytes();
+  // Some network file systems claim to be endless.
+  if (const SpaceInfo space = scratch_.space();
+      space.total_bytes > 0 && space.total_bytes <= wire::kMaxScratchBytes) {
+    sample.scratch_total_bytes = space.total_bytes;
+    sample.scratch_used_bytes = space.total_bytes - std::min(space.total_bytes, space.free_bytes);
+  }
+  latest_ = sample;
+  loop_.feed(ResourcesMeasured{sample});
+}
+
+}  // namespace mr::worker
