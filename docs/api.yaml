@@ -161,6 +161,25 @@ paths:
         '400': {$ref: '#/components/responses/BadRequest'}
         '404': {$ref: '#/components/responses/NotFound'}
 
+  /api/v1/workers/{worker}/activity:
+    get:
+      summary: what a worker runs, and its recent use of resources
+      parameters:
+        - {$ref: '#/components/parameters/worker'}
+        - name: since
+          in: query
+          description: only the samples after this time
+          schema: {type: string, format: date-time}
+          example: '2025-11-23T09:14:10Z'
+      responses:
+        '200':
+          description: the worker, its running attempts and its samples
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WorkerActivity'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '404': {$ref: '#/components/responses/NotFound'}
+
   /api/v1/jobs:
     get:
       summary: jobs that the coordinator remembers, newest first
@@ -790,6 +809,25 @@ components:
         skipped_records: {type: integer}
         cpu_s: {type: number}
         peak_memory_bytes: {type: integer, description: of one task}
+        time_use:
+          type: object
+          nullable: true
+          description: how its map and reduce attempts that have ended spent their time; null if
+            none was measured
+          additionalProperties: false
+          required: [attempts, cpu_s, cpu_wait_s, disk_s, network_s, tasks_s, other_s]
+          properties:
+            attempts: {type: integer, description: that were measured}
+            cpu_s: {type: number, description: computing}
+            cpu_wait_s: {type: number, description: waiting for a free core}
+            disk_s: {type: number, description: blocked on files}
+            network_s: {type: number, description: blocked on other workers' outputs or on a store}
+            tasks_s: {type: number, description: waiting for maps or for permission to commit}
+            other_s: {type: number, description: 'blocked elsewhere, mostly in the job''s own code'}
+        limited_by:
+          type: string
+          enum: [cpu, disk, network, none, unknown]
+          description: what took more than half of `time_use`, not counting `tasks_s`
         warnings: {type: array, items: {type: string}}
         kept_maps: {type: integer, description: completed maps that `run --resume` can take over}
         left_behind: {type: string, description: 'what was not cleaned up, and why'}
@@ -974,6 +1012,64 @@ components:
         started: {deprecated: true, type: string, format: date-time, nullable: true}
         ended: {deprecated: true, type: string, format: date-time, nullable: true}
 
+    Resources:
+      type: object
+      nullable: true
+      description: a worker's latest sample; null if it is lost or sends none. A figure that it
+        cannot measure is null. Those named `host_…` are the same for all workers on a host.
+      additionalProperties: false
+      required: [at, cpu_millicores, cpu_limit_millicores, memory_bytes, memory_limit_bytes,
+                 scratch_used_bytes, scratch_total_bytes, host_cpu_millicores,
+                 host_cpu_total_millicores, host_memory_bytes, host_memory_total_bytes,
+                 host_disk_read_bytes_per_s, host_disk_write_bytes_per_s, host_disk_busy_permille,
+                 host_network_receive_bytes_per_s, host_network_send_bytes_per_s]
+      properties:
+        at: {type: string, format: date-time}
+        cpu_millicores: {type: integer, nullable: true, description: of the worker and its tasks; 1000 is one core}
+        cpu_limit_millicores: {type: integer, nullable: true, description: by CPU affinity and cgroup}
+        memory_bytes: {type: integer, nullable: true, description: of the worker and its tasks}
+        memory_limit_bytes: {type: integer, nullable: true, description: of its cgroup or its host}
+        scratch_used_bytes: {type: integer, nullable: true, description: not free in its file systems}
+        scratch_total_bytes: {type: integer, nullable: true}
+        host_cpu_millicores: {type: integer, nullable: true}
+        host_cpu_total_millicores: {type: integer, nullable: true}
+        host_memory_bytes: {type: integer, nullable: true}
+        host_memory_total_bytes: {type: integer, nullable: true}
+        host_disk_read_bytes_per_s: {type: integer, nullable: true}
+        host_disk_write_bytes_per_s: {type: integer, nullable: true}
+        host_disk_busy_permille: {type: integer, nullable: true, description: of the busiest disk}
+        host_network_receive_bytes_per_s: {type: integer, nullable: true}
+        host_network_send_bytes_per_s: {type: integer, nullable: true}
+
+    WorkerActivity:
+      type: object
+      additionalProperties: false
+      required: [now, worker, running, queued, history]
+      properties:
+        now: {type: string, format: date-time}
+        worker: {$ref: '#/components/schemas/Worker'}
+        running:
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [job, job_name, user, phase, attempt]
+            properties:
+              job: {$ref: '#/components/schemas/JobId'}
+              job_name: {type: string}
+              user: {type: string}
+              phase: {type: string, enum: [map, reduce, finish]}
+              attempt: {$ref: '#/components/schemas/Attempt'}
+        queued: {type: integer, description: attempts that it has been given and has not begun}
+        history:
+          type: object
+          description: up to 300 samples, oldest first, as one list for each field of `Resources`.
+            The figures are exact to about seven digits.
+          required: [at]
+          properties:
+            at: {type: array, items: {type: string, format: date-time}}
+          additionalProperties: {type: array, items: {type: integer, nullable: true}}
+
     Worker:
       type: object
       additionalProperties: false
@@ -993,6 +1089,7 @@ components:
         tasks_completed: {type: integer}
         tasks_failed: {type: integer}
         scratch_free_bytes: {type: integer}
+        resources: {$ref: '#/components/schemas/Resources'}
         labels: {type: object, additionalProperties: {type: string}}
         id: {deprecated: true, type: string}
         worker: {deprecated: true, type: string}

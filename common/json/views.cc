@@ -7,6 +7,7 @@
 #include "common/wire/engine_counters.h"
 #include "common/wire/failure_codes.h"
 #include "common/wire/file_cuts.h"
+#include "common/wire/resource_figures.h"
 
 namespace mr {
 namespace {
@@ -28,6 +29,25 @@ Json ToJson(const wire::Sandbox& sandbox) {
   for (const wire::MissingMechanism& mechanism : sandbox.missing)
     missing.push_back({{"what", mechanism.name}, {"why", mechanism.why}});
   return {{"level", NameOf(sandbox.level)}, {"active", sandbox.active}, {"missing", missing}};
+}
+
+Json ToJson(const wire::TimeUse& use) {
+  if (use.attempts == 0) return nullptr;
+  Json value{{"attempts", use.attempts}};
+  for (const wire::TimeUsePart& part : wire::kTimeUseParts)
+    value[std::string(part.name)] = JsonSeconds(static_cast<int64_t>((use.*part.us + 500) / 1000));
+  return value;
+}
+
+Json ToJson(const wire::ResourceSample& sample) {
+  Json::object_t value;
+  value.reserve(1 + std::size(wire::kResourceFigures));
+  value.emplace_back("at", JsonTime(sample.unix_ms));
+  for (const wire::ResourceFigure& figure : wire::kResourceFigures) {
+    const std::optional<uint64_t>& number = sample.*figure.value;
+    value.emplace_back(figure.name, number ? Json(*number) : Json());
+  }
+  return value;
 }
 
 }  // namespace
@@ -131,6 +151,8 @@ Json ToJson(const wire::JobView& job, int64_t now_unix_ms) {
              {"skipped_records", SkippedRecords(job.counters)},
              {"cpu_s", JsonSeconds(job.cpu_ms)},
              {"peak_memory_bytes", job.peak_memory_bytes},
+             {"time_use", ToJson(job.time_use)},
+             {"limited_by", wire::LimitedBy(job.time_use)},
              {"warnings", job.warnings},
              {"kept_maps", job.kept_maps},
              {"left_behind", job.left_behind}};
@@ -243,7 +265,8 @@ Json ToJson(const wire::WorkerView& worker) {
           {"tasks_failed", worker.tasks_failed},
           {"scratch_free_bytes", worker.scratch_free_bytes},
           {"labels", worker.labels},
-          {"sandbox", ToJson(worker.sandbox)}};
+          {"sandbox", ToJson(worker.sandbox)},
+          {"resources", worker.resources ? ToJson(*worker.resources) : Json()}};
 }
 
 Json ToJson(const wire::MemberView& member) {

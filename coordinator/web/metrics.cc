@@ -5,6 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/web/http/metrics_text.h"
+#include "common/web/http/resource_metrics.h"
 
 namespace mr::coordinator {
 namespace {
@@ -109,6 +110,17 @@ void AddWorkerMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {
   }
 }
 
+// The names differ from those on the workers' own pages, so that sums count nothing twice.
+void AddReportedResources(http::MetricsText& metrics, const WebSnapshot& snapshot) {
+  http::LabelledSamples samples;
+  for (const wire::WorkerView& worker : snapshot.cluster.workers) {
+    if (!worker.resources) continue;
+    samples.emplace_back(StrCat(Label("worker", worker.name), ",", Label("host", worker.host)),
+                         &*worker.resources);
+  }
+  http::AddResourceMetrics(metrics, "mr_reported_", samples);
+}
+
 void AddCoreMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {
   metrics.Family("mr_core_steps_total", "counter", "Events processed by the coordinator's core.");
   metrics.Sample("mr_core_steps_total", "", snapshot.steps_total);
@@ -210,6 +222,7 @@ std::string MetricsText(const WebSnapshot& snapshot, const http::RequestTotals& 
     AddTaskMetrics(metrics, snapshot);
     AddAttemptMetrics(metrics, snapshot.totals);
     AddWorkerMetrics(metrics, snapshot);
+    AddReportedResources(metrics, snapshot);
     AddCoreMetrics(metrics, snapshot);
     AddMemoryMetrics(metrics, snapshot);
   }

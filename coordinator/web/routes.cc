@@ -9,6 +9,7 @@
 #include "common/json/views.h"
 #include "common/options/version.h"
 #include "common/web/api/answers.h"
+#include "common/web/api/worker_activity.h"
 #include "coordinator/web/leader.h"
 #include "coordinator/web/overview.h"
 #include "coordinator/web/pipeline_routes.h"
@@ -66,14 +67,21 @@ void SendWorkers(const Call& call) {
                                    });
 }
 
+void WithWorker(const Call& call, std::function<void(const wire::GetWorkerResponse&)> then) {
+  call->Ask<wire::GetWorkerResponse>(wire::GetWorkerRequest{call->request.parts.at(0)},
+                                     std::move(then));
+}
+
 void SendWorker(const Call& call) {
-  call->Ask<wire::ClusterResponse>(
-      wire::GetClusterRequest{}, [call](const wire::ClusterResponse& cluster) {
-        const std::string& name = call->request.parts.at(0);
-        if (const std::optional<Json> worker = api::WorkerAnswer(cluster, name))
-          return call->Send(*worker);
-        call->Refuse({ErrorCode::kNotFound, StrCat("there is no worker ", Printable(name, 80))});
-      });
+  WithWorker(call, [call](const wire::GetWorkerResponse& details) {
+    call->Send(api::WorkerAnswer(details.worker, call->now_unix_ms()));
+  });
+}
+
+void SendWorkerActivity(const Call& call) {
+  WithWorker(call, [call](const wire::GetWorkerResponse& details) {
+    call->Send(api::WorkerActivity(details, call->query, call->now_unix_ms()));
+  });
 }
 
 // ---- jobs ---------------------------------------------------------------------------------------
@@ -327,6 +335,10 @@ const ApiRoute kApiRoutes[] = {
     {"/api/v1/pipelines/{pipeline}", "one run, with its stages", {}, SendPipeline},
     {"/api/v1/workers", "all workers", {"text", "state", "sort", "offset", "limit"}, SendWorkers},
     {"/api/v1/workers/{worker}", "one worker", {}, SendWorker},
+    {"/api/v1/workers/{worker}/activity",
+     "what it runs, and its recent use of resources",
+     {"since"},
+     SendWorkerActivity},
 };
 
 // Some routes do not depend on the leader's state.

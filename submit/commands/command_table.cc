@@ -226,7 +226,7 @@ std::vector<CommandSpec> JobCommands() {
        {},
        "watch all running jobs and workers",
        "",
-       {"mrsubmit top                         keys: j k Enter e q",
+       {"mrsubmit top                         keys: j k Enter e r q",
         "mrsubmit top --interval 10s --count 6 >load.txt"},
        {{"interval", 0, kValue, "D", "time between two updates", "1s"},
         {"count", 0, kValue, "N", "end after N updates; 0 = never", "0", "", Range{Unit::kCount}}},

@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "submit/views/progress.h"
 #include "submit/views/table.h"
+#include "submit/views/top_workers.h"
 
 namespace mr::submit {
 namespace {
@@ -16,7 +17,8 @@ namespace {
 constexpr Duration kRateWindow = std::chrono::seconds(10);
 constexpr size_t kPercentWidth = 5;
 constexpr size_t kTimeWidth = 8;
-constexpr std::string_view kListKeys = "j k select   Enter tasks   e explain   q quit";
+constexpr std::string_view kListKeys =
+    "j k select   Enter tasks   e explain   r resources   q quit";
 constexpr std::string_view kTextKeys = "j k scroll   q back";
 
 double SecondsOf(Duration duration) { return std::chrono::duration<double>(duration).count(); }
@@ -65,13 +67,6 @@ std::string JobRow(const JobLayout& layout, std::array<std::string, 8> texts) {
                         {bar, layout.bar},
                         {percent, kPercentWidth, true},
                         {left, kTimeWidth, true}};
-  return ScreenRow(cells);
-}
-
-std::string WorkerRow(std::array<std::string, 6> texts) {
-  auto& [name, state, busy, rate, failed, note] = texts;
-  const Cell cells[] = {{"", 1},         {name, 20},        {state, 11}, {busy, 9, true},
-                        {rate, 9, true}, {failed, 7, true}, {note, 100}};
   return ScreenRow(cells);
 }
 
@@ -150,6 +145,7 @@ bool TopScreen::OnKey(char key) {
   if (sequence_ == "\x1b[") key = key == 'A' ? 'k' : key == 'B' ? 'j' : '\0';
   sequence_.clear();
   if (key == 'j' || key == 'k') Move(key == 'j' ? 1 : -1);
+  if (key == 'r') only_resources_ = !only_resources_;
   if (key == 'q') {
     if (page_ == Page::kLists) return false;
     page_ = Page::kLists;
@@ -201,16 +197,6 @@ std::string TopScreen::JobLine(const wire::JobView& job, bool selected, size_t c
   return selected ? style_.Bold(line) : line;
 }
 
-std::string TopScreen::WorkerLine(const wire::WorkerView& worker) const {
-  const auto known = workers_.find(worker.name);
-  const double per_minute = known == workers_.end() ? 0 : known->second.tasks_per_s * 60;
-  return WorkerRow(
-      {Printable(worker.name), std::string(StateName(worker)),
-       StrCat(worker.busy, "/", worker.slots),
-       per_minute > 0 ? FormatCount(static_cast<uint64_t>(std::lround(per_minute))) : "",
-       worker.tasks_failed > 0 ? FormatCount(worker.tasks_failed) : "", Printable(worker.note)});
-}
-
 std::vector<std::string> TopScreen::Lists(size_t columns, size_t rows) const {
   constexpr size_t kTitles = 3;  // two, and a line between the lists
   const size_t room = rows > kTitles ? rows - kTitles : 0;
@@ -227,8 +213,11 @@ std::vector<std::string> TopScreen::Lists(size_t columns, size_t rows) const {
   for (size_t i = first; i < std::min(first + jobs, jobs_.size()); ++i)
     lines.push_back(JobLine(jobs_[i], i == selected, columns));
   lines.push_back("");
-  lines.push_back(WorkerRow({"WORKER", "STATE", "BUSY", "TASKS/MIN", "FAILED", "NOTE"}));
-  for (size_t i = 0; i < workers; ++i) lines.push_back(WorkerLine(cluster_.workers[i]));
+  std::vector<TopWorker> shown;
+  for (const wire::WorkerView& worker : std::span(cluster_.workers).first(workers))
+    shown.push_back({&worker, workers_.at(worker.name).tasks_per_s});
+  for (std::string& line : WorkerLines(shown, columns, only_resources_))
+    lines.push_back(std::move(line));
   return lines;
 }
 
@@ -270,7 +259,8 @@ std::string TopScreen::Table() const {
                StrCat(job.reduce.done, "/", job.reduce.total),
                StrCat(static_cast<int>(JobFraction(job) * 100 + 1e-9), "%"), TimeLeft(job)});
   }
-  return StrCat(Summary(), "\n", table.Render());
+  const std::string resources = ResourceTable(cluster_.workers);
+  return StrCat(Summary(), "\n", table.Render(), resources.empty() ? "" : "\n", resources);
 }
 
 }  // namespace mr::submit

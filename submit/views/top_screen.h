@@ -35,7 +35,7 @@ class TopScreen {
 
   // Exactly `rows` lines, none wider than `columns`.
   std::vector<std::string> Render(size_t columns, size_t rows);
-  // One line about the cluster and a table of its jobs, for output that is not a terminal.
+  // One line about the cluster, and tables of its jobs and workers, for output that is not a terminal.
   std::string Table() const;
 
  private:
@@ -51,12 +51,12 @@ class TopScreen {
   std::string Summary() const;
   std::string TimeLeft(const wire::JobView& job) const;
   std::string JobLine(const wire::JobView& job, bool selected, size_t columns) const;
-  std::string WorkerLine(const wire::WorkerView& worker) const;
   std::vector<std::string> Lists(size_t columns, size_t rows) const;
   std::vector<std::string> TextPage(size_t rows);
 
   const Style style_;
   Page page_ = Page::kLists;
+  bool only_resources_ = false;  // in the list of workers
   std::string text_;
   size_t scroll_ = 0;     // the first line of `text_` that is shown
   std::string sequence_;  // the beginning of a key that sends several characters

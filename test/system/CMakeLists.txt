@@ -29,6 +29,8 @@ mr_script_test(thread_safety check/thread_safety_test.sh check 400)
 
 # A word count that stops at gates, for tests that need to act while a task runs.
 mr_tree_plugin(gated plugins/gated.cc)
+# A job that uses a given amount of CPU time and memory.
+mr_tree_plugin(burning plugins/burning.cc)
 # Jobs that copy and filter tables with any columns.
 add_library(plugin_copy_rows MODULE plugins/copy_rows.c)
 set_target_properties(plugin_copy_rows PROPERTIES PREFIX "" OUTPUT_NAME copy_rows LIBRARY_OUTPUT_DIRECTORY ${MR_PLUGIN_DIR})
@@ -236,6 +238,7 @@ set_tests_properties(system_readme_commands PROPERTIES TIMEOUT 3600 COST 3600 PR
 mr_system_test(replay_test.sh 120)
 mr_system_test(report_test.sh 120)
 mr_system_test(migration_test.sh 120)
+mr_system_test(resource_use_test.sh 120)
 mr_system_test(resources_test.sh 120)
 mr_system_test(restart_test.sh 180)
 mr_system_test(s3_test.sh 120 s3)

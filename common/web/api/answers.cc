@@ -241,23 +241,18 @@ Result<Json> EventsPage(JobId job, const std::vector<wire::JobEvent>& events, co
   return Json{{"job", ToString(job)}, {"events", std::move(page)}};
 }
 
-Json WorkersAnswer(const wire::ClusterResponse& cluster) {
-  Json workers = Json::array();
-  for (const wire::WorkerView& worker : cluster.workers) {
-    workers.push_back(ToJson(worker));
-    const int64_t silent_ms = cluster.now_unix_ms - worker.last_seen_unix_ms;
-    workers.back()["seen_s"] = JsonSeconds(std::max<int64_t>(silent_ms, 0));
-    AddDeprecatedFields(JsonKind::kApiWorker, workers.back(), DeprecatedSourcesOf(worker));
-  }
-  return {{"workers", std::move(workers)}};
+Json WorkerAnswer(const wire::WorkerView& worker, int64_t now_unix_ms) {
+  Json answer = ToJson(worker);
+  answer["seen_s"] = JsonSeconds(std::max<int64_t>(now_unix_ms - worker.last_seen_unix_ms, 0));
+  AddDeprecatedFields(JsonKind::kApiWorker, answer, DeprecatedSourcesOf(worker));
+  return answer;
 }
 
-std::optional<Json> WorkerAnswer(const wire::ClusterResponse& cluster, const std::string& name) {
-  Json workers = std::move(WorkersAnswer(cluster)["workers"]);
-  for (Json& worker : workers) {
-    if (worker["name"] == name) return std::move(worker);
-  }
-  return std::nullopt;
+Json WorkersAnswer(const wire::ClusterResponse& cluster) {
+  Json workers = Json::array();
+  for (const wire::WorkerView& worker : cluster.workers)
+    workers.push_back(WorkerAnswer(worker, cluster.now_unix_ms));
+  return {{"workers", std::move(workers)}};
 }
 
 Json ErrorAnswer(const Error& error) {

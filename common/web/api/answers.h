@@ -51,7 +51,7 @@ Result<wire::EventNumber> EventAfter(const Query& query);
 // Parameters: after, limit.
 Result<Json> EventsPage(JobId job, const std::vector<wire::JobEvent>& events, const Query& query);
 Json WorkersAnswer(const wire::ClusterResponse& cluster);
-std::optional<Json> WorkerAnswer(const wire::ClusterResponse& cluster, const std::string& name);
+Json WorkerAnswer(const wire::WorkerView& worker, int64_t now_unix_ms);
 
 // {"error":{"code":…,"message":…}}
 Json ErrorAnswer(const Error& error);

@@ -160,6 +160,11 @@ std::vector<JsonExample> JobExamples() {
         {"warnings", "the newest 20, oldest first"},
         {"cpu_s", "processor time of all tasks"},
         {"peak_memory_bytes", "of the largest task"},
+        {"time_use",
+         "how its attempts that have ended spent their time; null if none was measured"},
+        {"limited_by",
+         "`cpu`, `disk`, `network`, `none` or `unknown`; see "
+         "[monitoring](../guide/monitoring.md#what-limits-a-job)"},
         {"kept_maps", "finished map tasks that `--resume` can take over"},
         {"left_behind", "what could not be cleaned up, and why"},
         {"code", "see [error codes](error-codes.md)"},
@@ -300,6 +305,9 @@ std::vector<JsonExample> ClusterExamples(const std::string& wordcount) {
        {{"state", "`alive`, `draining`, `drained`, `quarantined` or `lost`"},
         {"note", "why it takes no tasks"},
         {"outputs_held", "map outputs that unfinished jobs still need"},
+        {"resources",
+         "its latest [sample](../guide/monitoring.md#resources-of-workers), or null; a figure that "
+         "it cannot measure is null"},
         {"sandbox", "what keeps its tasks away from the worker itself"},
         {"missing", "what its system does not have for that"}}},
       {"`mrsubmit status`",

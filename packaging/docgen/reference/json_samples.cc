@@ -56,6 +56,25 @@ wire::Failure Crash() {
   return failure;
 }
 
+wire::ResourceSample Resources() {
+  return {.unix_ms = kNow - 400,
+          .cpu_millicores = 2'940,
+          .cpu_limit_millicores = 8'000,
+          .memory_bytes = 1'811'939'328,
+          .memory_limit_bytes = 33'554'432'000,
+          .scratch_used_bytes = 566'935'683'072,
+          .scratch_total_bytes = 984'373'075'968,
+          .host_cpu_millicores = 3'120,
+          .host_cpu_total_millicores = 8'000,
+          .host_memory_bytes = 3'087'007'744,
+          .host_memory_total_bytes = 33'554'432'000,
+          .host_disk_read_bytes_per_s = 188'743'680,
+          .host_disk_write_bytes_per_s = 41'943'040,
+          .host_disk_busy_permille = 312,
+          .host_network_receive_bytes_per_s = 52'114,
+          .host_network_send_bytes_per_s = 73'400'320};
+}
+
 wire::WorkerView Worker() {
   wire::WorkerView worker;
   worker.name = "node05";
@@ -72,6 +91,7 @@ wire::WorkerView Worker() {
   worker.labels = {{"rack", "b2"}};
   worker.note = "new disk";
   worker.outputs_held = 61;
+  worker.resources = Resources();
   worker.sandbox = {wire::SandboxLevel::kBasic,
                     {"no-new-privs", "landlock", "landlock-signals", "capabilities", "seccomp"},
                     {{"hidden-files", "a user namespace: Operation not permitted"}}};
@@ -108,6 +128,7 @@ wire::JobView RunningJob() {
       "j43-m107.0 failed on node03 (1 of 4): SIGSEGV: read of address 0x10"};
   job.cpu_ms = 41'870;
   job.peak_memory_bytes = 641'728'512;
+  job.time_use = {21, 41'870'000, 310'000, 2'240'000, 480'000, 6'100'000, 90'000};
   return job;
 }
 

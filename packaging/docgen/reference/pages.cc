@@ -14,6 +14,7 @@
 #include "packaging/docgen/config_tables.h"
 #include "packaging/docgen/option_text.h"
 #include "packaging/docgen/reference/json_page.h"
+#include "packaging/docgen/reference/json_samples.h"
 #include "packaging/docgen/reference/markdown.h"
 #include "submit/commands/commands.h"
 #include "submit/config/help_groups.h"
@@ -256,13 +257,14 @@ std::string MetricsTable(const std::string& exposition) {
 std::string CoordinatorMetrics() {
   coordinator::WebSnapshot snapshot;
   snapshot.replica.leads = true;
-  snapshot.cluster.workers.emplace_back().alive = true;
+  snapshot.cluster.workers = sample::Cluster().workers;
   return coordinator::MetricsText(snapshot, {{{"/", 200}, 1}});
 }
 
 std::string WorkerMetrics() {
   worker::WorkerStatus worker;
   worker.scratch.emplace_back();
+  worker.resources = sample::Cluster().workers.front().resources.value_or(wire::ResourceSample{});
   return worker::MetricsText(worker);
 }
 

@@ -203,7 +203,7 @@ TEST(EventsPage, GoesOnAfterTheLastOne) {
 
 // ---- workers and errors -------------------------------------------------------------------------
 
-TEST(WorkerAnswer, ByName) {
+TEST(WorkersAnswer, SaysForHowLongEachWasSilent) {
   wire::ClusterResponse cluster;
   cluster.now_unix_ms = kBegin + 2500;
   cluster.workers.resize(2);
@@ -211,8 +211,7 @@ TEST(WorkerAnswer, ByName) {
   cluster.workers[1].name = "w 2";
   cluster.workers[1].last_seen_unix_ms = kBegin;
   EXPECT_EQ(WorkersAnswer(cluster)["workers"].size(), 2u);
-  EXPECT_EQ(WorkerAnswer(cluster, "w 2").value()["seen_s"], 2.5);
-  EXPECT_FALSE(WorkerAnswer(cluster, "w"));
+  EXPECT_EQ(WorkersAnswer(cluster)["workers"][1]["seen_s"], 2.5);
 }
 
 TEST(ErrorAnswer, CodeAndMessage) {
