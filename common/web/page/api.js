@@ -118,7 +118,6 @@ const api = {
   spec: id => Get(JobPath(id, '/spec'), {}, {maxAgeMs: 60000}),
   events: (id, query) => Get(JobPath(id, '/events'), query),
   workers: query => Get('/workers', query),
-  worker: name => Get('/workers/' + encodeURIComponent(name)),
 
   // The part of an attempt's log from `offset` on, or its last 64 KiB: {text, next, dropped}.
   async log(id, task, attempt, offset) {
