@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # work, bin, … come from scripts/bench
-# Rows about control: tiny_job, control_plane and recovery. scripts/bench sources this file.
+# Rows about control: tiny_job, control_plane, resource_reports and recovery. scripts/bench sources this file.
 
 # spawn NAME COMMAND…: starts a daemon in its own process group, which is stopped at the end; sets
 # $spawned.
@@ -141,6 +141,27 @@ row_control_plane() {
   report_value control_plane '  one at a time' tasks/s single.tasks ''
   report_value control_plane 'assignment at half that rate, p99' s paced.p99 "$p99_target"
   report_value control_plane '  and the rate that was reached' tasks/s paced.tasks ''
+}
+
+# Each worker sends a sample every second, and each outcome says how its time was used.
+row_resource_reports() {
+  local workers=1000 tasks=100000 rounds=$runs round resources target='>= 0.97'
+  [[ $size != quick ]] || tasks=10000 rounds=1 target=''
+  ulimit -n "$(ulimit -Hn)"
+  if [[ $(ulimit -n) != unlimited ]] && (($(ulimit -n) < 2100)); then
+    stop "resource_reports: this user may have no more than $(ulimit -n) files open; raise the limit (ulimit -Hn), 2100 are enough"
+  fi
+  for ((round = 1; round <= rounds; ++round)); do
+    # The order changes, so that neither always follows the other.
+    for resources in $((round % 2)) $((1 - round % 2)); do
+      load resource_reports "queued$resources" "$workers" "$tasks" 0 1 0 64 "$resources"
+    done
+    for resources in $((round % 2)) $((1 - round % 2)); do
+      load resource_reports "single$resources" "$workers" "$tasks" 0 1 0 0 "$resources"
+    done
+  done
+  report_ratio resource_reports "no-op tasks, $workers workers" queued1.tasks queued0.tasks 'without reports' "$target" tasks/s
+  report_ratio resource_reports '  one at a time' single1.tasks single0.tasks 'without reports' "$target" tasks/s
 }
 
 # load ROW CANDIDATE ARGUMENT…: runs the load against a fresh coordinator.
