@@ -51,8 +51,8 @@ TEST_F(WorkerPageTest, ShowsTasksBesideResources_AlsoWithMarkupInNames) {
   EXPECT_EQ(Answer("/workers/w2/activity?since=" +
                    history["at"][0].get<std::string>())["history"]["at"][0],
             history["at"][1]);
-  EXPECT_EQ(Eval(Chart("cpu") + ".series.at(-1).points[0][1] * 1000"),
-            history["cpu_limit_millicores"][0]);
+  EXPECT_EQ(Eval(Chart("cpu") + ".series[0].points[0][1]"),
+            history["cpu_millicores"][0].get<double>() / 1000);
   EXPECT_THAT(TextOfPart("tile-memory"), HasSubstr("iB"));
 
   EXPECT_EQ(Eval("(names => names.length - new Set(names).size)([...document.querySelectorAll("

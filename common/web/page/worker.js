@@ -76,7 +76,7 @@ function WorkerTiles({worker, queued}) {
                     note: () => queued > 0 && `${Counted(queued, 'task')} queued`}),
       CapacityTile({id: 'cpu', label: 'CPU', used: cpu, limit: cores,
                     value: () => `${(cpu / 1000).toFixed(2)} cores`,
-                    note: () => `of ${CoresText(cores)}`}),
+                    note: () => `of ${CoresText(cores)} available`}),
       CapacityTile({id: 'memory', label: 'Memory', used: memory, limit: memoryLimit, warnAbove: 0.9,
                     value: () => Bytes(memory), note: () => `of ${Bytes(memoryLimit)}`}),
       // Workers that send no samples still say how much their tasks may write.
@@ -92,10 +92,9 @@ function WorkerTiles({worker, queued}) {
 
 // ---- the history --------------------------------------------------------------------------------
 
-// A series is [name, figure, role]. One with the role 'host' is left out if the worker's limit is
-// far below the host's size: the worker's own line would be flat.
+// A series is [name, figure, role].
 const kWorkerCharts = [
-  {id: 'cpu', title: 'CPU', y: {unit: 'number', title: 'Cores'}, per: 1000,
+  {id: 'cpu', title: 'CPU', y: {unit: 'number', title: 'Cores', max: 1}, per: 1000,
    hostSize: 'host_cpu_total_millicores',
    series: [['this worker', 'cpu_millicores'], ['whole host', 'host_cpu_millicores', 'host'],
             ['limit', 'cpu_limit_millicores', 'limit']]},
@@ -135,16 +134,19 @@ function WithGaps(samples) {
  */
 function WorkerChart({id, title, y, per = 1, hostSize, series: wanted}, samples, x) {
   const latest = samples.at(-1), limit = wanted.find(([, , role]) => role === 'limit')?.[1];
-  const hostDwarfs = latest[hostSize] > 4 * latest[limit];
-  const series = wanted
-      .filter(([, figure, role]) => samples.some(sample => sample[figure] != null) &&
-                                    !(role === 'host' && hostDwarfs))
+  const peak = figure => Math.max(...samples.map(sample => sample[figure] ?? -1));
+  // Lines far above the worker's own would make it flat: a host that is much larger than the
+  // worker's share of it, and a limit that nothing comes near.
+  const used = wanted.filter(([, figure, role]) => peak(figure) >= 0 && role !== 'limit' &&
+                                 !(role === 'host' && latest[hostSize] > 4 * latest[limit]));
+  const nearLimit = used.some(([, figure]) => 4 * peak(figure) >= peak(limit));
+  const series = [...used, ...wanted.filter(([, figure]) => figure === limit && nearLimit)]
       .map(([name, figure, role]) => ({
         name, limit: role === 'limit',
         points: samples.map(({at, [figure]: value}) => [at, value == null ? null : value / per]),
       }));
-  return Panel('use-' + id, title, null, series.some(each => !each.limit)
-      ? Plot({id, label: title, type: 'area', x, y, series, height: 150})
+  return Panel('use-' + id, title, null, used.length
+      ? Plot({id, label: title, type: used.length > 1 ? 'line' : 'area', x, y, series, height: 150})
       : Empty('Not reported: this worker cannot measure it.'));
 }
 
@@ -181,7 +183,7 @@ function RunningAttempt({job, job_name: name, user, phase, attempt}, now) {
     h('div', {class: 'row'}, Link(TaskHref(job, ShortTask(id)), id),
       h('span', {class: 'dim'}, phase), attempt.backup && Badge('backup'),
       h('span', {class: 'worker-time'}, Clock(seconds))),
-    h('div', {class: 'small dim'}, Link(JobHref(job), name || job), user && ` of ${user}`),
+    h('div', {class: 'small dim'}, Link(JobHref(job), name || job), user && `, submitted by ${user}`),
     total > 0 && h('div', {class: 'worker-progress small dim'},
                    Bar(done / total, 'progress of ' + id), `${Bytes(done)} of ${Bytes(total)}`),
     attempt.cause && h('div', {class: 'small'}, attempt.cause));
@@ -233,9 +235,7 @@ const kWorkerPage = {
       worker.note && Notice('warn', 'Note', worker.note),
       WorkerTiles(activity),
       h('div', {key: 'body', class: 'worker-body'},
-        h('div', {key: 'side', class: 'worker-side'},
-          RunningAttempts(activity), WorkerDetails(worker)),
-        WorkerCharts(activity)),
+        RunningAttempts(activity), WorkerCharts(activity), WorkerDetails(worker)),
     ];
   },
 };
