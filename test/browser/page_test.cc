@@ -3,8 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/strings.h"
-#include "test/browser/browser_fixture.h"
-#include "test/browser/live_cluster.h"
+#include "test/browser/cluster_fixture.h"
 #include "test/support/paths.h"
 
 namespace mr::test {
@@ -20,60 +19,8 @@ constexpr const char* kHostile = "<img src=x onerror=alert(1)></script>\u202Eabc
 // Names of jobs cannot contain the character that turns text around.
 constexpr const char* kHostileName = "<img src=x onerror=alert(1)></script>";
 
-class PageTest : public BrowserTest {
+class PageTest : public ClusterTest {
  protected:
-  void SetUp() override {
-    BrowserTest::SetUp();
-    if (IsSkipped() || HasFatalFailure()) return;
-    auto started = LiveCluster::Start();
-    ASSERT_TRUE(started.has_value()) << started.error().text;
-    cluster_ = std::move(*started);
-    EXPECT_OK(cluster_->Write("in.txt", "to be or not to be\n"));
-  }
-
-  void OpenPage(const std::string& path) { Open(cluster_->url() + path); }
-
-  // Runs `mrsubmit run` with a plugin of this tree. Returns the last line of its output.
-  Json Run(const std::string& plugin, const std::vector<std::string>& arguments,
-           int exit_code = 0) {
-    std::vector<std::string> command = {"run", StrCat(MR_PLUGIN_DIR "/", plugin, ".so"),
-                                        "-o",  cluster_->Path(StrCat("out-", ++runs_)),
-                                        "-r",  "2"};
-    command.insert(command.end(), arguments.begin(), arguments.end());
-    const Result<Json> line = cluster_->Submit(command, exit_code);
-    EXPECT_OK(line);
-    return line.value_or(Json::object());
-  }
-  std::string Input() const { return cluster_->Path("in.txt"); }
-  // Starts a job with `maps` map tasks. Each one waits for its gate.
-  Json RunGated(int maps) {
-    std::vector<std::string> arguments = {"--detach", "--job-dir", cluster_->directory()};
-    for (int i = 0; i < maps; ++i) {
-      const std::string name = StrCat("part-", i, ".txt");
-      EXPECT_OK(cluster_->Write(name, "to be or not to be\n"));
-      arguments.push_back(cluster_->Path(name));
-    }
-    return Run("gated", arguments);
-  }
-  void OpenGate(const std::string& name) { EXPECT_OK(cluster_->Write("open-" + name, "")); }
-
-  Json Eval(const std::string& expression) {
-    const Result<Json> value = browser_->Eval(expression);
-    EXPECT_OK(value);
-    return value.value_or(Json());
-  }
-  // Waits until a JavaScript expression is true.
-  bool Becomes(const std::string& expression) {
-    return Eval(StrCat("new Promise(done => { const end = Date.now() + 10000; const look = () => (",
-                       expression,
-                       ") ? done(true) : Date.now() > end ? done(false) : "
-                       "setTimeout(look, 20); look(); })")) == true;
-  }
-  // The answer of the API as the page gets it.
-  Json Answer(const std::string& path) {
-    return Eval(StrCat("fetch('/api/v1", path, "', {cache: 'no-store'}).then(a => a.json())"));
-  }
-
   // What the page shows of a job that has ended.
   Json EndedJob(const std::string& id) {
     Json all = Json::object();
@@ -88,9 +35,6 @@ class PageTest : public BrowserTest {
 
   // Opens all pages at several widths, and leaves pictures beside the build's programs.
   void CheckLooks(bool dark);
-
-  std::unique_ptr<LiveCluster> cluster_;
-  int runs_ = 0;
 };
 
 TEST_F(PageTest, JobPage_IsThereAsSoonAsTheJobIs) {
@@ -205,17 +149,18 @@ TEST_F(PageTest, Pipeline_HasOneRowForEachStageAndItsNameIsText) {
     return Becomes(
         StrCat("document.querySelectorAll('main td[data-label=pipeline]').length === ", count));
   };
-  for (const char* path : {"/", "/jobs/j1", "/jobs"}) {
+  for (const char* path : {"/", "/jobs"}) {
     SCOPED_TRACE(path);
     OpenPage(path);
     EXPECT_TRUE(has_rows(3));
     EXPECT_EQ(Eval("document.querySelector('main').textContent.includes('+3 earlier')"), true);
-    EXPECT_EQ(Eval("document.querySelector('td[data-label=pipeline]').textContent"), name);
+    EXPECT_EQ(Eval("document.querySelector('td[data-label=pipeline]').textContent"),
+              "pipeline " + name);
     EXPECT_EQ(Eval("document.querySelectorAll('main img, main [onerror]').length"), 0);
     EXPECT_THAT(browser_->Console(), IsEmpty());
   }
   Eval("document.querySelector('td[data-label=pipeline] a').click() ?? true");
-  EXPECT_TRUE(has_rows(6));
+  EXPECT_TRUE(Becomes("location.pathname.startsWith('/pipelines/')"));
   EXPECT_EQ(Eval("[0.00001, 1234, 1e300, 'nan'].map(CounterText).join(' ')"),
             "0.00001 1,234 1e+300 nan");
 }
@@ -261,16 +206,7 @@ TEST_F(PageTest, Keyboard_ReachesEveryControl) {
   Run("echoing", {Input(), "-P", "fail=true", "--max-attempts", "1"}, 1);
   OpenPage("/jobs/j1");
   EXPECT_OK(browser_->WaitFor("replay"));
-  const std::string controls =
-      "[...document.querySelectorAll('a[href], button, input, select, summary, [tabindex=\"0\"]')]"
-      ".filter(e => e.checkVisibility() && !reached.has(e))";
-  const int count = Eval("window.reached = new Set(), " + controls + ".length").get<int>();
-  EXPECT_GT(count, 5);
-  for (int i = 0; i < count + 2; ++i) {
-    EXPECT_OK(browser_->Key("Tab"));
-    Eval("reached.add(document.activeElement).size");
-  }
-  EXPECT_EQ(Eval(controls + ".map(e => e.outerHTML.slice(0, 200))"), Json::array());
+  ExpectKeyboardReachesAll();
 }
 
 TEST_F(PageTest, Keys_MoveBetweenPagesAndRows) {

@@ -72,7 +72,13 @@ TEST_F(ReportTest, SuccessfulJob_HasAllPanelsAndItsTasks) {
   EXPECT_THAT(problems.value_or(std::vector<std::string>{"not checked"}), IsEmpty());
   EXPECT_OK(browser_->Screenshot(MR_BIN_DIR "/../pictures/report.png"));
 
-  EXPECT_OK(browser_->Eval("document.querySelector('nav.tabs a').click()"));
+  // The file has the chart library and the meanings of the counters in it.
+  EXPECT_OK(browser_->WaitFor("counters", "e.textContent.includes('Records passed to map().')"));
+  EXPECT_OK(browser_->Eval("document.querySelector('[data-testid=timeline] button.in').click()"));
+  EXPECT_OK(browser_->WaitFor("chart-timeline",
+                              "Chart.getChart(e.querySelector('.plot canvas')).scales.x.min > 0"));
+
+  EXPECT_OK(browser_->Eval("document.querySelector('nav.tabs a[href$=tasks]').click()"));
   EXPECT_OK(browser_->WaitFor("tasks-table", "e.querySelectorAll('tbody tr').length >= 3"));
   EXPECT_OK(browser_->Eval("document.querySelector('tbody a').click()"));
   EXPECT_OK(browser_->WaitFor("counters"));

@@ -80,12 +80,23 @@ struct NamedKey {
   int code;  // Windows' virtual key code, by which the browser finds the key's default action
   std::string_view text;
 };
-constexpr std::array<NamedKey, 5> kNamedKeys = {{{"Enter", 13, "\r"},
+constexpr std::array<NamedKey, 7> kNamedKeys = {{{"Enter", 13, "\r"},
                                                  {"Tab", 9, ""},
                                                  {"Escape", 27, ""},
+                                                 {"ArrowLeft", 37, ""},
                                                  {"ArrowUp", 38, ""},
+                                                 {"ArrowRight", 39, ""},
                                                  {"ArrowDown", 40, ""}}};
+constexpr int kCtrl = 2;
 constexpr int kShift = 8;
+
+constexpr int kStrokeSteps = 5;
+
+Json PointOn(const Stroke& stroke, int step) {
+  const double part = static_cast<double>(step) / kStrokeSteps;
+  return {{"x", stroke.from.x + part * (stroke.to.x - stroke.from.x)},
+          {"y", stroke.from.y + part * (stroke.to.y - stroke.from.y)}};
+}
 
 }  // namespace
 
@@ -317,6 +328,52 @@ Status Browser::Click(std::string_view testid) {
                                                          {"y", place["y"]},
                                                          {"button", "left"},
                                                          {"clickCount", 1}}));
+  return {};
+}
+
+Status Browser::Hover(Point to) {
+  MR_RETURN_IF_ERROR(
+      Call("Input.dispatchMouseEvent", {{"type", "mouseMoved"}, {"x", to.x}, {"y", to.y}}));
+  return {};
+}
+
+Status Browser::Drag(Point from, Point to) {
+  const auto send = [&](const char* type, int step) {
+    Json event = PointOn({from, to}, step);
+    event.update({{"type", type}, {"button", "left"}, {"clickCount", 1}});
+    return Call("Input.dispatchMouseEvent", event);
+  };
+  MR_RETURN_IF_ERROR(Hover(from));
+  MR_RETURN_IF_ERROR(send("mousePressed", 0));
+  for (int step = 1; step <= kStrokeSteps; ++step) MR_RETURN_IF_ERROR(send("mouseMoved", step));
+  MR_RETURN_IF_ERROR(send("mouseReleased", kStrokeSteps));
+  return {};
+}
+
+Status Browser::CtrlWheel(Point at, double pixels) {
+  MR_RETURN_IF_ERROR(Call("Input.dispatchMouseEvent", {{"type", "mouseWheel"},
+                                                       {"x", at.x},
+                                                       {"y", at.y},
+                                                       {"deltaX", 0},
+                                                       {"deltaY", pixels},
+                                                       {"modifiers", kCtrl}}));
+  return {};
+}
+
+Status Browser::Touch(const std::vector<Stroke>& fingers) {
+  for (int step = 0; step <= kStrokeSteps; ++step) {
+    Json points = Json::array();
+    for (const Stroke& finger : fingers) {
+      Json point = PointOn(finger, step);
+      point["id"] = points.size();
+      points.push_back(std::move(point));
+    }
+    MR_RETURN_IF_ERROR(
+        Call("Input.dispatchTouchEvent",
+             {{"type", step == 0 ? "touchStart" : "touchMove"}, {"touchPoints", points}}));
+  }
+  MR_RETURN_IF_ERROR(
+      Call("Input.dispatchTouchEvent", {{"type", "touchEnd"}, {"touchPoints", Json::array()}}));
   return {};
 }
 

@@ -22,6 +22,16 @@ struct Media {
   bool print = false;
 };
 
+// In CSS pixels, from the top left of the window.
+struct Point {
+  double x = 0;
+  double y = 0;
+};
+struct Stroke {
+  Point from;
+  Point to;
+};
+
 // One browser with one page and a new profile. One thread. No call waits for ever: what takes
 // longer than its limit is kTimeout. If the browser has ended, calls return kUnavailable with the
 // last lines of its log.
@@ -45,7 +55,16 @@ class Browser {
   // Waits for the element and clicks on its middle. Errors: kInvalidArgument if a user could not
   // click there, because the element is hidden or covered.
   Status Click(std::string_view testid);
-  // Presses a key: a character, or Enter, Tab, Shift+Tab, Escape, ArrowUp, ArrowDown.
+  // Moves the mouse without a button.
+  Status Hover(Point to);
+  // Presses the left button, moves the mouse, and releases it. With equal points it is a click.
+  Status Drag(Point from, Point to);
+  // Turns the wheel with Ctrl held down. Negative is up.
+  Status CtrlWheel(Point at, double pixels);
+  // Puts fingers on the screen, moves each one, and lifts them.
+  Status Touch(const std::vector<Stroke>& fingers);
+  // Presses a key: a character, or Enter, Tab, Escape, ArrowUp, ArrowDown, ArrowLeft, ArrowRight.
+  // "Shift+" may come first.
   Status Key(std::string_view key);
   Status Resize(int width, int height);  // in CSS pixels
   Status Emulate(Media media);

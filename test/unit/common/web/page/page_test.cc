@@ -54,6 +54,18 @@ TEST(Page, Files_JoinScriptsInTheirOrder) {
   EXPECT_LT(script.find("const kJobsPage ="), script.find("const kRoutes ="));
 }
 
+TEST(Page, Script_HasTheChartLibraryWithItsLicence) {
+  EXPECT_THAT(TextAt("/app.js"), HasSubstr("Chart.js Contributors"));
+  EXPECT_THAT(TextAt("/app.js"), HasSubstr("MIT License"));
+}
+
+TEST(Page, Files_NameNothingThatABrowserWouldLoad) {
+  EXPECT_THAT(TextAt("/app.js"), Not(HasSubstr("sourceMappingURL")));
+  EXPECT_THAT(TextAt("/app.css"), Not(HasSubstr("@import")));
+  EXPECT_THAT(TextAt("/app.css"), Not(HasSubstr("url(http")));
+  EXPECT_THAT(TextAt("/"), Not(HasSubstr("//")));
+}
+
 TEST(Page, Report_NeedsNoOtherFile) {
   const std::string html = Report(R"({"page":"/jobs/j1","answers":{}})");
   EXPECT_THAT(html, Not(HasSubstr("<link rel=\"stylesheet\"")));
