@@ -1,6 +1,7 @@
 // big_job STATE_DIR TASKS [REDUCERS [LATER]]: makes a new state directory of a coordinator with
 // jobs that never ran. Two have TASKS tasks each: j1 has succeeded, and j2 has done half of its
-// maps. Then come LATER jobs of two tasks, which have succeeded, too.
+// maps. Then come LATER jobs of two tasks, which have succeeded, too. Each twenty of them
+// are the rounds of one pipeline.
 #include <charconv>
 #include <cstdint>
 #include <iostream>
@@ -11,6 +12,7 @@
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/options/version.h"
+#include "common/output/labels.h"
 #include "coordinator/core/state/state.h"
 #include "coordinator/replica/group.h"
 #include "coordinator/server/state_restore.h"
@@ -36,7 +38,7 @@ class Writer {
     if (status_) Apply(state_, record);
   }
 
-  JobId Submit(const std::string& name, uint32_t maps, uint32_t reducers) {
+  JobId Submit(const std::string& name, uint32_t maps, uint32_t reducers, Labels labels = {}) {
     wire::JobSubmitted record;
     record.job = {state_.last_job + 1, 4711};
     record.client = 1;
@@ -46,6 +48,7 @@ class Writer {
     wire::JobConfig& config = record.spec.config;
     config.name = name;
     config.user = "ada";
+    config.labels = std::move(labels);
     config.plugin_sha256 = std::string(64, 'a');
     config.plugin_name = "wordcount.so";
     config.job_name = "wordcount";
@@ -127,8 +130,9 @@ class Writer {
 };
 
 // Adds a job that has succeeded.
-void AddEnded(Writer& writer, const std::string& name, uint32_t maps, uint32_t reducers) {
-  const JobId job = writer.Submit(name, maps, reducers);
+void AddEnded(Writer& writer, const std::string& name, uint32_t maps, uint32_t reducers,
+              Labels labels = {}) {
+  const JobId job = writer.Submit(name, maps, reducers, std::move(labels));
   for (uint32_t i = 0; i < maps; ++i) writer.Complete({job, Phase::kMap, i}, reducers);
   for (uint32_t i = 0; i < reducers; ++i) writer.Complete({job, Phase::kReduce, i}, reducers);
   writer.End(job);
@@ -142,7 +146,13 @@ Status Write(const std::string& state_dir, uint32_t tasks, uint32_t reducers, ui
   // Without reduces, its maps need no worker that has their output.
   const JobId running = writer.Submit("running", tasks, 0);
   for (uint32_t i = 0; i < tasks / 2; ++i) writer.Complete({running, Phase::kMap, i}, 0);
-  for (uint32_t i = 0; i < later; ++i) AddEnded(writer, StrCat("later-", i), 1, 1);
+  for (uint32_t i = 0; i < later; ++i) {
+    AddEnded(writer, StrCat("later-", i), 1, 1,
+             {{kPipelineLabel, StrCat("/data/loop-", i / 20)},
+              {kPipelineNameLabel, "loop"},
+              {kStageLabel, "step"},
+              {kRoundLabel, StrCat(i % 20 + 1)}});
+  }
   MR_RETURN_IF_ERROR(writer.status());
   const RestoredState state{{}, {{1}, {1}}, EncodeReplicaSnapshot("", EncodeState(writer.state()))};
   MR_RETURN_IF_ERROR(

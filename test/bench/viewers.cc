@@ -1,12 +1,15 @@
-// Load for the coordinator's web server: COUNT open pages of a job, which ask what the page's
-// script asks. One thread serves all of them and does as little as possible, because it shares the
-// processors with the coordinator.
+// Load for the coordinator's web server: COUNT open pages, which ask what the page's script asks.
+// One thread serves all of them and does as little as possible, because it shares the processors
+// with the coordinator.
 //
-//   usage: viewers URL JOB COUNT SECONDS [RUDE]
+//   usage: viewers URL PAGES COUNT SECONDS [RUDE]
 //   prints: how many answers came, how many of them said "unchanged" or were errors, how many
 //           questions got no answer, and the bytes
 //
+// PAGES: addresses of page_requests.h with commas, which the viewers open in turn: /,/jobs/j2. A #
+//        stands for the viewer's number.
 // RUDE: how many clients that read very slowly there are besides, and as many that send garbage.
+//       The first page must then be that of a job.
 #include <arpa/inet.h>
 #include <httplib.h>
 #include <netinet/in.h>
@@ -21,12 +24,14 @@
 #include <deque>
 #include <iostream>
 #include <list>
-#include <map>
 #include <random>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <vector>
+
+#include "test/bench/page_requests.h"
 
 namespace {
 
@@ -37,8 +42,6 @@ using std::chrono::milliseconds;
 constexpr milliseconds kRound{1000};
 constexpr milliseconds kShortestPause{50};
 constexpr milliseconds kPatience{5000};
-constexpr int kChartRounds =
-    5;  // the charts are asked for in every fifth round, if they may be new
 
 struct Counts {
   int answers = 0;
@@ -65,8 +68,10 @@ std::string_view FieldOf(std::string_view head, std::string_view name) {
 // An open page with one connection, which it opens again when the server has closed it.
 class Viewer {
  public:
-  Viewer(const std::string& address, const std::string& job, unsigned seed, Counts& counts)
-      : address_(address), path_("/api/v1/jobs/" + job), random_(seed), counts_(counts) {
+  Viewer(const std::string& address, const std::string& page, unsigned seed, Counts& counts)
+      : address_(address), random_(seed * 7919), counts_(counts) {
+    for (const mr::bench::PageRequest& request : mr::bench::RequestsOfPage(page))
+      repeated_.push_back({request});
     due_ = Clock::now() + milliseconds(random_() % 5000);
   }
   ~Viewer() { Disconnect(); }
@@ -80,13 +85,8 @@ class Viewer {
   void OnTime(Time now) {
     if (!questions_.empty()) return Lose(now);
     began_ = now;
-    if (valid_until_[path_] <= now) questions_.push_back(path_);
-    if (round_++ % kChartRounds == 0) {
-      for (const char* chart : {"/timeline?width=1200", "/histogram?what=map_seconds&buckets=40",
-                                "/histogram?what=reduce_seconds&buckets=40",
-                                "/histogram?what=partition_bytes&buckets=40", "/failures"})
-        if (valid_until_[path_ + chart] <= now) questions_.push_back(path_ + chart);
-    }
+    for (Question& question : repeated_)
+      if (question.valid_until <= now) questions_.push_back(&question);
     if (questions_.empty())
       due_ = now + kRound;
     else
@@ -107,16 +107,22 @@ class Viewer {
   }
 
  private:
+  struct Question {
+    mr::bench::PageRequest request;
+    std::string tag = {};
+    Time valid_until = {};
+  };
+
   void Ask(Time now) {
     due_ = now + kPatience;
     is_reused_ = socket_ >= 0;
     if (!is_reused_) Connect();
-    const std::string& path = questions_.front();
-    const auto tag = tags_.find(path);
-    const bool may_wait = tag != tags_.end() && path == path_;
-    std::string request = "GET " + path + (may_wait ? "?wait=1s" : "") +
-                          " HTTP/1.1\r\nHost: " + address_ + "\r\nAccept-Encoding: gzip\r\n";
-    if (tag != tags_.end()) request += "If-None-Match: " + tag->second + "\r\n";
+    const Question& question = *questions_.front();
+    const bool waits = question.request.may_wait && !question.tag.empty();
+    std::string request = "GET /api/v1" + question.request.target + (waits ? "?wait=1s" : "") +
+                          " HTTP/1.1\r\nHost: " + address_ +
+                          "\r\nAccept-Encoding: gzip\r\nCache-Control: max-stale\r\n";
+    if (!question.tag.empty()) request += "If-None-Match: " + question.tag + "\r\n";
     request += "\r\n";
     if (::send(socket_, request.data(), request.size(), MSG_NOSIGNAL) >= 0) return;
     Disconnect();
@@ -133,10 +139,11 @@ class Viewer {
     ++counts_.answers;
     counts_.bytes += received_.size();
     if (status == 304) ++counts_.unchanged;
-    if (const std::string_view tag = FieldOf(head, "ETag: "); !tag.empty())
-      tags_[questions_.front()] = tag;
-    valid_until_[questions_.front()] =
-        now + std::chrono::seconds(NumberOf(FieldOf(head, "Cache-Control: max-age=")));
+    Question& question = *questions_.front();
+    if (const std::string_view tag = FieldOf(head, "ETag: "); !tag.empty()) question.tag = tag;
+    question.valid_until =
+        std::max(began_ + std::chrono::seconds(question.request.seconds),
+                 now + std::chrono::seconds(NumberOf(FieldOf(head, "Cache-Control: max-age="))));
     const bool ends = FieldOf(head, "Connection: ") == "close";
     received_.clear();
     if (ends) Disconnect();
@@ -176,16 +183,13 @@ class Viewer {
   }
 
   const std::string address_;  // IP:PORT
-  const std::string path_;
   std::minstd_rand random_;
   Counts& counts_;
-  std::map<std::string, std::string> tags_;  // by path
-  std::map<std::string, Time> valid_until_;  // by path
+  std::vector<Question> repeated_;
 
-  int round_ = 0;
   Time began_;  // the round
   Time due_;
-  std::deque<std::string> questions_;  // the first one is asked, the others come after it
+  std::deque<Question*> questions_;  // the first one is asked, the others come after it
   int socket_ = -1;
   bool is_reused_ = false;  // the connection has served earlier questions
   std::string received_;
@@ -212,12 +216,12 @@ void View(std::list<Viewer>& viewers, Time until) {
 }
 
 // Takes the largest answer in small pieces.
-void ReadSlowly(const std::string& url, const std::string& job, Time until) {
+void ReadSlowly(const std::string& url, const std::string& job_page, Time until) {
   while (Clock::now() < until) {
     httplib::Client client(url);
     client.set_connection_timeout(1);
     client.set_read_timeout(1);
-    client.Get("/api/v1/jobs/" + job + "/timeline?width=4000", [&](const char*, size_t) {
+    client.Get("/api/v1" + job_page + "/timeline?width=4000", [&](const char*, size_t) {
       std::this_thread::sleep_for(milliseconds(100));
       return Clock::now() < until;
     });
@@ -243,21 +247,29 @@ void SendGarbage(const std::string& url, unsigned seed, Time until) {
 
 int main(int argc, char** argv) {
   const std::string url = argc > 1 ? argv[1] : "";
-  if (argc < 5 || argc > 6 || !url.starts_with("http://")) {
-    std::cerr << "usage: viewers URL JOB COUNT SECONDS [RUDE]\n";
+  std::vector<std::string> pages;
+  std::istringstream list(argc > 2 ? argv[2] : "");
+  for (std::string page; std::getline(list, page, ',');) pages.push_back(page);
+  const auto is_unknown = [](const auto& page) { return mr::bench::RequestsOfPage(page).empty(); };
+  if (argc < 5 || argc > 6 || !url.starts_with("http://") || pages.empty() ||
+      std::ranges::any_of(pages, is_unknown)) {
+    std::cerr << "usage: viewers URL PAGES COUNT SECONDS [RUDE]\n";
     return 2;
   }
-  const std::string job = argv[2];
   const Time until = Clock::now() + std::chrono::seconds(NumberOf(argv[4]));
   std::vector<std::thread> rude;
   for (int i = 0; i < (argc == 6 ? NumberOf(argv[5]) : 0); ++i) {
-    rude.emplace_back([&] { ReadSlowly(url, job, until); });
+    rude.emplace_back([&] { ReadSlowly(url, pages.front(), until); });
     rude.emplace_back([&, i] { SendGarbage(url, static_cast<unsigned>(i), until); });
   }
   Counts counts;
   std::list<Viewer> viewers;
-  for (int i = 1; i <= NumberOf(argv[3]); ++i)
-    viewers.emplace_back(url.substr(7), job, static_cast<unsigned>(i), counts);
+  for (int i = 0; i < NumberOf(argv[3]); ++i) {
+    std::string page = pages[static_cast<size_t>(i) % pages.size()];
+    if (const size_t mark = page.find('#'); mark != std::string::npos)
+      page.replace(mark, 1, std::to_string(i));
+    viewers.emplace_back(url.substr(7), page, static_cast<unsigned>(i + 1), counts);
+  }
   View(viewers, until);
   for (std::thread& thread : rude) thread.join();
   std::cout << "answers " << counts.answers << " unchanged " << counts.unchanged << " errors "

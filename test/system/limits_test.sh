@@ -97,7 +97,7 @@ case_two_hundred_viewers() {
   ask j2/tasks  # the first question costs more than later ones
   local slowest=0 before began since=${EPOCHREALTIME/./}
   before=$(cpu_ms)
-  spawn viewers "$build_dir/test/viewers" "$page" j2 200 6 20
+  spawn viewers "$build_dir/test/viewers" "$page" /jobs/j2 200 6 20
   while alive "$spawned"; do
     began=${EPOCHREALTIME/./}
     expect 0 mr ls

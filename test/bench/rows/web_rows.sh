@@ -37,10 +37,10 @@ time_page() {
 # assign CANDIDATE: the rate of tasks while 200 pages are open. They belong to the same coordinator
 # (with) or to another one (without), because the viewers need a processor, too.
 assign() {
-  local tasks=100000 url=$page job=j2
+  local tasks=100000 url=$page job=/jobs/j2
   [[ $size != quick ]] || tasks=10000
   http=127.0.0.1:0 start_coordinator --auth none --insecure  # the load generator does not encrypt
-  [[ $1 == without ]] || url=$(url_in "$work/cluster.json") job=j1
+  [[ $1 == without ]] || url=$(url_in "$work/cluster.json") job=/jobs/j1
   spawn viewers "$peers/viewers" "$url" "$job" 200 120
   generate web_pages "$1" 500 "$tasks" 0
   kill -KILL -- "-$spawned"
@@ -48,23 +48,65 @@ assign() {
   rm -rf "$work/state"
 }
 
+# share_of PID: prints the share of a core that the process uses in the next $seconds.
+share_of() {
+  local before began=${EPOCHREALTIME/./}
+  before=$(processor_time "$1")
+  sleep "$seconds"
+  awk -v a="$before" -v b="$(processor_time "$1")" -v us=$((${EPOCHREALTIME/./} - began)) \
+    'BEGIN { printf "%.4f", (b - a) / (us / 1e6) }'
+}
+
+# view PID URL PAGES: sets $share to what the coordinator uses while 200 of these pages are open.
+view() {
+  spawn viewers "$peers/viewers" "$2" "$3" 200 $((opening + seconds + 1))
+  local viewers=$spawned
+  sleep "$opening"
+  share=$(share_of "$1")
+  while kill -0 "$viewers" 2>/dev/null; do sleep 0.1; done
+  # Refusals would be cheap.
+  [[ $size == quick ]] || grep -q '^answers [1-9].* errors 0 ' "$work/viewers.log" ||
+    stop "web_pages: the pages $3 get errors: $(cat "$work/viewers.log")" 1
+}
+
+# Pages of all kinds while 1,000 workers run a job of 100,000 tasks, 500 a second, and the history
+# of jobs is full. What the coordinator uses without pages is subtracted.
+view_large_cluster() {
+  local workers=1000 url load alone _
+  [[ $size != quick ]] || workers=200
+  "$peers/big_job" "$work/state" 20 1 197
+  http=127.0.0.1:0 start_coordinator --auth none --insecure
+  url=$(url_in "$work/cluster.json")
+  "$bin/mrsubmit" --no-config -q -c "$endpoint" kill j2 >/dev/null 2>&1 || true  # its tasks need real workers
+  spawn load "$peers/control_plane_bench" "$endpoint" "$workers" 100000 2000
+  load=$spawned
+  for _ in {1..600}; do
+    ! curl -sf --max-time 1 -o "$work/answer" "$url/api/v1/jobs/j200" || break
+    sleep 0.05
+  done
+  sleep "$opening"
+  alone=$(share_of "$coordinator")
+  view "$coordinator" "$url" "/jobs/j200,/,/workers,/workers/bench$load-#,/pipelines/j190,/jobs"
+  kill -KILL -- "-$load" 2>/dev/null || stop "web_pages: the load generator failed: $(tail -3 "$work/load.log")" 1
+  sample web_pages alone "$alone"
+  sample web_pages large "$(awk -v a="$alone" -v b="$share" 'BEGIN { printf "%.4f", (b > a ? b - a : 0) }')"
+  stop_group "$coordinator"
+  rm -rf "$work/state"
+}
+
 row_web_pages() {
-  local round seconds=10 rounds=$runs pairs=$((runs * 2)) page pages began before
-  local opening=6  # seconds until all pages have shown the job once
-  [[ $size != quick ]] || seconds=2 opening=1 rounds=1 pairs=1
+  local round seconds=10 rounds=$runs pairs=$((runs * 2)) page pages share
+  local opening=8  # seconds until all pages have been shown once, and have found their pace
+  [[ $size != quick ]] || seconds=1 opening=1 rounds=1 pairs=1
   ulimit -n "$(ulimit -Hn)"
   start_pages
   time_page first j2/tasks
   for ((round = 1; round <= rounds; ++round)); do
     say "web_pages: pages, run $round of $rounds"
     time_page tasks 'j2/tasks?limit=1000'
-    spawn viewers "$peers/viewers" "$page" j2 200 $((seconds + opening))
-    sleep "$opening"
-    before=$(processor_time "$pages") began=${EPOCHREALTIME/./}
-    sleep "$seconds"
-    sample web_pages share "$(awk -v a="$before" -v b="$(processor_time "$pages")" -v us=$((${EPOCHREALTIME/./} - began)) \
-      'BEGIN { printf "%.4f", (b - a) / (us / 1e6) }')"
-    stop_group "$spawned"
+    view "$pages" "$page" /jobs/j2
+    sample web_pages share "$share"
+    view_large_cluster
   done
   for ((round = 1; round <= pairs; ++round)); do
     say "web_pages: tasks with viewers, run $round of $pairs"
@@ -73,6 +115,8 @@ row_web_pages() {
   done
   stop_group "$pages"
   report_value web_pages '200 open pages: share of a core' '' share '<= 0.05'
+  report_value web_pages '  of all kinds, with 1,000 busy workers' '' large '<= 0.05'
+  report_value web_pages '  and that cluster without pages' '' alone ''
   report_value web_pages 'page of 1,000 tasks of 100,000' s tasks '<= 0.02'
   report_value web_pages '  and the first request for the job' s first ''
   report_ratio web_pages 'no-op tasks while 200 pages are open' with.tasks without.tasks 'pages of another coordinator' '>= 0.97' tasks/s
