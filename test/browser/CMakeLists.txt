@@ -2,6 +2,6 @@
 mr_test(browser_driver SOURCES browser_test.cc loopback_site.cc
   DEPS mr_test_browser mr_common_io Threads::Threads LABELS browser)
 # The real page of a real cluster, and reports.
-mr_test(browser_page SOURCES cluster_fixture.cc job_page_test.cc live_cluster.cc page_test.cc pipeline_test.cc report_test.cc
+mr_test(browser_page SOURCES cluster_fixture.cc job_page_test.cc live_cluster.cc overview_test.cc page_test.cc pipeline_test.cc report_test.cc
     worker_test.cc
   DEPS mr_test_browser mr_common_io mr_common_api mr_common_net mr_submit_local LABELS browser)

@@ -30,7 +30,7 @@ mr_test(unit_coordinator_replica
   DEPS mr_coordinator_replica mr_test_memory_group mr_test_support)
 mr_test(unit_coordinator_web
   SOURCES web/activity_test.cc web/answer_cache_test.cc web/core_client_test.cc web/health_test.cc web/http_server_test.cc web/job_mirrors_test.cc
-    web/leader_test.cc web/metrics_test.cc web/page_pace_test.cc web/web_time_test.cc
+    web/leader_test.cc web/metrics_test.cc web/overview_test.cc web/page_cache_test.cc web/page_pace_test.cc web/web_time_test.cc
   DEPS mr_coordinator_web PkgConfig::HTTPLIB nlohmann_json::nlohmann_json)
 add_subdirectory(migration)
 add_subdirectory(raft)
