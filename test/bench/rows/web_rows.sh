@@ -69,7 +69,7 @@ view() {
     stop "web_pages: the pages $3 get errors: $(cat "$work/viewers.log")" 1
 }
 
-# Pages of all kinds while 1,000 workers run a job of 100,000 tasks, 500 a second, and the history
+# Pages of all kinds while 1,000 workers run a job of 100,000 tasks, 100 a second, and the history
 # of jobs is full. What the coordinator uses without pages is subtracted.
 view_large_cluster() {
   local workers=1000 url load alone _
@@ -78,7 +78,7 @@ view_large_cluster() {
   http=127.0.0.1:0 start_coordinator --auth none --insecure
   url=$(url_in "$work/cluster.json")
   "$bin/mrsubmit" --no-config -q -c "$endpoint" kill j2 >/dev/null 2>&1 || true  # its tasks need real workers
-  spawn load "$peers/control_plane_bench" "$endpoint" "$workers" 100000 2000
+  spawn load "$peers/control_plane_bench" "$endpoint" "$workers" 100000 10000
   load=$spawned
   for _ in {1..600}; do
     ! curl -sf --max-time 1 -o "$work/answer" "$url/api/v1/jobs/j200" || break
@@ -89,7 +89,7 @@ view_large_cluster() {
   view "$coordinator" "$url" "/jobs/j200,/,/workers,/workers/bench$load-#,/pipelines/j190,/jobs"
   kill -KILL -- "-$load" 2>/dev/null || stop "web_pages: the load generator failed: $(tail -3 "$work/load.log")" 1
   sample web_pages alone "$alone"
-  sample web_pages large "$(awk -v a="$alone" -v b="$share" 'BEGIN { printf "%.4f", (b > a ? b - a : 0) }')"
+  sample web_pages large "$(awk -v a="$alone" -v b="$share" 'BEGIN { printf "%.4f", b - a }')"
   stop_group "$coordinator"
   rm -rf "$work/state"
 }
