@@ -1219,7 +1219,7 @@ components:
         name: {type: string}
         state: {$ref: '#/components/schemas/JobState'}
         user: {type: string}
-        labels: {type: object, additionalProperties: {type: string}}
+        labels: {type: object, description: only those that name its pipeline, additionalProperties: {type: string}}
         submitted_at: {type: string, format: date-time}
         elapsed_s: {type: number}
         phases: {type: object}

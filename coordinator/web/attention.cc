@@ -121,11 +121,15 @@ void FindJobProblems(const WebSnapshot& snapshot, ProblemList& problems) {
 
 }  // namespace
 
-Json AttentionJson(const WebSnapshot& snapshot) {
+Json AttentionJson(const WebSnapshot& snapshot, int64_t blocked_s) {
   const wire::ClusterResponse& cluster = snapshot.cluster;
   ProblemList problems;
-  problems.Find("alarm", true, cluster.alarms,
-                [](const std::string& alarm) { return ProblemText(alarm); });
+  std::vector<std::string> alarms = cluster.alarms;
+  if (blocked_s > 0) {
+    alarms.insert(alarms.begin(), StrCat("the coordinator's main loop has been blocked for ",
+                                         blocked_s, " s; all figures are that old"));
+  }
+  problems.Find("alarm", true, alarms, [](const std::string& alarm) { return ProblemText(alarm); });
   problems.Find("member_silent", true, cluster.members, [](const wire::MemberView& member) {
     return TextIf(!member.answers, member.endpoint);
   });

@@ -12,7 +12,9 @@
 
 #include "common/base/strings.h"
 #include "common/json/views.h"
+#include "common/output/labels.h"
 #include "common/web/api/answers.h"
+#include "common/web/api/pipeline_report.h"
 #include "coordinator/web/attention.h"
 
 namespace mr::coordinator {
@@ -93,9 +95,13 @@ Json JobRows(const std::vector<api::ListedJob>& jobs, int64_t now_unix_ms) {
   for (const api::ListedJob& listed : jobs) {
     if (rows.size() == kOverviewJobs) break;
     Json all = ToJson(*listed.job, now_unix_ms), row;
-    for (const char* name :
-         {"id", "name", "state", "user", "labels", "submitted_at", "elapsed_s", "phases"})
+    for (const char* name : {"id", "name", "state", "user", "submitted_at", "elapsed_s", "phases"})
       row[name] = std::move(all[name]);
+    // The others can be many and long.
+    row["labels"] = Json::object();
+    for (const char* name : {kPipelineLabel, kPipelineNameLabel, api::kRunLabel}) {
+      if (all["labels"].contains(name)) row["labels"][name] = std::move(all["labels"][name]);
+    }
     row["reason"] = Printable(listed.job->reason, kOverviewReasonBytes);
     if (listed.earlier > 0) row["earlier_jobs"] = listed.earlier;
     rows.push_back(std::move(row));
@@ -120,7 +126,7 @@ void AddJobLists(const WebSnapshot& snapshot, Json& answer) {
 
 }  // namespace
 
-Json OverviewAnswer(const WebSnapshot& snapshot) {
+Json OverviewAnswer(const WebSnapshot& snapshot, int64_t blocked_s) {
   const wire::ClusterResponse& cluster = snapshot.cluster;
   const LoadLevels& levels = snapshot.levels;
   const auto known = [](uint64_t value, uint64_t total) {
@@ -131,7 +137,7 @@ Json OverviewAnswer(const WebSnapshot& snapshot) {
   answer["version"] = cluster.version;
   answer["started_at"] = JsonTime(cluster.started_unix_ms);
   answer["now"] = JsonTime(snapshot.unix_ms);
-  answer["attention"] = AttentionJson(snapshot);
+  answer["attention"] = AttentionJson(snapshot, blocked_s);
   answer["members"] = cluster.members.size();
   answer["workers"] = WorkersByState(cluster.workers);
   answer["slots_busy"] = levels.slots_busy;

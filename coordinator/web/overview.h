@@ -1,12 +1,15 @@
 // Whether the cluster is healthy and busy. Pure.
 #pragma once
 
+#include <cstdint>
+
 #include "common/json/json.h"
 #include "coordinator/web/web_snapshot.h"
 
 namespace mr::coordinator {
 
 // /api/v1/overview. Its size does not depend on the number of workers, jobs or users.
-Json OverviewAnswer(const WebSnapshot& snapshot);
+// `blocked_s`: for how long the main loop has failed to publish a newer snapshot; 0 if it works.
+Json OverviewAnswer(const WebSnapshot& snapshot, int64_t blocked_s = 0);
 
 }  // namespace mr::coordinator

@@ -20,6 +20,7 @@ namespace {
 
 constexpr uint32_t kMaxJobs = 1000;  // more than the coordinator remembers by default
 constexpr int64_t kMaxWaitMs = 5000;
+constexpr int64_t kBlockedAfterS = 5;  // as for /healthz
 constexpr uint64_t kMaxLogBytes = 256u << 10;
 // More than there are connections: a call whose client has gone lasts until the core answers.
 constexpr int64_t kMaxCalls = 256;
@@ -55,9 +56,12 @@ void SendCluster(const Call& call) {
 
 void SendOverview(const Call& call) {
   const std::shared_ptr<const WebSnapshot> snapshot = call->sources.snapshot();
-  call->Answer(call->sources.shared.Get("overview", static_cast<uint64_t>(snapshot->unix_ms),
-                                        AnswerCache::Reuse::kSameVersion,
-                                        [&] { return ResponseOf(OverviewAnswer(*snapshot)); }));
+  const int64_t age_s = (call->now_unix_ms() - snapshot->unix_ms) / 1000;
+  const int64_t blocked_s = age_s >= kBlockedAfterS ? age_s : 0;
+  const auto version = static_cast<uint64_t>(snapshot->unix_ms + blocked_s);
+  call->Answer(call->sources.shared.Get("overview", version, AnswerCache::Reuse::kSameVersion, [&] {
+    return ResponseOf(OverviewAnswer(*snapshot, blocked_s));
+  }));
 }
 
 void SendWorkers(const Call& call) {

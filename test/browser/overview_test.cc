@@ -195,7 +195,7 @@ TEST_F(OverviewTest, ThousandWorkers_StayUsable) {
     Report(report);
   }
   OpenPage("/");
-  ExpectText("tile-workers", "901alive; 100 lost");
+  ExpectText("tile-workers", "901100 lost");
   ExpectText("tile-slots", "0 of 7,202");
   ExpectText("problem-worker_lost", "n9, n19, n29, and 97 more");
   ExpectText("problem-scratch_low", "n500: 1.0 GiB of");

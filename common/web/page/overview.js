@@ -81,9 +81,9 @@ function OverviewTiles(overview) {
   const others = Object.entries(workers).filter(([state, count]) => state !== 'alive' && count);
   const rate = overview.history.tasks_per_s.at(-1) ?? 0;
   return Tiles(
-    Tile({id: 'workers', label: 'Workers', href: '/workers', value: Count(workers.alive),
-          note: others.length ? 'alive; ' + others.map(([state, n]) => `${Count(n)} ${state}`).join(', ')
-                              : workers.alive ? 'all alive' : 'none connected'}),
+    Tile({id: 'workers', label: 'Alive workers', href: '/workers', value: Count(workers.alive),
+          note: others.map(([state, count]) => `${Count(count)} ${state}`).join(', ') ||
+                (workers.alive ? 'none lost' : 'none connected')}),
     Tile({id: 'slots', label: 'Busy slots', href: '/workers?sort=slots',
           value: Percent(total && busy / total),
           note: [Meter(total && busy / total, 'busy slots'), `${Count(busy)} of ${Count(total)}`]}),

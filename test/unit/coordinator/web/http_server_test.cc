@@ -95,6 +95,32 @@ TEST_F(HttpServerTest, Api_AsksTheCore) {
   EXPECT_EQ(Get("/api/v1/nothing")->status, 404);
 }
 
+TEST_F(HttpServerTest, Api_OnlyClientsThatAcceptItGetASharedAnswer) {
+  server_->Publish(MakeSnapshot());
+  const httplib::Headers page = {{"Cache-Control", "max-stale"}};
+  EXPECT_TRUE(Get("/api/v1/cluster", page)->has_header("ETag"));
+  auto newer = MakeSnapshot();
+  newer->cluster.workers[0].slots = 6;
+  server_->Publish(std::move(newer));
+  const auto script = Get("/api/v1/cluster");
+  EXPECT_FALSE(script->has_header("ETag"));
+  EXPECT_EQ(nlohmann::json::parse(script->body)["slots_total"], 6);
+}
+
+TEST_F(HttpServerTest, Overview_IsMadeOncePerSnapshotAndTellsWhenThatIsOld) {
+  const auto overview = [this] { return nlohmann::json::parse(Get("/api/v1/overview")->body); };
+  const auto snapshot = MakeSnapshot();
+  snapshot->unix_ms = SystemClock().Read().unix_ms + 60'000;  // however slow this test is
+  server_->Publish(snapshot);
+  EXPECT_TRUE(overview()["attention"].empty());
+  const auto same_time = std::make_shared<WebSnapshot>(*snapshot);
+  same_time->cluster.jobs_running = 1;
+  server_->Publish(same_time);
+  EXPECT_EQ(overview()["jobs_running"], 0);
+  server_->Publish(MakeSnapshot());
+  EXPECT_THAT(overview()["attention"].dump(), testing::HasSubstr("main loop has been blocked"));
+}
+
 TEST_F(HttpServerTest, Api_NumberZeroIsNoJob) {
   server_->Publish(MakeSnapshot());
   EXPECT_EQ(Get("/api/v1/jobs/j0")->status, 404);

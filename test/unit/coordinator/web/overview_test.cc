@@ -183,6 +183,7 @@ TEST_F(OverviewTest, Size_DoesNotGrowWithTheCluster) {
   for (int i = 0; i < 1000; ++i) {
     AddWorker().note = std::string(4000, 'n');
     AddJob(i % 2 == 0 ? wire::JobState::kPaused : wire::JobState::kKilled).reason.assign(4000, 'r');
+    snapshot_.jobs.front().labels = {{"note", std::string(4000, 'l')}};
     snapshot_.users.push_back({.name = StrCat("user-", i)});
   }
   snapshot_.history.assign(LoadHistory::kSamples,
