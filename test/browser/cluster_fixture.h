@@ -21,7 +21,8 @@ class ClusterTest : public BrowserTest {
   Json Run(const std::string& plugin, const std::vector<std::string>& arguments, int exit_code = 0);
   // A file with one line of text.
   std::string Input() const { return cluster_->Path("in.txt"); }
-  // Starts a job with `maps` map tasks. Each one waits for its gate.
+  // Starts a job whose tasks wait for their gates. It has `maps` input files, which become as many
+  // tasks with --task-per-split.
   Json RunGated(int maps, std::vector<std::string> arguments = {});
   void OpenGate(const std::string& name);
 

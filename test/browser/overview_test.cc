@@ -93,7 +93,7 @@ TEST_F(OverviewTest, Load_GoesFromIdleToSaturatedAndBack) {
   ExpectText("verdict", "idle");
   ExpectText("tile-slots", "0 of 4");
 
-  RunGated(5);
+  RunGated(5, {"--task-per-split", "--backup", "off"});
   ExpectText("tile-slots", "4 of 4");
   SubmitCopyAs(kOverviewMarkup);
   ExpectText("verdict", "saturated");
