@@ -175,7 +175,17 @@ TEST_F(OverviewTest, Problems_AreNamedAndLinkedAndTheirTextsStayText) {
   EXPECT_EQ(Eval("members"), Json::array({"member 2|✗ silent|" + markup + "||1.0|5"}));
 }
 
-TEST_F(OverviewTest, ThousandWorkers_StayUsable) {
+class LargeOverviewTest : public OverviewTest {
+ protected:
+  // A resource sample expires after three heartbeats.
+  std::vector<std::string> CoordinatorOptions() const override {
+    std::vector<std::string> options = OverviewTest::CoordinatorOptions();
+    options.insert(options.end(), {"--heartbeat", "1m"});
+    return options;
+  }
+};
+
+TEST_F(LargeOverviewTest, ThousandWorkers_StayUsable) {
   std::vector<wire::ReportRequest> reports;
   reports.reserve(1000);
   for (int i = 0; i < 1000; ++i)
