@@ -12,7 +12,7 @@ set_tests_properties(check_tidy PROPERTIES LABELS check TIMEOUT 400 COST 400)
 mr_script_test(check_tidy_rules check/check_tidy_test.sh check 300)
 add_test(NAME lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint)
 set_tests_properties(lint PROPERTIES LABELS check TIMEOUT 3000 COST 3000)
-mr_script_test(lint_rules check/lint_test.sh check 300 clang_tidy clang_tidy_repeats_only_after_a_change ruff mypy eslint
+mr_script_test(lint_rules check/lint_test.sh check 300 clang_tidy clang_tidy_repeats_only_after_a_change ruff mypy eslint tsc
   clang_tidy_checks_a_unit_at_once moved_files_stay_exempt missing_linters_fail)
 # These are separate tests, because they are skipped without their toolchain.
 mr_script_test(lint_rules_rust check/lint_test.sh check 120 clippy)

@@ -117,6 +117,15 @@ case_eslint() {
   passes
 }
 
+case_tsc() {
+  put common/web/page/old.js '/** @param {number} n */' 'function Twice(n) { return 2 * n; }' "Twice('old');"
+  old common/web/page/old.js
+  put common/web/page/new.js "Twice('new');"
+  fails 'new.js(1,7): error TS2345'
+  put common/web/page/new.js 'Twice(1);'
+  passes
+}
+
 case_clippy() {
   cargo clippy --version >/dev/null 2>&1 || skip 'there is no clippy; scripts/setup --tests installs it'
   local mistake='pub fn same(a: u32) -> bool { a == a }'
