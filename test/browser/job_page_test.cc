@@ -96,7 +96,7 @@ class JobPageTest : public ClusterTest {
 };
 
 TEST_F(JobPageTest, RunningJob_HasATimelineThatZoomsAndLeadsToTasks) {
-  RunGated(2, {"--split-size", "19"});  // or one task would get both files
+  RunGated(2, {"--task-per-split"});
   OpenJob("j1", "chart-timeline");
   EXPECT_OK(browser_->WaitFor("tile-tasks", "e.textContent.includes('0 of 42 running')"));
   EXPECT_TRUE(Becomes("chartOf('timeline').scales.y.max === 2 && hasColour('timeline', 'map')"));

@@ -226,13 +226,13 @@ function FailureGroups(job, answer) {
 function JobView({job, timeline, map, reduce, partitions, failures}) {
   return [
     JobHeader(job), JobTabs(job.id, ''), FailureBlock(job), JobTiles(job), Findings(job),
-    WideGrid(Phases(job), Flow(job)),
+    WideGrid(Phases(job), Flow(job)), JobResources(job),
     timeline?.lanes.length > 0 && Panel(
         'timeline', 'Timeline', JsonLink(JobPath(job.id, '/timeline'), 'the timeline'),
         Timeline(job.id, timeline)),
     Grid(HistogramPanel(job, 'map_seconds', map), HistogramPanel(job, 'reduce_seconds', reduce),
          HistogramPanel(job, 'partition_bytes', partitions)),
-    JobResources(job), Partitions(job), FailureGroups(job, failures),
+    Partitions(job), FailureGroups(job, failures),
     Panel('counters', 'Counters', JsonLink(JobPath(job.id, '/counters'), 'the counters'),
           Counters(job.counters)),
   ];
