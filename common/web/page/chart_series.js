@@ -73,7 +73,9 @@ function LineDatasets(series, type, [from, to]) {
       data, fill, stepped, borderDash: dash, borderWidth: limit ? 1 : 1.75,
       borderJoinStyle: 'round', borderColor: StyleColour(colour),
       backgroundColor: StyleColour(colour) + (stacks ? '55' : '26'),
-      pointRadius: points.length === 1 ? 2 : 0, clip: {left: 0, right: 0, top: 2, bottom: 2},
+      pointBackgroundColor: StyleColour(colour), clip: {left: 0, right: 0, top: 2, bottom: 2},
+      // A value between two gaps has no line.
+      pointRadius: points.map((_, i) => (points[i - 1]?.[1] ?? points[i + 1]?.[1]) == null ? 2 : 0),
     };
   });
   return {datasets, largest};

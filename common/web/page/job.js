@@ -43,8 +43,8 @@ function JobHeader(job) {
   return PageHeader({
     title: `${id} ${job.name}`, testId: 'job-title', trail: [JobsLink()],
     badge: State(job.state, {'data-testid': 'job-state'}),
-    facts: [['Submitted by ', job.user, ', ', When(job.submitted_at)],
-            ['Output ', h('code', null, job.output)], PipelineLink(job),
+    facts: [['submitted by ', job.user, ', ', When(job.submitted_at)],
+            ['output ', h('code', null, job.output)], PipelineLink(job),
             !job.failure && job.reason],
     actions: [JsonLink(JobPath(id), 'the job'),
               !saved && h('button', {onclick: event => CopyJobCommand(id, event.currentTarget)},

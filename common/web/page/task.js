@@ -93,7 +93,7 @@ const kTaskPage = {
       PageHeader({
         title: `Task ${task}`, badge: State(data.state),
         trail: [JobsLink(), Link(JobHref(id), id), Link(JobHref(id, '/tasks'), 'Tasks')],
-        facts: [data.input && ['Input ', h('code', null, data.input)]],
+        facts: [data.input && ['input ', h('code', null, data.input)]],
         actions: JsonLink(TaskPath(id, task), 'the task'),
       }),
       Panel('attempts', 'Attempts', null,
