@@ -4,11 +4,11 @@
 'use strict';
 /* global Chart */
 
-/** @typedef {[number, number]} Range */
+/** @typedef {[number, number]} Interval */
 /**
  * @typedef {object} Tip
- * @property {Range} x What to mark, in values of the x axis.
- * @property {Range=} y The same for the y axis; without it, the whole height.
+ * @property {Interval} x What to mark, in values of the x axis.
+ * @property {Interval=} y The same for the y axis; without it, the whole height.
  * @property {Content} content
  * @property {string=} href Where a click or Enter leads.
  */
@@ -17,17 +17,19 @@
  * @property {string} id Unique on its page.
  * @property {string} label For screen readers.
  * @property {Axis} x With `min` and `max`.
+ * @property {Axis=} y
+ * @property {Series[]=} series With `y`, the data of a line chart, for inspection.
  * @property {number} leastSpan The limit of the zoom.
  * @property {number} height In pixels.
  * @property {Content=} legend
  * @property {Array=} version If given, the chart is drawn again only when one of these changes.
- * @property {function(Range): {datasets: object[], y: object}} build Datasets and the y scale.
- * @property {function(object, Range): void=} paint Draws more on the given Chart.js chart.
- * @property {function(number, number, number, Range): *} pick The cursor for the values x and y,
+ * @property {function(Interval): {datasets: object[], y: object}} build Datasets and the y scale.
+ * @property {function(Chart, Interval): void=} paint Draws more on the canvas.
+ * @property {function(number, number, number, Interval): *} pick The cursor for the values x and y,
  *     or null. The third argument is the width of a pixel.
- * @property {function(*, string, Range): *} move The cursor after an arrow key.
- * @property {function(*, Range): ?Tip} describe
- * @property {function(?Range): void=} onZoom
+ * @property {function(*, string, Interval): *} move The cursor after an arrow key.
+ * @property {function(*, Interval): ?Tip} describe
+ * @property {function(?Interval): void=} onZoom
  */
 
 const kDragPixels = 6;  // a shorter drag is a click
@@ -38,6 +40,7 @@ class PlotState {
   /** @param {HTMLCanvasElement} canvas */
   constructor(canvas) {
     this.canvas = canvas;
+    /** @type {?Interval} */
     this.zoom = null;
     this.cursor = null;
     this.pointers = new Map();  // those that are down, by id: their x in pixels
@@ -56,7 +59,7 @@ class PlotState {
     });
   }
 
-  /** @returns {Range} What the x axis shows. */
+  /** @returns {Interval} What the x axis shows. */
   get range() { return this.zoom ?? [this.spec.x.min, this.spec.x.max]; }
 
   /**
@@ -101,7 +104,7 @@ class PlotState {
     this.chart = new Chart(this.canvas, {type: 'line', data: {datasets}, options, plugins});
   }
 
-  /** @param {?Range} wanted It is moved and cut to fit the data; null shows everything. */
+  /** @param {?Interval} wanted It is moved and cut to fit the data; null shows everything. */
   setZoom(wanted) {
     const {x: {min, max}, leastSpan} = this.spec;
     const span = wanted ? Math.max(leastSpan, wanted[1] - wanted[0]) : Infinity;
@@ -131,7 +134,8 @@ class PlotState {
   /** @param {number} share Of the visible range. */
   pan(share) {
     const [from, to] = this.range;
-    this.setZoom(this.range.map(value => value + share * (to - from)));
+    const shift = share * (to - from);
+    this.setZoom([from + shift, to + shift]);
   }
 
   /** @returns {?Tip} */
@@ -145,8 +149,8 @@ class PlotState {
 
   /**
    * Puts the marker over the values given.
-   * @param {Range} xs
-   * @param {Range=} ys
+   * @param {Interval} xs
+   * @param {Interval=} ys
    * @returns {{left: number, right: number, top: number}} In pixels.
    */
   mark(xs, ys) {
@@ -173,7 +177,8 @@ class PlotState {
     if (!shown) return;
     const {left, right, top} = this.mark(tip.x, tip.y), width = box.offsetWidth;
     const beside = right + 8 + width <= this.chart.width ? right + 8 : left - 8 - width;
-    box.style.left = Math.max(0, beside) + 'px';
+    const above = Math.min((left + right - width) / 2, this.chart.width - width);
+    box.style.left = Math.max(0, tip.y ? above : beside) + 'px';
     box.style.top = (tip.y ? top - box.offsetHeight - 4 : top) + 'px';
   }
 

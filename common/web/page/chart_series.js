@@ -51,12 +51,14 @@ function NearestIndex(values, wanted) {
  * The Chart.js datasets of `series`, and their largest value within `range`.
  * @param {Array<Series & {dash: number[]}>} series
  * @param {'line'|'area'|'stacked'} type
- * @param {Range} range
+ * @param {Interval} range
  * @returns {{datasets: object[], largest: number}}
  */
 function LineDatasets(series, type, [from, to]) {
   const sums = new Map();
-  let largest = 0, below = 'origin';
+  let largest = 0;
+  /** @type {string|number} What an area is filled down to: the axis, or a dataset. */
+  let below = 'origin';
   const datasets = series.map(({points, colour, dash, limit, stepped}, index) => {
     const stacks = type === 'stacked' && !limit;
     const data = points.map(([x, value], i) => {

@@ -1,6 +1,6 @@
 // The counters of a job or a task.
 'use strict';
-/* global kCounterMeanings -- page.cc generates it from common/wire/engine_counters.h */
+/* global kCounterMeanings */
 
 const kCounterRows = 200;
 const kCounterWords = {cpu: 'CPU', cr: 'CR', utf8: 'UTF-8', non: 'non-'};
@@ -11,7 +11,9 @@ const kCounterWords = {cpu: 'CPU', cr: 'CR', utf8: 'UTF-8', non: 'non-'};
  * @returns {string}
  */
 function CounterText(value) {
-  return Number.isInteger(value) && Math.abs(value) <= 2 ** 63 ? Count(value) : String(value);
+  const isCount =
+      typeof value === 'number' && Number.isInteger(value) && Math.abs(value) <= 2 ** 63;
+  return isCount ? Count(value) : String(value);
 }
 
 /**

@@ -1,7 +1,6 @@
 // The parts that every page is laid out with. Their styles are in app.css.
 'use strict';
 
-/** @typedef {object|string|number|null|false|Array<Content>} Content What h() takes as a child. */
 /** @typedef {'good'|'info'|'warn'|'bad'|'idle'} Tone */
 
 const kToneSigns = {good: '✓', info: 'ℹ', warn: '⚠', bad: '✗'};
@@ -50,7 +49,7 @@ function WideGrid(...panels) { return GridOf('grid two', panels); }
  * @returns {Content}
  */
 function GridOf(classes, panels) {
-  const shown = panels.flat(Infinity).filter(Boolean);
+  const shown = h('div', null, panels).children.filter(Boolean);
   return shown.length > 0 && h('div', {key: 'grid ' + shown[0].props.key, class: classes}, shown);
 }
 
@@ -78,8 +77,8 @@ function Tile({id, label, value, note, tone, href}) {
  * @returns {Content}
  */
 function Facts(rows) {
-  return h('dl', null, rows.filter(row => row && (row[1] || row[1] === 0))
-                           .map(([name, value]) => [h('dt', null, name), h('dd', null, value)]));
+  return h('dl', null, rows.map(row =>
+      row && (row[1] || row[1] === 0) ? [h('dt', null, row[0]), h('dd', null, row[1])] : null));
 }
 
 /**

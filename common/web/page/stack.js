@@ -50,6 +50,7 @@ function PythonFrames(log) {
   const heads = [...log.matchAll(/^(Traceback|Current thread) .*$/gm)];
   const last = log.slice(heads.at(-1)?.index ?? 0).split(/^Thread 0x/m)[0];
   const found = [...last.matchAll(/^ {2}File "(.*)", line (\d+)(,?) in (.*)(?:\n {4}(\S.*))?/gm)];
+  /** @type {Frame[]} */
   const frames = found.map(([, path, line, , name, source]) => {
     const file = path.replace(/^.*\/j\d+-\w+-files\//, '');  // the files that came with the job
     const isEngine = /(^|\/)millrace\/_\w+\.py$/.test(file) || file === '<string>';

@@ -3,7 +3,7 @@
 // stretches those, and then asks for the visible range in full detail.
 'use strict';
 
-/** @typedef {[number, number, string, string=]} Rect First and last column, kind, attempt. */
+/** @typedef {[number, number, string, string?]} Rect First and end column, kind, attempt. */
 /** @typedef {{worker: string, lane: number, rects: Rect[]}} Lane */
 /** @typedef {{from: string, to: string, lanes: Lane[]}} TimelineData */
 
@@ -34,7 +34,7 @@ async function LoadTimelineDetail(job) {
 
 /**
  * @param {string} job
- * @param {?Range} rangeMs In Unix milliseconds; null for the whole job.
+ * @param {?Interval} rangeMs In Unix milliseconds; null for the whole job.
  */
 function ZoomTimeline(job, rangeMs) {
   clearTimeout(timelineDetail.timer);
@@ -139,7 +139,7 @@ function LaneScale(lanes, lanePixels) {
 }
 
 /**
- * @param {object} chart Of Chart.js.
+ * @param {Chart} chart
  * @param {Lane[]} lanes
  * @param {function(number): number} secondsAt The time of a column.
  */
@@ -208,6 +208,7 @@ function TimelineTable(lanes) {
  */
 function Timeline(job, whole) {
   const startMs = Date.parse(whole.from), seconds = time => (Date.parse(time) - startMs) / 1000;
+  const unixMs = time => startMs + 1000 * time;
   const max = Math.max(0.01, seconds(whole.to)), detail = timelineDetail.data;
   const lanePixels = Math.min(22, kLanesPixelsMax / whole.lanes.length);
   // The most detailed data that covers the range.
@@ -236,7 +237,7 @@ function Timeline(job, whole) {
       const {lanes, secondsAt} = sourceFor(range);
       PaintLanes(chart, lanes, secondsAt);
     },
-    onZoom: range => ZoomTimeline(job, range && range.map(time => startMs + 1000 * time)),
+    onZoom: range => ZoomTimeline(job, range && [unixMs(range[0]), unixMs(range[1])]),
     pick: (time, y, pixel, range) => {
       const lane = Math.floor(y);
       return nearest(sourceFor(range), lane, time).distance <= 4 * pixel ? {lane, time} : null;
@@ -255,9 +256,12 @@ function Timeline(job, whole) {
       const slot = source.lanes[lane];
       if (!slot) return null;
       const place = h('p', null, `${LaneWorker(slot)}, slot ${slot.lane}`);
+      /** @type {Interval} */
       const y = [lane, lane + 1];
       if (index < 0) return {x: range, y, content: [h('strong', null, 'idle'), place]};
-      const [begin, end, kind, attempt] = rects[index], x = [begin, end].map(source.secondsAt);
+      const [begin, end, kind, attempt] = rects[index];
+      /** @type {Interval} */
+      const x = [source.secondsAt(begin), source.secondsAt(end)];
       const isCut = source.isDetail && (begin === 0 || end === kTimelineColumns);
       const isInstant = x[1] - x[0] < 1e-3;  // the API's times are in milliseconds
       const length = isInstant ? 'under 1 ms' : 'about ' + Seconds(x[1] - x[0]);
