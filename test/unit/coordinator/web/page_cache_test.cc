@@ -13,7 +13,11 @@ namespace {
 
 class PageCacheTest : public testing::Test {
  protected:
-  static http::Request RequestFor(const std::string& target) { return {.target = target}; }
+  static http::Request RequestFor(const std::string& target) {
+    http::Request request;
+    request.target = target;
+    return request;
+  }
   http::Response Keep(const http::Request& request, const std::string& body) {
     return cache_.Keep(request, {200, "application/json", body});
   }
