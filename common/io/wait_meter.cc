@@ -16,6 +16,14 @@ constexpr Duration kNegligibleWait = std::chrono::microseconds(50);
 
 thread_local WaitMeter* meter_of_thread = nullptr;
 
+// The counters of the thread's previous meter.
+struct LastWaitCounters {
+  std::optional<Duration> runnable;
+  Duration running{};
+  Time at{};
+};
+thread_local LastWaitCounters last_counters;
+
 Duration ThreadRunningTime() {
   timespec used{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
@@ -38,11 +46,18 @@ std::optional<Duration> ThreadRunnableTime() {
 
 WaitMeter::WaitMeter()
     : outer_(std::exchange(meter_of_thread, this)),
-      runnable_(ThreadRunnableTime()),
       running_(ThreadRunningTime()),
-      accounted_(SystemClock().Read().mono) {}
+      accounted_(SystemClock().Read().mono) {
+  // Tiny tasks follow each other without a wait, and would notice the cost of reading the file.
+  const Duration waited = accounted_ - last_counters.at - (running_ - last_counters.running);
+  const bool unchanged = last_counters.runnable && waited < kNegligibleWait;
+  runnable_ = unchanged ? last_counters.runnable : ThreadRunnableTime();
+}
 
-WaitMeter::~WaitMeter() { meter_of_thread = outer_; }
+WaitMeter::~WaitMeter() {
+  meter_of_thread = outer_;
+  last_counters = {runnable_, running_, accounted_};
+}
 
 std::optional<WaitMeter::Times> WaitMeter::Read() {
   Account(SystemClock().Read().mono);

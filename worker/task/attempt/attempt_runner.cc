@@ -360,6 +360,7 @@ std::optional<wire::MapResult> AttemptRunner::TakeOver(AttemptContext& context,
 
 // Fails if the output's path leads to another directory than on the submitter's machine.
 Attempted<void> AttemptRunner::FindOutput(const AttemptContext& context) {
+  const WaitScope looking(WaitKind::kOutput);
   const wire::JobConfig& config = context.assignment.config;
   if (has_output_ || SeesOutput(context.outputs(), context.assignment.attempt.task.job, config))
     return {};
@@ -392,6 +393,7 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
   // Claim the output directory before any work, so that a job that cannot write its output fails at
   // once.
   if (!has_output_ && !assignment.config.output_dir.empty()) {
+    const WaitScope claiming(WaitKind::kOutput);
     const Status taken = ClaimForJob(context.outputs(), assignment.attempt.task.job,
                                      assignment.config, assignment.earlier_writers);
     if (!taken) return tl::unexpected(FailureOfOutput(taken.error()));
@@ -464,6 +466,7 @@ std::string AttemptRunner::ScratchFolder(const AttemptId& attempt, size_t scratc
 
 Status AttemptRunner::MakeFolders(const AttemptContext& context) {
   if (scratch_folders_.contains(context.scratch_dir)) return {};
+  const WaitScope creating(WaitKind::kScratch);
   MR_RETURN_IF_ERROR(env_.CreateDirectories(context.scratch_dir));
   scratch_folders_[context.scratch_dir] = 0;
   // Without this one, the output goes to the disk.

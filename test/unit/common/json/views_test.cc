@@ -53,7 +53,18 @@ TEST(ToJson, Job) {
             R"("done":0,"running":0,"retried":0,"failed":0,"backups":0,"backups_won":0,)"
             R"("bytes_total":0,"bytes_done":0}},)"
             R"("counters":{"user":{},"engine":{"skipped_records":2}},"skipped_records":2,)"
-            R"("cpu_s":0.25,"peak_memory_bytes":0,"warnings":[],"kept_maps":0,"left_behind":""})");
+            R"("cpu_s":0.25,"peak_memory_bytes":0,"time_use":null,"limited_by":"unknown",)"
+            R"("warnings":[],"kept_maps":0,"left_behind":""})");
+}
+
+TEST(JobJson, TimeUse_IsInSeconds) {
+  wire::JobView job;
+  job.time_use = {2, 1'000'000, 250'400, 3'000'000, 0, 9'000'000, 1'500};
+  const Json value = ToJson(job, 0);
+  EXPECT_EQ(DumpJson(value["time_use"]),
+            R"({"attempts":2,"cpu_s":1.0,"cpu_wait_s":0.25,"disk_s":3.0,"network_s":0.0,)"
+            R"("tasks_s":9.0,"other_s":0.002})");
+  EXPECT_EQ(value["limited_by"], "disk");
 }
 
 TEST(ToJson, JobThatRuns_HasTakenTheTimeUntilNow) {
@@ -164,7 +175,12 @@ TEST(ToJson, Worker) {
             R"("tasks_completed":0,"tasks_failed":0,"scratch_free_bytes":0,)"
             R"("labels":{"disk":"ssd"},)"
             R"("sandbox":{"level":"basic","active":["seccomp"],)"
-            R"("missing":[{"what":"landlock","why":"no"}]}})");
+            R"("missing":[{"what":"landlock","why":"no"}]},"resources":null})");
+  worker.resources = {.unix_ms = kBegin, .cpu_millicores = 0};
+  const Json resources = ToJson(worker)["resources"];
+  EXPECT_EQ(resources.at("at"), "2023-11-14T22:13:20.000Z");
+  EXPECT_EQ(resources.at("cpu_millicores"), 0);
+  EXPECT_EQ(resources.at("host_disk_read_bytes_per_s"), nullptr);
 }
 
 // Each change overrides the state that the worker had before.
