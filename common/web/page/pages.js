@@ -27,16 +27,16 @@ const kTasksPage = {
     return api.tasks(id, {phase, state, worker, failed, sort, cursor, limit: 100});
   },
   view: (list, route) => [
-    h('h1', null, 'Tasks of ', Link(JobHref(route.id), route.id), ' ',
-      JsonLink(JobPath(route.id, '/tasks'), 'the tasks')),
-    !saved && Filter(route, [['worker'], ['phase', ['', 'map', 'reduce']],
-                             ['state', kTaskStates], ['failed', ['', '1']],
-                             ['sort', kTaskSorts, 'as they run']]),
-    h('p', null, `${Count(list.matching ?? list.total)} of ${Count(list.total)} tasks`),
-    Table([['task', 'main'], ['state'], ['worker'], ['input', 'wide'], ['time', 'number'],
-           ['bytes', 'number'], ['records', 'number'], ['attempts', 'number'], ['cause', 'wide']],
-          list.tasks.map(task => TaskRow(route.id, task)), {'data-testid': 'tasks-table'}),
-    Pager(route, list, 'tasks-next'),
+    JobPartHeader(route.id, '/tasks', `Tasks of ${route.id}`,
+                  JsonLink(JobPath(route.id, '/tasks'), 'the tasks')),
+    Panel('tasks', `${Count(list.matching ?? list.total)} of ${Counted(list.total, 'task')}`, null,
+      !saved && Filter(route, [['worker'], ['phase', ['', 'map', 'reduce']],
+                               ['state', kTaskStates], ['failed', ['', '1']],
+                               ['sort', kTaskSorts, 'as they run']]),
+      Table([['task', 'main'], ['state'], ['worker'], ['input', 'wide'], ['time', 'number'],
+             ['bytes', 'number'], ['records', 'number'], ['attempts', 'number'], ['cause', 'wide']],
+            list.tasks.map(task => TaskRow(route.id, task)), {'data-testid': 'tasks-table'}),
+      Pager(route, list, 'tasks-next')),
   ],
 };
 
@@ -44,9 +44,9 @@ const kSpecPage = {
   title: (data, {id}) => `spec of ${id}`,
   load: ({id}) => api.spec(id),
   view: ({command, ...spec}, {id}) => [
-    h('h1', null, 'Spec of ', Link(JobHref(id), id), ' ',
-      JsonLink(JobPath(id, '/spec'), 'the spec')),
-    command && h('p', null, Command(command)), Tree(spec),
+    JobPartHeader(id, '/spec', `Spec of ${id}`, JsonLink(JobPath(id, '/spec'), 'the spec')),
+    command && Panel('command', 'Command', null, Command(command)),
+    Panel('spec', 'Settings', null, Tree(spec)),
   ],
 };
 
@@ -59,19 +59,20 @@ const kEventsPage = {
         list.events.filter(event => JSON.stringify(event).toLowerCase().includes(wanted));
     const last = list.events.at(-1);
     return [
-      h('h1', null, 'Events of ', Link(JobHref(route.id), route.id), ' ',
-        JsonLink(JobPath(route.id, '/events'), 'the events')),
-      Filter(route, [['text']]),
-      Table([['time'], ['event', 'main'], ['task'], ['worker'], ['text', 'wide']],
-            events.map(event => ({key: event.seq, cells: [
-              h('time', {datetime: event.time, title: event.time}, TimeOfDay(event.time)),
-              event.kind.replaceAll('_', ' '),
-              event.task ? Link(TaskHref(route.id, ShortTask(event.task)),
-                                event.attempt || event.task) : '',
-              event.worker ? WorkerLink(event.worker) : '', event.text]}))),
-      last && !saved && h('nav', {class: 'pager', 'aria-label': 'pages'},
-                route.query.after && Link(RouteHref(route.path), 'first events'),
-                Link(RouteHref(route.path, {...route.query, after: last.seq}), 'later events')),
+      JobPartHeader(route.id, '/events', `Events of ${route.id}`,
+                    JsonLink(JobPath(route.id, '/events'), 'the events')),
+      Panel('events', Counted(events.length, 'event'), null,
+        Filter(route, [['text']]),
+        Table([['time'], ['event', 'main'], ['task'], ['worker'], ['text', 'wide']],
+              events.map(event => ({key: event.seq, cells: [
+                h('time', {datetime: event.time, title: event.time}, TimeOfDay(event.time)),
+                event.kind.replaceAll('_', ' '),
+                event.task ? Link(TaskHref(route.id, ShortTask(event.task)),
+                                  event.attempt || event.task) : '',
+                event.worker ? WorkerLink(event.worker) : '', event.text]}))),
+        last && !saved && h('nav', {class: 'pager', 'aria-label': 'pages'},
+          route.query.after && Link(RouteHref(route.path), 'First events'),
+          Link(RouteHref(route.path, {...route.query, after: last.seq}), 'Later events'))),
     ];
   },
 };
