@@ -73,10 +73,9 @@ bool IsInService(const wire::WorkerView& worker) { return !worker.taken_out && !
 
 ProblemText LowScratch(const wire::WorkerView& worker) {
   if (!worker.alive || !worker.resources) return std::nullopt;
-  const wire::ResourceSample& sample = *worker.resources;
-  if (!sample.scratch_total_bytes || !sample.scratch_used_bytes) return std::nullopt;
-  const uint64_t total = *sample.scratch_total_bytes;
-  const uint64_t free = total - std::min(total, *sample.scratch_used_bytes);
+  const uint64_t total = worker.resources->scratch_total_bytes.value_or(0);
+  // Unlike the sample's figures, this leaves out the reserve, at which the worker stops.
+  const uint64_t free = worker.scratch_free_bytes;
   if (free >= std::min(kLowScratchBytes, total / kLowScratchShare)) return std::nullopt;
   return StrCat(FormatSize(free), " of ", FormatSize(total), " free");
 }

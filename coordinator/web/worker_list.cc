@@ -35,7 +35,10 @@ bool Mentions(const wire::WorkerView& worker, const std::string& text) {
 
 // None if the worker does not report the figure. All workers are equal for "name".
 std::optional<uint64_t> FigureOf(const wire::WorkerView& worker, std::string_view figure) {
-  if (figure == "state") return std::ranges::find(kWorkerStates, StateName(worker)) - kWorkerStates;
+  if (figure == "state") {
+    const auto rank = std::ranges::find(kWorkerStates, StateName(worker)) - kWorkerStates;
+    return 2 * rank + (worker.note.empty() ? 1 : 0);  // a note often names a problem
+  }
   if (figure == "busy") return worker.busy;
   if (figure == "completed") return worker.tasks_completed;
   if (figure == "failed") return worker.tasks_failed;

@@ -8,7 +8,7 @@
 
 namespace mr::coordinator {
 
-// /api/v1/workers. Parameters: text, state, sort, offset, limit; without them, it lists all workers.
+// /api/v1/workers. Parameters: text, state, sort, offset, limit. By default it lists all.
 // Errors: kInvalidArgument if one has a wrong value.
 Result<Json> WorkersPage(const wire::ClusterResponse& cluster, const api::Query& query);
 

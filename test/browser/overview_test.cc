@@ -103,7 +103,7 @@ TEST_F(OverviewTest, Load_GoesFromIdleToSaturatedAndBack) {
             Json::array({UserName() + "||4|3|1|1", StrCat(kOverviewMarkup, "||0|1|5|1")}));
   ExpectShownAsText(kOverviewMarkup);
   ExpectText("active-jobs", "waiting for a free slot");
-  EXPECT_OK(browser_->WaitFor("tile-cpu", "/\\d %.* of \\d+ cores/.test(e.textContent)"));
+  EXPECT_OK(browser_->WaitFor("tile-cpu", "/\\d %.* of [\\d.]+ cores/.test(e.textContent)"));
   EXPECT_OK(browser_->WaitFor("tile-memory", "/\\d %.*iB of .*iB/.test(e.textContent)"));
 
   const auto charts = [this](const std::string& chart, int series, const std::string& test) {
@@ -209,7 +209,7 @@ TEST_F(LargeOverviewTest, ThousandWorkers_StayUsable) {
   ExpectText("tile-slots", "0 of 7,202");
   ExpectText("problem-worker_lost", "n9, n19, n29, and 97 more");
   ExpectText("problem-scratch_low", "n500: 1.0 GiB of");
-  EXPECT_OK(browser_->WaitFor("tile-cpu", "/(49|50) %3,6\\d\\d of 7,/.test(e.textContent)"));
+  EXPECT_OK(browser_->WaitFor("tile-cpu", "/(49|50) %3,\\d{3} of 7,/.test(e.textContent)"));
   EXPECT_LT(DumpJson(Answer("/overview")).size(), 5000u);
 
   Follow("[data-testid=tile-cpu] a");

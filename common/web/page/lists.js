@@ -82,9 +82,8 @@ function UseCell(used, total, label, text) {
  * @returns {string}
  */
 function CoreCount(millicores) {
-  const digits = millicores < 100000 && millicores % 1000 ? 1 : 0;
-  return (millicores / 1000).toLocaleString(
-      'en', {minimumFractionDigits: digits, maximumFractionDigits: digits});
+  const digits = millicores < 10000 ? 2 : millicores < 100000 ? 1 : 0;
+  return (millicores / 1000).toLocaleString('en', {maximumFractionDigits: digits});
 }
 
 /**
@@ -94,11 +93,12 @@ function CoreCount(millicores) {
 function WorkerListRow(worker) {
   const {name} = worker, use = worker.resources ?? {}, lost = worker.state === 'lost';
   const labels = Object.entries(worker.labels).map(([key, value]) => `${key}=${value}`);
+  const where = [worker.host, ...labels].filter(text => text !== name);
   const cores = use.cpu_limit_millicores ? ' / ' + CoreCount(use.cpu_limit_millicores) : '';
   const note = lost ? ['last seen ', When(worker.last_seen_at)] : worker.note;
   return {key: name, cells: [
     [WorkerLink(name), ' ',
-     h('span', {class: 'list-where'}, [worker.host, ...labels].filter(x => x !== name).join(' · ')),
+     h('span', {class: 'list-where'}, where.join(' · ')),
      note && h('div', {class: 'list-reason', title: worker.note || null}, note)],
     State(worker.state),
     !lost && UseCell(worker.busy, worker.slots, 'busy slots of ' + name,
@@ -107,8 +107,9 @@ function WorkerListRow(worker) {
             CoreCount(use.cpu_millicores) + cores),
     UseCell(use.memory_bytes, use.memory_limit_bytes, 'memory use of ' + name,
             Bytes(use.memory_bytes)),
-    !lost && UseCell(use.scratch_used_bytes ?? 0, use.scratch_total_bytes,
-                     'scratch space in use on ' + name, Bytes(worker.scratch_free_bytes)),
+    !lost && UseCell((use.scratch_total_bytes ?? 0) - worker.scratch_free_bytes,
+                     use.scratch_total_bytes, 'scratch space in use on ' + name,
+                     Bytes(worker.scratch_free_bytes)),
     Count(worker.tasks_completed), Count(worker.tasks_failed),
   ]};
 }
@@ -117,9 +118,9 @@ function WorkerListRow(worker) {
  * @param {object} query Of the page's address, in which `cursor` is the number of skipped workers.
  * @returns {object} The parameters for the API.
  */
-function WorkerListQuery({text, state, sort, cursor}) {
-  return {text, state, sort: Object.hasOwn(kWorkerOrders, sort ?? '') ? kWorkerOrders[sort ?? ''] : sort,
-          offset: cursor, limit: kWorkersPerPage};
+function WorkerListQuery({text, state, sort = '', cursor}) {
+  const order = Object.hasOwn(kWorkerOrders, sort) ? kWorkerOrders[sort] : sort;
+  return {text, state, sort: order, offset: cursor, limit: kWorkersPerPage};
 }
 
 const kWorkersPage = {
@@ -130,9 +131,8 @@ const kWorkersPage = {
     const part = workers.length && workers.length < matching
         ? `${Count(skipped + 1)}–${Count(end)} of ` : '';
     const all = matching < total ? ` (${Count(total)} in all)` : '';
-    const columns = [['worker', 'main'], ['state'], ['busy slots', 'number'], ['CPU cores', 'number'],
-                     ['memory', 'number'], ['scratch free', 'number'], ['completed', 'number'],
-                     ['failed', 'number']];
+    const figures = ['busy slots', 'CPU cores', 'memory', 'scratch free', 'completed', 'failed'];
+    const columns = [['worker', 'main'], ['state'], ...figures.map(title => [title, 'number'])];
     return [
       PageHeader({title: 'Workers', actions: JsonLink('/workers', 'the workers')}),
       Panel('workers', part + Counted(matching, 'worker') + all, null,

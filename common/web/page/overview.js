@@ -37,7 +37,7 @@ function ProblemNotice({kind, severity, count, examples}) {
   };
   const lines = examples.map(line);
   if (examples.length && count > examples.length)
-    lines.push(`and ${Count(count - examples.length)} more`);
+    lines.push([`and ${Count(count - examples.length)} more`]);
   const content = examples.some(({text}) => text)
       ? h('ul', {class: 'plain'}, lines.map(each => h('li', null, each)))
       : h('div', null, lines.map((each, i) => [i > 0 && ', ', each]));
@@ -50,10 +50,11 @@ function ProblemNotice({kind, severity, count, examples}) {
  * @param {object} overview
  * @returns {Content}
  */
-function OverviewVerdict({attention, slots_busy: busy, slots_total: total, tasks_waiting: waiting}) {
+function OverviewVerdict(overview) {
+  const {attention, slots_busy: busy, slots_total: total, tasks_waiting: waiting} = overview;
   const critical = attention.some(({severity}) => severity === 'critical');
-  const [tone, health] = critical ? ['bad', 'unhealthy']
-      : attention.length ? ['warn', 'needs attention'] : ['good', 'healthy'];
+  const tone = critical ? 'bad' : attention.length ? 'warn' : 'good';
+  const health = {bad: 'unhealthy', warn: 'needs attention', good: 'healthy'}[tone];
   const load = !busy ? '○ idle' : busy >= total && waiting ? '● saturated' : '◐ busy';
   return h('span', {class: 'row', 'data-testid': 'verdict'},
            Badge([ToneSign(tone), ' ', health], tone), ' ', Badge(load, busy ? 'info' : 'idle'));
@@ -64,12 +65,14 @@ function OverviewVerdict({attention, slots_busy: busy, slots_total: total, tasks
  * @param {string} label
  * @param {?number} used
  * @param {?number} total
- * @param {function(): string} note
+ * @param {function(number, number): string} note
  * @returns {Content}
  */
 function HostUseTile(id, label, used, total, note) {
-  return Tile({id, label, href: '/workers?sort=' + id, value: total ? Percent(used / total) : '–',
-               note: total ? [Meter(used / total, label + ' in use'), note()] : 'not reported'});
+  const href = '/workers?sort=' + id;
+  if (!total) return Tile({id, label, href, value: '–', note: 'not reported'});
+  return Tile({id, label, href, value: Percent(used / total),
+               note: [Meter(used / total, label + ' in use'), note(used, total)]});
 }
 
 /**
@@ -87,15 +90,16 @@ function OverviewTiles(overview) {
     Tile({id: 'slots', label: 'Busy slots', href: '/workers?sort=slots',
           value: Percent(total && busy / total),
           note: [Meter(total && busy / total, 'busy slots'), `${Count(busy)} of ${Count(total)}`]}),
-    Tile({id: 'waiting', label: 'Waiting tasks', href: '/jobs', value: Count(overview.tasks_waiting),
+    Tile({id: 'waiting', label: 'Waiting tasks', href: '/jobs',
+          value: Count(overview.tasks_waiting),
           note: `${Counted(overview.jobs_running, 'job')} running, ` +
                 `${Count(overview.jobs_queued)} queued`}),
     Tile({id: 'throughput', label: 'Throughput', value: Bytes(overview.throughput_bps) + '/s',
           note: `of input; ${Counted(rate, 'task')}/s`}),
-    HostUseTile('cpu', 'CPU', overview.cpu_millicores, overview.cpu_total_millicores, () =>
-        `${CoreCount(overview.cpu_millicores)} of ${CoreCount(overview.cpu_total_millicores)} cores`),
+    HostUseTile('cpu', 'CPU', overview.cpu_millicores, overview.cpu_total_millicores,
+                (used, all) => `${CoreCount(used)} of ${CoreCount(all)} cores`),
     HostUseTile('memory', 'Memory', overview.memory_bytes, overview.memory_total_bytes,
-                () => `${Bytes(overview.memory_bytes)} of ${Bytes(overview.memory_total_bytes)}`));
+                (used, all) => `${Bytes(used)} of ${Bytes(all)}`));
 }
 
 /**
@@ -108,7 +112,8 @@ function OverviewCharts(history) {
     points: history[column].map((value, i) => [history.unix_ms[i], value && value / scale]),
   });
   const chart = (id, title, y, type, ...lines) =>
-      Panel('history-' + id, title, null, Plot({id, label: title, type, y, series: lines, height: 160}));
+      Panel('history-' + id, title, null,
+            Plot({id, label: title, type, y, series: lines, height: 160}));
   return WideGrid(
     chart('slots', 'Slots', {unit: 'count', title: 'Slots'}, 'area',
           series('busy', 'slots_busy'), series('total', 'slots_total', {limit: true})),
@@ -128,6 +133,7 @@ function OverviewCharts(history) {
 function UsersPanel({users, users_total: userCount, slots_total: total}) {
   if (!users.length) return null;
   const fair = users[0].fair_slots != null && total > 0;
+  const others = userCount - users.length;
   const share = user => h('div', {class: 'overview-share'},
       Meter(total && user.slots / total, 'slots of ' + user.user),
       fair && h('div', {class: 'fair', style: {left: `${100 * user.fair_slots / total}%`}}));
@@ -139,8 +145,7 @@ function UsersPanel({users, users_total: userCount, slots_total: total}) {
     ...fair ? [Count(user.fair_slots)] : [], Count(user.tasks_waiting), Count(user.jobs),
   ]}));
   return Panel('users', 'Shares by user', null, Table(columns, rows, {class: 'overview-users'}),
-               userCount > users.length &&
-                   h('p', {class: 'dim'}, `and ${Counted(userCount - users.length, 'other user')}`));
+               others > 0 && h('p', {class: 'dim'}, `and ${Counted(others, 'other user')}`));
 }
 
 const kHomePage = {

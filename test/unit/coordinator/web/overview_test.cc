@@ -119,8 +119,9 @@ class OverviewTest : public testing::Test {
         LiveWorkerOn(StrCat("w", snapshot_.cluster.workers.size() + 1)));
   }
   void AddWorkerWithScratch(uint64_t free_bytes, uint64_t total_bytes) {
-    AddWorker().resources = wire::ResourceSample{.scratch_used_bytes = total_bytes - free_bytes,
-                                                 .scratch_total_bytes = total_bytes};
+    wire::WorkerView& worker = AddWorker();
+    worker.scratch_free_bytes = free_bytes;
+    worker.resources = wire::ResourceSample{.scratch_total_bytes = total_bytes};
   }
   wire::JobView& AddJob(wire::JobState state) {
     auto& jobs = snapshot_.jobs;
@@ -226,6 +227,8 @@ TEST(WorkersPage, FiltersSortsAndPages) {
   EXPECT_EQ(ListedWorkers(cluster, {{"state", "lost"}}), "w2 of 1");
   EXPECT_EQ(ListedWorkers(cluster, {{"text", "big"}}), "w2 of 1");
   EXPECT_EQ(ListedWorkers(cluster, {{"text", "rack=b"}}), "w10 of 1");
+  cluster.workers[0].note = "cannot write";
+  EXPECT_EQ(ListedWorkers(cluster, {{"sort", "state"}}), "w2 w10 w1 of 3");
   EXPECT_TRUE(ListedWorkers(cluster, {{"sort", "colour"}}).starts_with("sort: "));
 }
 
