@@ -32,7 +32,9 @@ constexpr const char* kChartHelpers = R"js(
   window.hasColour = (id, token) => {
     const canvas = canvasOf(id);
     const wanted = StyleColour(token).match(/\w\w/g).map(x => parseInt(x, 16));
-    const {data} = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
+    const copy = new OffscreenCanvas(canvas.width, canvas.height).getContext('2d');
+    copy.drawImage(canvas, 0, 0);  // repeated reads of the original would cause a warning
+    const {data} = copy.getImageData(0, 0, canvas.width, canvas.height);
     return data.some((_, i) => i % 4 === 0 && wanted.every((part, k) => data[i + k] === part));
   };
   true)js";
