@@ -121,7 +121,7 @@ case_tsc() {
   put common/web/page/old.js '/** @param {number} n */' 'function Twice(n) { return 2 * n; }' "Twice('old');"
   old common/web/page/old.js
   put common/web/page/new.js "Twice('new');"
-  fails 'new.js(1,7): error TS2345'
+  fails 'new.js.1,7.: error TS2345'
   put common/web/page/new.js 'Twice(1);'
   passes
 }
