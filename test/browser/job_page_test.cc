@@ -108,7 +108,7 @@ TEST_F(JobPageTest, RunningJob_HasATimelineThatZoomsAndLeadsToTasks) {
   EXPECT_OK(browser_->Hover(At("timeline", 0.99, 0.25)));
   EXPECT_TRUE(Becomes("/^j1-m[01].0: mapw1, slot 1about/.test(tipOf('timeline'))"));
 
-  // The zoomed range comes from the coordinator, and stays while the job goes on.
+  // The zoomed range comes from the coordinator, and stays while the job continues.
   EXPECT_OK(browser_->Drag(At("timeline", 0.5), At("timeline", 0.98)));
   EXPECT_TRUE(Becomes("timelineDetail.data !== null"));
   EXPECT_THAT(browser_->Requests(), Contains(HasSubstr("/timeline?from=")));

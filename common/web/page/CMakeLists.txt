@@ -1,8 +1,11 @@
 find_file(MR_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_CMAKE_FIND_ROOT_PATH
   DOC "chart.min.js of Chart.js 3, which is embedded in the web page")
-if(NOT EXISTS "${MR_CHART_JS}")
-  message(FATAL_ERROR "The web page needs Chart.js 3, and chart.min.js was not found. Install it "
-    "(apt-get install libjs-chart.js, or scripts/setup), or pass -DMR_CHART_JS=/path/chart.min.js.")
+if(EXISTS "${MR_CHART_JS}" AND NOT IS_DIRECTORY "${MR_CHART_JS}")
+  file(STRINGS "${MR_CHART_JS}" CHART_BANNER LIMIT_INPUT 200 REGEX "Chart\\.js v3\\.")
+endif()
+if(NOT CHART_BANNER)
+  message(FATAL_ERROR "The web page needs chart.min.js of Chart.js 3, which was not found. "
+    "Install it (apt-get install libjs-chart.js, or scripts/setup), or pass -DMR_CHART_JS=FILE.")
 endif()
 
 # All files of the page. The scripts are one file for the browser, joined in this order, and so are
