@@ -31,11 +31,13 @@ class WorkerPageTest : public ClusterTest {
 
 TEST_F(WorkerPageTest, ShowsTasksBesideResources_AlsoWithMarkupInNames) {
   const std::string name = "<img src=x onerror=alert(1)>";
+  const std::string path = "/workers/%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E";
   EXPECT_OK(cluster_->Submit({"drain", "w1"}));
-  EXPECT_OK(cluster_->AddWorker("w2", 2, {"--labels", "rack=" + name}));
+  EXPECT_OK(cluster_->AddWorker(name, 2, {"--labels", "rack=" + name}));
   RunGated(1, {"--name", name + " job"});
-  OpenPage("/workers/w2");
+  OpenPage(path);
   ASSERT_TRUE(PartSays("running", "j1-m0"));
+  EXPECT_EQ(Eval("document.querySelector('h1').textContent"), name);
   ExpectShownAsText(name + " job");
   ExpectShownAsText("rack=" + name);
   EXPECT_THAT(TextOfPart("tile-slots"), HasSubstr("1 of 2 busy"));
@@ -45,12 +47,12 @@ TEST_F(WorkerPageTest, ShowsTasksBesideResources_AlsoWithMarkupInNames) {
   // The page has collected its samples from several answers, and has the same ones as the API.
   ASSERT_TRUE(Becomes(Chart("memory") + "?.series[0].points.length >= 4"));
   const Json points = Eval(Chart("memory") + ".series[0].points.map(([, bytes]) => bytes)");
-  const Json history = Answer("/workers/w2/activity")["history"];
+  const Json history = Answer(path + "/activity")["history"];
   for (size_t i = 0; i < points.size(); ++i) EXPECT_EQ(points[i], history["memory_bytes"].at(i));
   EXPECT_GT(points[0], 100'000);
-  EXPECT_EQ(Answer("/workers/w2/activity?since=" +
-                   history["at"][0].get<std::string>())["history"]["at"][0],
-            history["at"][1]);
+  EXPECT_EQ(
+      Answer(path + "/activity?since=" + history["at"][0].get<std::string>())["history"]["at"][0],
+      history["at"][1]);
   EXPECT_EQ(Eval(Chart("cpu") + ".series[0].points[0][1]"),
             history["cpu_millicores"][0].get<double>() / 1000);
   EXPECT_THAT(TextOfPart("tile-memory"), HasSubstr("iB"));
@@ -64,7 +66,7 @@ TEST_F(WorkerPageTest, ShowsTasksBesideResources_AlsoWithMarkupInNames) {
             Eval(Part("use-cpu") + ".getBoundingClientRect().top"));
   ExpectKeyboardReachesAll();
 
-  cluster_->CrashWorker("w2");
+  cluster_->CrashWorker(name);
   EXPECT_TRUE(PartSays("tile-cpu", "not reported"));
   EXPECT_THAT(TextOfPart("tile-memory"), HasSubstr("not reported"));
   EXPECT_EQ(Eval("document.querySelector('main .state').textContent.includes('lost')"), true);

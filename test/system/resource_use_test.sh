@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tests the values of what workers report about their resources, and the verdict on what has limited
 # a job, with jobs that compute, sleep, write and fetch. Other programs may keep the machine busy.
+# shellcheck disable=SC2016  # tasks expand
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 

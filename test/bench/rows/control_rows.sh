@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # work, bin, … come from scripts/bench
-# Rows about control: tiny_job, control_plane, resource_reports and recovery. scripts/bench sources this file.
+# Rows about control: tiny_job, control_plane, resources and recovery. scripts/bench sources this file.
 
 # spawn NAME COMMAND…: starts a daemon in its own process group, which is stopped at the end; sets
 # $spawned.
@@ -144,30 +144,33 @@ row_control_plane() {
 }
 
 # Each worker sends a sample every second, and each outcome says how its time was used.
-row_resource_reports() {
+row_resources() {
   local workers=1000 tasks=100000 rounds=$runs round resources target='>= 0.97'
   [[ $size != quick ]] || tasks=10000 rounds=1 target=''
   ulimit -n "$(ulimit -Hn)"
   if [[ $(ulimit -n) != unlimited ]] && (($(ulimit -n) < 2100)); then
-    stop "resource_reports: this user may have no more than $(ulimit -n) files open; raise the limit (ulimit -Hn), 2100 are enough"
+    stop "resources: this user may have no more than $(ulimit -n) files open; raise the limit (ulimit -Hn), 2100 are enough"
   fi
   for ((round = 1; round <= rounds; ++round)); do
     # The order changes, so that neither always follows the other.
     for resources in $((round % 2)) $((1 - round % 2)); do
-      load resource_reports "queued$resources" "$workers" "$tasks" 0 1 0 64 "$resources"
+      load resources "queued$resources" "$workers" "$tasks" 0 1 0 64 "$resources"
     done
     for resources in $((round % 2)) $((1 - round % 2)); do
-      load resource_reports "single$resources" "$workers" "$tasks" 0 1 0 0 "$resources"
+      load resources "single$resources" "$workers" "$tasks" 0 1 0 0 "$resources"
     done
   done
-  report_ratio resource_reports "no-op tasks, $workers workers" queued1.tasks queued0.tasks 'without reports' "$target" tasks/s
-  report_ratio resource_reports '  one at a time' single1.tasks single0.tasks 'without reports' "$target" tasks/s
+  report_ratio resources "no-op tasks, $workers workers" queued1.tasks queued0.tasks 'without reports' "$target" tasks/s
+  report_ratio resources '  one at a time' single1.tasks single0.tasks 'without reports' "$target" tasks/s
+  report_ratio resources "the coordinator's CPU time" queued1.cpu queued0.cpu 'without reports' ''
+  report_ratio resources '  one at a time' single1.cpu single0.cpu 'without reports' ''
 }
 
 # load ROW CANDIDATE ARGUMENT…: runs the load against a fresh coordinator.
 load() {
   start_coordinator --auth none --insecure  # the load generator does not encrypt
   generate "$@"
+  sample "$1" "$2.cpu" "$(awk -v ticks="$(getconf CLK_TCK)" '{ print ($14 + $15) / ticks }' "/proc/$coordinator/stat")"
   stop_group "$coordinator"
   rm -rf "$work/state"
 }
