@@ -68,7 +68,7 @@ ProblemText TextIf(bool has_problem, const std::string& text) {
   return has_problem ? ProblemText(text) : std::nullopt;
 }
 
-// Nobody counts on a worker that was drained or has shut down.
+// A worker that was drained or has shut down is not expected to take tasks.
 bool IsInService(const wire::WorkerView& worker) { return !worker.taken_out && !worker.draining; }
 
 ProblemText LowScratch(const wire::WorkerView& worker) {
