@@ -210,7 +210,8 @@ Time CoordinatorCore::NextDeadline() const {
   const CoreOptions& options = core_.options;
   const Duration tick = std::clamp<Duration>(options.lease / 4, std::chrono::milliseconds(20),
                                              std::chrono::seconds(1));
-  Time next = core_.now.mono + tick;
+  // Not from now: requests would put the tick off, and ForgiveStall() would take that for a stall.
+  Time next = last_tick_ + tick;
   const auto consider = [&next](Time time) { next = std::min(next, time); };
   consider(sessions_.next_deadline());
   consider(clients_.next_deadline());

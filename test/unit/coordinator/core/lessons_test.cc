@@ -162,5 +162,25 @@ TEST(CoordinatorCore, AutoCodec_IsNoneWhileAllWorkersShareAHost) {
   EXPECT_EQ(codec_of_next_map(script, 3), wire::Compression::kAuto);
 }
 
+// As in the server, a tick comes only when the core has asked for one.
+TEST(Leases, SteadyRequests_DoNotKeepASilentWorkerAlive) {
+  Script script;
+  script.Run("register w1");
+  ManualClock clock;
+  const Time start = clock.Read().mono;
+  wire::Request request;
+  request.body = wire::GetClusterRequest{};
+  Time deadline = start;
+  while (script.core().workers().alive_count() > 0 &&
+         clock.Read().mono - start < std::chrono::minutes(1)) {
+    clock.Advance(std::chrono::milliseconds(250));
+    const Event event = clock.Read().mono >= deadline
+                            ? Event(Tick{})
+                            : Event(RequestReceived{"c", request, wire::Principal::Owner()});
+    deadline = script.core().Step(clock.Read(), event).next_deadline.value_or(deadline);
+  }
+  EXPECT_EQ(clock.Read().mono - start, CoreOptions().lease);
+}
+
 }  // namespace
 }  // namespace mr::coordinator
