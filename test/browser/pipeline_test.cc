@@ -69,7 +69,8 @@ class PipelinePageTest : public ClusterTest {
   }
   Result<wire::ResponseBody> SendReport(uint64_t job, Labels labels) {
     net::NetContext context;
-    MR_ASSIGN_OR_RETURN(const auto client, net::Client::Connect(context, cluster_->control()));
+    MR_ASSIGN_OR_RETURN(const auto client,
+                        net::Client::Connect(context, "file:" + cluster_->Path("cluster.json")));
     const Duration limit = std::chrono::seconds(10);
     wire::WatchJobRequest watch;
     watch.job.value = job;
@@ -169,7 +170,8 @@ TEST_F(PipelinePageTest, ShowsAChain) {
   ExpectText("pipeline-title", {"WordCount → TopK"});
   ExpectText("pipeline-state", {"succeeded"});
   ExpectText("stage-2 TopK", {"succeeded", "after 1 WordCount"});
-  EXPECT_EQ(Answer("/pipelines/j3")["error"]["code"], "not_found");
+  OpenPage("/pipelines/j3");
+  ExpectText("pipeline-title", {"There is no run j3"});
 }
 
 TEST_F(PipelinePageTest, ShowsAnyReportAsText) {
@@ -191,8 +193,10 @@ TEST_F(PipelinePageTest, ShowsAnyReportAsText) {
   ExpectFitsAndIsAccessible();
 
   // A report cannot change the labels that commands rely on.
-  EXPECT_FALSE(SendReport(1, {{kRecipeLabel, "0"}}));
-  EXPECT_FALSE(SendReport(1, {{api::kReportLabel, "\n"}}));
+  for (const Labels& labels : {Labels{{kRecipeLabel, "0"}}, Labels{{api::kReportLabel, "\n"}}}) {
+    const auto sent = SendReport(1, labels);
+    EXPECT_TRUE(!sent && sent.error().code == ErrorCode::kInvalidArgument) << DumpJson(labels);
+  }
   EXPECT_OK(SendReport(1, {{api::kReportLabel, "1 1001 1"}, {"mr.pipeline-report-0", ";%"}}));
   Open(page);
   ExpectText("stage-halve", {"succeeded"});

@@ -88,7 +88,7 @@ case_failed_and_restarted() {
 
 case_pipelines() {
   cluster
-  printf '%s\n' '[stage.count]' 'plugin = "wordcount"' 'input = ["@input"]' 'incremental = true' \
+  printf '%s\n' '[stage.count]' 'plugin = "wordcount"' 'input = ["@input"]' 'reducers = 0' 'incremental = true' \
     '[stage.again]' 'plugin = "wordcount"' 'input = ["@count"]' \
     'repeat = { replaces = "count", until-zero = "none" }' >loop.toml
   fits make loop.toml in.txt -o rounds

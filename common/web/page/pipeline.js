@@ -149,18 +149,18 @@ function StageLink(stage, index) {
  * @returns {{props: object, content: Content}}
  */
 function StageBox(stage, index) {
-  const {name, state, after} = stage, volume = StageVolumeText(stage);
+  const {name, state, after} = stage;
+  const work = [stage.jobs_total > 0 && Seconds(stage.elapsed_s), StageUnitsText(stage)];
   const tone = kStateTones[state] || 'idle';
   return {
     props: {class: `pipe-box pipe-${state} pipe-${stage.kind} tone-${tone}`,
             'data-testid': 'stage-' + name,
             title: stage.reason ? `${name}: ${stage.reason}` : name},
     content: [
-      h('div', {class: 'pipe-head'}, h('span', {class: 'pipe-name'}, StageLink(stage, index)), ' ',
-        h('span', {class: 'small'}, stage.jobs_total > 0 && Seconds(stage.elapsed_s))),
+      h('div', {class: 'pipe-name'}, StageLink(stage, index)),
       h('div', {class: 'pipe-state'}, State(state)),
-      h('div', {class: 'dim small'}, volume),
-      h('div', {class: 'dim small'}, StageUnitsText(stage)),
+      h('div', {class: 'small'}, work.filter(Boolean).join(' · ')),
+      h('div', {class: 'dim small'}, StageVolumeText(stage)),
       after.length > 0 && h('span', {class: 'for-readers'}, 'after ' + after.join(', ')),
       state === 'running' && Bar(StageShare(stage), 'progress of stage ' + name),
     ],
@@ -259,7 +259,8 @@ function UnitsPanel(stage, index, hasCharts, route) {
   const {rounds} = stage, unit = rounds ? 'round' : 'batch';
   const shown = route.query.all === stage.name ? stage.jobs : stage.jobs.slice(-kUnitRows);
   const rows = [...shown].reverse().map(job => ({key: job.id, cells: [
-    Link(JobHref(job.id), job.round ? `round ${job.round}` : job.batch ?? 'copy of the result'),
+    Link(JobHref(job.id),
+         job.round ? `round ${Count(job.round)}` : job.batch ?? 'copy of the result'),
     job.id, State(job.state),
     ...rounds?.counter ? [job.counter != null && CounterText(job.counter)] : [],
     Seconds(job.elapsed_s), Seconds(job.cpu_s), Count(job.input_files), Bytes(job.input_bytes),
@@ -315,10 +316,13 @@ function RunTiles(run) {
 }
 
 const kPipelinePage = {
-  title: run => `${run.name} ${run.state}`,
-  ended: run => run.state !== 'running' && run.state !== 'stalled',
+  title: run => run.missing ? 'no such run' : `${run.name} ${run.state}`,
+  ended: run => run.missing ? run.isGone : run.state !== 'running' && run.state !== 'stalled',
   load: async route => {
+    route.openedAt ??= Date.now();
     const run = await api.pipeline(route.id);
+    // A new run may appear in a moment. After that, the page needs to ask only seldom.
+    if (!run) return {missing: true, isGone: Date.now() - route.openedAt > 5000};
     // The id of a job leads here too, but only until the coordinator forgets that job.
     if (run.id !== route.id && location.pathname === route.path) {
       Object.assign(route, {id: run.id, path: PipelineHref(run.id)});
@@ -327,12 +331,16 @@ const kPipelinePage = {
     return run;
   },
   view: (run, route) => {
+    const trail = [Link(RouteHref('/pipelines'), 'Pipelines')];
+    if (run.missing) {
+      return [PageHeader({title: `There is no run ${route.id}`, trail, testId: 'pipeline-title'}),
+              h('p', null, 'The coordinator may have forgotten all of its jobs.')];
+    }
     const loops = run.stages.filter(stage => stage.rounds && stage.jobs.length > 1)
                             .slice(0, kLoopsWithCharts);
     return [
       PageHeader({
-        title: run.name, testId: 'pipeline-title',
-        trail: [Link(RouteHref('/pipelines'), 'Pipelines')],
+        title: run.name, testId: 'pipeline-title', trail,
         badge: State(run.state, {'data-testid': 'pipeline-state'}),
         facts: [`${run.kind} of ${run.user}`, ['started ', When(run.started_at)],
                 run.output && ['output ', h('code', null, run.output)],

@@ -58,7 +58,7 @@ function PackLayer(layer, wanted, sizeOf, extent) {
   for (const slot of layer) {
     const tight = used + sizeOf(slot) / 2;
     used += sizeOf(slot);
-    let block = {shift: wanted(slot) - tight, slots: [[slot, tight]]};
+    let block = {shift: wanted(slot) - tight, slots: [{slot, tight}]};
     while (blocks.at(-1)?.shift > block.shift) {
       const left = blocks.pop(), slots = [...left.slots, ...block.slots];
       const sum = left.shift * left.slots.length + block.shift * block.slots.length;
@@ -67,7 +67,7 @@ function PackLayer(layer, wanted, sizeOf, extent) {
     blocks.push(block);
   }
   for (const {shift, slots} of blocks) {
-    for (const [slot, tight] of slots)
+    for (const {slot, tight} of slots)
       slot.centre = tight + Math.max(0, Math.min(extent - used, shift));
   }
 }
@@ -108,18 +108,20 @@ function PlaceSlots(layers, stageSize) {
  * Left to right if that fits into `width`, otherwise in the direction that is narrower.
  * @param {number[][]} after
  * @param {number} width
+ * @param {number=} wanted The width of a box in which every name fits.
  * @returns {?{width: number, height: number, boxWidth: number, boxes: number[][],
  *             arrows: Array<{line: string, head: string}>}} `boxes`: each stage's left and top.
  */
-function LayOutGraph(after, width) {
+function LayOutGraph(after, width, wanted = 0) {
   const layers = GraphLayers(after);
   if (!layers?.length) return null;
-  const least = 150, most = 220;
+  const least = 150, widest = Math.max(least, Math.min(wanted, 280));
   const widthAcross = size => layers.length * (size + kLayerGap) - kLayerGap + kSlotGap;
   const isAcross = widthAcross(least) <= Math.max(width, GraphExtent(layers, least));
   const widthWith = size => isAcross ? widthAcross(size) : GraphExtent(layers, size);
-  let boxWidth = most;
+  let boxWidth = Math.max(220, widest);
   while (boxWidth > least && widthWith(boxWidth) > width) boxWidth -= 5;
+  if (widthWith(boxWidth) > 1.1 * width) boxWidth = widest;  // it has to scroll anyway
   const [length, size] = isAcross ? [boxWidth, kStageBoxHeight] : [kStageBoxHeight, boxWidth];
   const gap = isAcross ? kLayerGap : kLayerGap - 12;
   PlaceSlots(layers, size);
@@ -154,7 +156,8 @@ function StageGraph(stages, describe) {
   const indexes = new Map(stages.map((stage, index) => [stage.name, index]));
   const page = document.getElementById('main').clientWidth;
   const graph = LayOutGraph(stages.map(stage => stage.after.map(name => indexes.get(name))),
-                            page - (page > 700 ? 84 : 52));  // the padding of the page and the card
+                            page - (page > 700 ? 84 : 52),  // the padding of the page and the card
+                            Math.max(...stages.map(stage => 9 * stage.name.length + 26)));
   if (!graph) return Empty(stages.length ? 'The graph is too large to draw.' : 'No stages.');
   const {width, height, boxWidth, boxes, arrows} = graph;
   const px = number => number + 'px';
@@ -168,8 +171,9 @@ function StageGraph(stages, describe) {
   const draw = region => {
     if (region.hasScrolled) return;
     region.hasScrolled = true;
-    const box = boxes[stages.findIndex(({state}) => state === 'running' || state === 'failed')];
-    if (box) region.scrollTo(box[0] - (region.clientWidth - boxWidth) / 2, box[1] - 200);
+    const current = stages.findIndex(({state}) => state === 'running' || state === 'failed');
+    const [left, top] = boxes[Math.max(current, 0)];
+    region.scrollTo(left - (region.clientWidth - boxWidth) / 2, top - region.clientHeight / 2);
   };
   return h('div', {class: 'scroll pipe-scroll', tabindex: 0, role: 'region',
                    'aria-label': 'graph of the stages', draw},
