@@ -81,7 +81,7 @@ std::optional<PipelineReport> DecodeReport(const Labels& labels);
 // The report's sequence number, without reading the rest. 0 if there is none.
 uint64_t ReportSequenceOf(const Labels& labels);
 
-// The id of the job's run; empty without kRunLabel. It depends on the user, so that nobody can add
+// The id of the job's run; empty without kRunLabel. It depends on the user, so that no one can add
 // jobs to the run of another.
 std::string RunIdOf(const wire::JobView& job);
 // The address of the page of that run, from that of the job's page. Empty if either is missing.
