@@ -13,8 +13,8 @@ namespace mr {
 
 enum class WaitKind : uint8_t { kOther, kInput, kOutput, kScratch, kShuffle, kTasks };
 
-// Measures the thread that constructs it, until it is destroyed. Reading the kernel's counters takes
-// system calls, so it happens at most once per millisecond: shorter waits are sampled.
+// Measures the thread that constructs it, until it is destroyed. Reading the kernel's counters
+// takes system calls, so it happens at most once per millisecond: shorter waits are sampled.
 class WaitMeter {
  public:
   struct Times {

@@ -69,7 +69,7 @@ inline constexpr TimeUsePart kTimeUseParts[] = {
 };
 
 // "cpu", "disk" or "network" if it took more than half of the attempts' time; otherwise "none", or
-// "unknown" without a measurement. Waiting for other tasks does not count: they have their own limit.
+// "unknown" without a measurement. Waiting for other tasks does not count.
 constexpr std::string_view LimitedBy(const TimeUse& use) {
   const uint64_t cpu_us = use.cpu_us + use.cpu_wait_us;
   const uint64_t all_us = cpu_us + use.disk_us + use.network_us + use.other_us;

@@ -5,7 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/web/http/metrics_text.h"
-#include "common/web/http/resource_metrics.h"
+#include "common/wire/resource_metrics.h"
 
 namespace mr::coordinator {
 namespace {
@@ -112,13 +112,13 @@ void AddWorkerMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {
 
 // The names differ from those on the workers' own pages, so that sums count nothing twice.
 void AddReportedResources(http::MetricsText& metrics, const WebSnapshot& snapshot) {
-  http::LabelledSamples samples;
+  wire::LabelledSamples samples;
   for (const wire::WorkerView& worker : snapshot.cluster.workers) {
     if (!worker.resources) continue;
     samples.emplace_back(StrCat(Label("worker", worker.name), ",", Label("host", worker.host)),
                          &*worker.resources);
   }
-  http::AddResourceMetrics(metrics, "mr_reported_", samples);
+  wire::AddResourceMetrics(metrics, "mr_reported_", samples);
 }
 
 void AddCoreMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {

@@ -35,7 +35,7 @@ class TopScreen {
 
   // Exactly `rows` lines, none wider than `columns`.
   std::vector<std::string> Render(size_t columns, size_t rows);
-  // One line about the cluster, and tables of its jobs and workers, for output that is not a terminal.
+  // One line about the cluster, and tables of jobs and workers, for output that is no terminal.
   std::string Table() const;
 
  private:

@@ -6,8 +6,8 @@
 #include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "common/web/http/metrics_text.h"
-#include "common/web/http/resource_metrics.h"
 #include "common/wire/engine_counters.h"
+#include "common/wire/resource_metrics.h"
 
 namespace mr::worker {
 namespace {
@@ -187,7 +187,7 @@ std::string MetricsText(const WorkerStatus& status) {
                  "Age of the current operation in the scratch directories; it grows while a disk "
                  "does not answer.");
   metrics.Seconds("mr_worker_chore_seconds", "", status.chore_ms);
-  http::AddResourceMetrics(metrics, "mr_worker_", {{"", &status.resources}});
+  wire::AddResourceMetrics(metrics, "mr_worker_", {{"", &status.resources}});
   AddTotals(metrics, status);
   metrics.Process("mrworker", status.cpu_ms, status.resident_bytes, status.started_unix_ms,
                   status.open_files);

@@ -84,7 +84,8 @@ function WorkerTiles({worker, queued}) {
           ? Tile({id: 'scratch', label: 'Scratch space', note: 'beyond the reserve',
                   value: `${Bytes(worker.scratch_free_bytes)} free`})
           : CapacityTile({id: 'scratch', label: 'Scratch space', used: scratch, limit: scratchSize,
-                          warnAbove: 0.95, note: () => `of ${Bytes(scratchSize)}`,
+                          warnAbove: 0.95,
+                          note: () => `of ${Bytes(scratchSize)}; this includes the reserve`,
                           value: () => `${Bytes(Math.max(0, scratchSize - scratch))} free`}),
       Tile({id: 'tasks', label: 'Tasks completed', value: Count(worker.tasks_completed),
             note: `${Count(worker.tasks_failed)} failed`}));

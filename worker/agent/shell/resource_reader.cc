@@ -115,7 +115,7 @@ void ResourceReader::ReadProcesses(wire::ResourceSample& sample) {
   uint64_t counted = 0;
   for (const auto& [id, ticks] : gone) counted += ticks.own + ticks.reaped;
   // A parent may have been read just before it reaped a child, so the rest carries over, but only
-  // once: the time of a child that nobody waits for never arrives.
+  // once: the time of a child that no one waits for never arrives.
   reaped -= std::min(reaped, unreaped_ticks_);
   unreaped_ticks_ = counted - std::min(counted, reaped);
   reaped -= std::min(reaped, counted);

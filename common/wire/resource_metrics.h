@@ -7,18 +7,17 @@
 #include <vector>
 
 #include "common/base/strings.h"
-#include "common/web/http/metrics_text.h"
 #include "common/wire/resource_figures.h"
 
-namespace mr::http {
+namespace mr::wire {
 
 // Each sample with its labels.
-using LabelledSamples = std::vector<std::pair<std::string, const wire::ResourceSample*>>;
+using LabelledSamples = std::vector<std::pair<std::string, const ResourceSample*>>;
 
 // One gauge for each figure. A figure that was not measured has no series.
-inline void AddResourceMetrics(MetricsText& metrics, std::string_view prefix,
-                               const LabelledSamples& samples) {
-  for (const wire::ResourceFigure& figure : wire::kResourceFigures) {
+template <class Metrics>  // http::MetricsText
+void AddResourceMetrics(Metrics& metrics, std::string_view prefix, const LabelledSamples& samples) {
+  for (const ResourceFigure& figure : kResourceFigures) {
     const std::string name = StrCat(prefix, figure.metric);
     metrics.Family(name, "gauge", figure.meaning);
     for (const auto& [labels, sample] : samples) {
@@ -32,4 +31,4 @@ inline void AddResourceMetrics(MetricsText& metrics, std::string_view prefix,
   }
 }
 
-}  // namespace mr::http
+}  // namespace mr::wire
