@@ -131,7 +131,7 @@ const kWorkersPage = {
     const part = workers.length && workers.length < matching
         ? `${Count(skipped + 1)}–${Count(end)} of ` : '';
     const all = matching < total ? ` (${Count(total)} in all)` : '';
-    const figures = ['busy slots', 'CPU cores', 'memory', 'scratch free', 'completed', 'failed'];
+    const figures = ['busy slots', 'CPU cores', 'memory', 'usable scratch', 'completed', 'failed'];
     const columns = [['worker', 'main'], ['state'], ...figures.map(title => [title, 'number'])];
     return [
       PageHeader({title: 'Workers', actions: JsonLink('/workers', 'the workers')}),

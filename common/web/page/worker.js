@@ -141,6 +141,7 @@ function WorkerChart({id, title, y, per = 1, hostSize, series: wanted}, samples,
   const used = wanted.filter(([, figure, role]) => peak(figure) >= 0 && role !== 'limit' &&
                                  !(role === 'host' && latest[hostSize] > 4 * latest[limit]));
   const nearLimit = used.some(([, figure]) => 4 * peak(figure) >= peak(limit));
+  /** @type {Series[]} */
   const series = [...used, ...wanted.filter(([, figure]) => figure === limit && nearLimit)]
       .map(([name, figure, role]) => ({
         name, limit: role === 'limit',
@@ -164,6 +165,7 @@ function WorkerCharts({worker, samples, now}) {
   // The charts of a lost worker stand still, and show its last minutes.
   const max = worker.state === 'lost' ? samples.at(-1).at
                                       : Math.max(Date.parse(now), samples.at(-1).at);
+  /** @type {Axis} */
   const x = {unit: 'time', min: Math.min(samples[0].at, max - 60000), max};
   const shown = WithGaps(samples);
   return h('div', {key: 'charts', class: 'worker-charts'},

@@ -203,7 +203,9 @@ std::vector<JsonExample> JobExamples() {
         submit::FindingJson(failed, sample::Explanation().findings.at(0), failed.ended_unix_ms),
         CurrentFields(JsonKind::kResultLine,
                       submit::ResultJson(failed, submit::kExitFailed, failed.ended_unix_ms))},
-       {{"page", "the job's web page; `null` if the coordinator has none"},
+       {{"page",
+         "the job's web page; `null` if the coordinator has none. A job of a pipeline or chain "
+         "also has `pipeline_page`, the page of its run"},
         {"eta_s", "seconds until the end; `null` if that cannot be estimated"},
         {"message", "a new entry of the job's `warnings`"},
         {"exit_code", "of `mrsubmit`; see [exit codes](exit-codes.md)"}}},
@@ -211,7 +213,7 @@ std::vector<JsonExample> JobExamples() {
        "The lines of each job, as from `mrsubmit run`. A `pipeline_stage` precedes each job, and "
        "follows the end of each stage. The last line is `pipeline_result`; if the pipeline has a "
        "[summary](../guide/pipelines.md#summaries), `summary` lists the `label` and `text` of "
-       "each entry. With `--dry-run`, each "
+       "each entry. If the run has a web page, `page` is its address. With `--dry-run`, each "
        "stage has a `pipeline_plan` instead, with `stage`, `runs` and `reason`, and where they "
        "apply "
        "`files`, `files_to_run` and `first_round`.",
