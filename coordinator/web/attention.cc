@@ -14,7 +14,7 @@ namespace mr::coordinator {
 namespace {
 
 // As in the alert MrScratchLow. The share spares disks that are small but empty.
-constexpr uint64_t kLowScratchBytes = 10'000'000'000;
+constexpr uint64_t kScratchWarningBytes = 10'000'000'000;
 constexpr uint64_t kLowScratchShare = 10;  // a tenth
 constexpr int64_t kRecentFailureMs = 3'600'000;
 constexpr size_t kProblemTextBytes = 300;
@@ -76,7 +76,7 @@ ProblemText LowScratch(const wire::WorkerView& worker) {
   const uint64_t total = worker.resources->scratch_total_bytes.value_or(0);
   // Unlike the sample's figures, this leaves out the reserve, at which the worker stops.
   const uint64_t free = worker.scratch_free_bytes;
-  if (free >= std::min(kLowScratchBytes, total / kLowScratchShare)) return std::nullopt;
+  if (free >= std::min(kScratchWarningBytes, total / kLowScratchShare)) return std::nullopt;
   return StrCat(FormatSize(free), " of ", FormatSize(total), " free");
 }
 
