@@ -48,8 +48,9 @@ LoadLevels LevelsOf(const std::vector<wire::WorkerView>& workers,
   for (const UserLoad& user : users) levels.tasks_waiting += user.tasks_waiting;
   std::unordered_set<std::string_view> hosts;
   for (const wire::WorkerView& worker : workers) {
-    if (!worker.alive || !worker.resources || !hosts.insert(worker.host).second) continue;
+    if (!worker.alive || !worker.resources) continue;
     const wire::ResourceSample& sample = *worker.resources;
+    if (!hosts.insert(worker.host).second) continue;
     if (sample.host_cpu_millicores && sample.host_cpu_total_millicores) {
       levels.cpu_millicores += *sample.host_cpu_millicores;
       levels.cpu_total_millicores += *sample.host_cpu_total_millicores;

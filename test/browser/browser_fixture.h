@@ -11,7 +11,7 @@
 // For a Status or a Result.
 #define EXPECT_OK(expression)                                                                      \
   do {                                                                                             \
-    const auto status = (expression);                                                              \
+    const auto& status = (expression);                                                             \
     EXPECT_TRUE(status.has_value()) << #expression << ": " << (status ? "" : status.error().text); \
   } while (false)
 

@@ -87,10 +87,12 @@ class JobPageTest : public ClusterTest {
                                                body,
                                                "\n"
                                                "if __name__ == '__main__': Job.main()\n")));
+    const char* const path = "PATH=" MR_BIN_DIR ":/usr/bin:/bin";
+    const char* const modules = "PYTHONPATH=" MR_SOURCE_DIR "/apps/sdk/python";
     const auto run = submit::RunCaptured(
-        {"/usr/bin/env", "-i", "PATH=" MR_BIN_DIR ":/usr/bin:/bin", "HOME=" + cluster_->directory(),
-         "PYTHONPATH=" MR_SOURCE_DIR "/apps/sdk/python", "python3", "-B", cluster_->Path("job.py"),
-         Input(), "-c", cluster_->control(), "--max-attempts", "1", "-o", cluster_->Path("python")},
+        {"/usr/bin/env", "-i", path, "HOME=" + cluster_->directory(), modules, "python3", "-B",
+         cluster_->Path("job.py"), Input(), "-c", cluster_->control(), "--max-attempts", "1", "-o",
+         cluster_->Path("python")},
         std::chrono::seconds(60));
     ASSERT_TRUE(run.has_value()) << run.error().text;
     EXPECT_EQ(run->exit_code, 1) << run->err;

@@ -157,9 +157,10 @@ TEST_F(PipelinePageTest, ShowsBatchesAndTheStagesThatAreReusedAfterTheLastJob) {
 TEST_F(PipelinePageTest, ShowsAChain) {
   Run("wordcount", {Input(), "--then", MR_PLUGIN_DIR "/topk.so"});
   Run("wordcount", {Input()});
+  const char* const second = MR_PLUGIN_DIR "/wordcount.so";
   Run("echoing",
       {Input(), "-P", "fail=true", "--max-attempts", "1", "--name", kPipelineMarkup, "--then",
-       MR_PLUGIN_DIR "/wordcount.so"},
+       second},
       1);
   OpenNewestRun(2);
   ExpectText("stage-1 Echoing", {"failed"});
