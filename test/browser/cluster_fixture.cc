@@ -49,8 +49,8 @@ Json ClusterTest::Eval(const std::string& expression) {
 }
 
 bool ClusterTest::Becomes(const std::string& expression) {
-  return Eval(StrCat("new Promise(done => { const end = Date.now() + 10000; const look = () => (",
-                     expression,
+  return Eval(StrCat("new Promise(done => { const end = Date.now() + 10000; const look = () => ",
+                     "!document.querySelector('[aria-busy=true]') && (", expression,
                      ") ? done(true) : Date.now() > end ? done(false) : "
                      "setTimeout(look, 20); look(); })")) == true;
 }

@@ -28,7 +28,7 @@ class ClusterTest : public BrowserTest {
 
   void OpenPage(const std::string& path) { Open(cluster_->url() + path); }
   Json Eval(const std::string& expression);
-  // Waits until a JavaScript expression is true.
+  // Waits until the page has loaded and a JavaScript expression is true.
   bool Becomes(const std::string& expression);
   // The response of the API as the page gets it. `path` is relative to /api/v1.
   Json Answer(const std::string& path);

@@ -296,7 +296,8 @@ Result<Json> Browser::Eval(const std::string& expression) {
 
 Status Browser::WaitFor(std::string_view testid, const std::string& predicate, Duration limit) {
   const std::string condition =
-      StrCat("(e => e !== null && Boolean(", predicate, "))(", Find(testid), ")");
+      StrCat("(e => e !== null && !e.closest('[aria-busy=true]') && Boolean(", predicate, "))(",
+             Find(testid), ")");
   const Time deadline = Later(limit);
   std::string problem;
   while (true) {

@@ -49,7 +49,7 @@ class Browser {
   // kInvalidArgument with the exception.
   Result<Json> Eval(const std::string& expression);
   // Waits until the element `testid` exists and `predicate` is true. This is a JavaScript
-  // expression in which `e` is the element.
+  // expression in which `e` is the element. A page that is about to be replaced does not count.
   Status WaitFor(std::string_view testid, const std::string& predicate = "true",
                  Duration limit = std::chrono::seconds(10));
   // Waits for the element and clicks on its middle. Errors: kInvalidArgument if a user could not

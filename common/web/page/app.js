@@ -156,6 +156,7 @@ async function Refresh() {
     pause = OnError(error);
   }
   if (mine !== visit) return;
+  main.removeAttribute('aria-busy');
   if (data) {
     const slow = document.hidden || route.page.ended?.(data);
     pause = Math.max(50, (slow ? kHiddenMs : kVisibleMs) - (Date.now() - began));
@@ -181,6 +182,8 @@ function OpenPage() {
     if (here) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
+  // The last page stays on show until this one has loaded.
+  main.setAttribute('aria-busy', String(Boolean(route.page)));
   if (route.page) Refresh();
   else ShowNotice('there is no such page', route.path);
 }
