@@ -236,6 +236,7 @@ TEST_F(OverviewTest, Pages_MakeTheRequestsOfTheBenchmark) {
   const auto path_of = [](const std::string& target) { return target.substr(0, target.find('?')); };
   const std::string api = cluster_->url() + "/api/v1";
   for (const char* page : {"/", "/jobs", "/jobs/j3", "/workers", "/workers/w1", "/pipelines/j1"}) {
+    Open("about:blank");  // or a refresh of the last page might be counted
     OpenPage(page);
     EXPECT_TRUE(Becomes("document.getElementById('cluster').textContent.includes('slots')"));
     std::set<std::string> made, simulated;
