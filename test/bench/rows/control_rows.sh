@@ -144,8 +144,10 @@ row_control_plane() {
 }
 
 # Each worker sends a sample every second, and each outcome says how its time was used.
+# Queued tasks run on fewer workers: with 1,000, a run ends up at one of two rates, a factor of two
+# apart, with or without reports.
 row_resources() {
-  local workers=1000 tasks=100000 rounds=$runs round resources target='>= 0.97'
+  local workers=1000 fewer=100 tasks=100000 rounds=$runs round resources target='>= 0.97'
   [[ $size != quick ]] || tasks=10000 rounds=1 target=''
   ulimit -n "$(ulimit -Hn)"
   if [[ $(ulimit -n) != unlimited ]] && (($(ulimit -n) < 2100)); then
@@ -154,14 +156,14 @@ row_resources() {
   for ((round = 1; round <= rounds; ++round)); do
     # The order changes, so that neither always follows the other.
     for resources in $((round % 2)) $((1 - round % 2)); do
-      load resources "queued$resources" "$workers" "$tasks" 0 1 0 64 "$resources"
+      load resources "queued$resources" "$fewer" "$tasks" 0 1 0 64 "$resources"
     done
     for resources in $((round % 2)) $((1 - round % 2)); do
       load resources "single$resources" "$workers" "$tasks" 0 1 0 0 "$resources"
     done
   done
-  report_ratio resources "no-op tasks, $workers workers" queued1.tasks queued0.tasks 'without reports' "$target" tasks/s
-  report_ratio resources '  one at a time' single1.tasks single0.tasks 'without reports' "$target" tasks/s
+  report_ratio resources "no-op tasks, $fewer workers" queued1.tasks queued0.tasks 'without reports' "$target" tasks/s
+  report_ratio resources "  one at a time, $workers workers" single1.tasks single0.tasks 'without reports' "$target" tasks/s
   report_ratio resources "the coordinator's CPU time" queued1.cpu queued0.cpu 'without reports' ''
   report_ratio resources '  one at a time' single1.cpu single0.cpu 'without reports' ''
 }
