@@ -324,12 +324,13 @@ void ClientRequests::AnswerAllWatches(const Error& error) {
 std::vector<wire::JobView> ClientRequests::JobViews(const wire::ListJobsRequest& request) const {
   std::vector<wire::JobView> views;
   const uint32_t limit = std::min(request.limit, kMaxJobsPerPage);
+  const LiveWorkers live = LiveWorkersOf(core_);
   for (auto it = core_.state().jobs.rbegin();
        it != core_.state().jobs.rend() && views.size() < limit; ++it) {
     const JobRun& run = core_.ShallowRunOf(it->first);
     if (!request.user.empty() && it->second.spec.config.user != request.user) continue;
     if (request.state && StateOf(it->second, run) != *request.state) continue;
-    views.push_back(MakeJobView(core_, it->first, false));
+    views.push_back(MakeJobView(core_, it->first, false, live));
   }
   return views;
 }

@@ -68,17 +68,15 @@ void FillBytes(const JobEntry& job, const JobRun& run, wire::JobView& view) {
 }
 
 // The live workers of the cluster, and the map outputs of the job that they keep for --resume.
-void FillWorkers(const CoreContext& core, const JobEntry& job, wire::JobView& view) {
-  const bool may_keep = job.stage != JobStage::kEnded || !job.success;
-  for (const Worker& worker : core.workers.workers()) {
-    if (!worker.alive) continue;
-    if (may_keep) {
-      const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker.id), job.id);
-      view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
-    }
-    ++view.workers;
-    view.slots_total += worker.info.slots;
-    view.slots_busy += worker.busy_slots;
+void FillWorkers(const CoreContext& core, const JobEntry& job, const LiveWorkers& live,
+                 wire::JobView& view) {
+  view.workers = live.count;
+  view.slots_total = live.slots_total;
+  view.slots_busy = live.slots_busy;
+  if (job.stage == JobStage::kEnded && job.success) return;
+  for (const WorkerId worker : live.keepers) {
+    const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker), job.id);
+    view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
   }
   if (view.kept_maps > 0) view.kept_until_unix_ms = KeptUntil(core, job);
 }
@@ -156,16 +154,17 @@ bool ShowsFinish(const JobRun& run, const wire::ListTasksRequest& request) {
 }
 
 // Of a job whose tasks have been forgotten.
-wire::JobView LastView(const CoreContext& core, const JobEntry& job, const JobRun& run, bool full) {
+wire::JobView LastView(const CoreContext& core, const JobEntry& job, const JobRun& run,
+                       const LiveWorkers& live, bool full) {
   wire::JobView view = *job.last_view;
   view.version = run.version();
   for (const auto& [name, value] : run.pipeline_report) view.labels[name] = value;
   view.findings.clear();
   view.partitions.clear();
   view.partition_bytes.clear();
-  view.workers = view.slots_busy = view.slots_total = view.kept_maps = 0;
+  view.kept_maps = 0;
   view.kept_until_unix_ms = 0;
-  FillWorkers(core, job, view);
+  FillWorkers(core, job, live, view);
   if (full) return view;
   view.map.durations_ms.clear();
   view.reduce.durations_ms.clear();
@@ -191,10 +190,22 @@ int64_t KeptUntil(const CoreContext& core, const JobEntry& job) {
   return core.now.unix_ms + ToMs(left);
 }
 
-wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full) {
+LiveWorkers LiveWorkersOf(const CoreContext& core) {
+  LiveWorkers live;
+  for (const Worker& worker : core.workers.workers()) {
+    if (!worker.alive) continue;
+    ++live.count;
+    live.slots_total += worker.info.slots;
+    live.slots_busy += worker.busy_slots;
+    if (!core.takeovers.KeptBy(worker.id).empty()) live.keepers.push_back(worker.id);
+  }
+  return live;
+}
+
+wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full, const LiveWorkers& live) {
   const JobEntry& job = core.JobOf(id);
   const JobRun& run = core.ShallowRunOf(id);
-  if (job.last_view) return LastView(core, job, run, full);
+  if (job.last_view) return LastView(core, job, run, live, full);
   const wire::JobConfig& config = job.spec.config;
   wire::JobView view;
   view.id = job.id;
@@ -219,7 +230,7 @@ wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full) {
   view.map = CountTasks(job, run.pool, Phase::kMap);
   view.reduce = CountTasks(job, run.pool, Phase::kReduce);
   FillBytes(job, run, view);
-  FillWorkers(core, job, view);
+  FillWorkers(core, job, live, view);
   view.counters = run.counters;
   view.failure = run.failure;
   view.warnings = run.warnings;

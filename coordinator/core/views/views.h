@@ -11,8 +11,21 @@ namespace mr::coordinator {
 wire::JobState StateOf(const JobEntry& job, const JobRun& run);
 // When workers remove the map outputs of an ended job that did not succeed. 0 for all other jobs.
 int64_t KeptUntil(const CoreContext& core, const JobEntry& job);
+
+// What every job's view says of the cluster. A list of jobs counts it once.
+struct LiveWorkers {
+  uint32_t count = 0;
+  uint32_t slots_total = 0;
+  uint32_t slots_busy = 0;
+  std::vector<WorkerId> keepers;  // of map outputs for --resume
+};
+LiveWorkers LiveWorkersOf(const CoreContext& core);
+
 // `full`: includes durations_ms and files, which lists leave out.
-wire::JobView MakeJobView(const CoreContext& core, JobId job, bool full);
+wire::JobView MakeJobView(const CoreContext& core, JobId job, bool full, const LiveWorkers& live);
+inline wire::JobView MakeJobView(const CoreContext& core, JobId job, bool full) {
+  return MakeJobView(core, job, full, LiveWorkersOf(core));
+}
 wire::TaskView MakeTaskView(const JobEntry& job, const JobRun& run, const TaskId& task,
                             bool with_counters = true);
 wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker);
