@@ -55,8 +55,10 @@ class Attempt {
     const Kind kind = encoder_.Encode(in, where_, child_->payload());
     PointAtRecord(in, kNowhere, where_);
     records_ = &in;
+    request_ = child_->payload().bytes();
     Call(kind, in.count);
     records_ = nullptr;
+    request_ = {};
   }
 
   // Small groups wait in the payload, as the JSON list [KEY,[VALUE,…],KEY,[VALUE,…],…]. A large
@@ -227,7 +229,7 @@ class Attempt {
       case Kind::kPairs:
         return EmitPairs(message.count, payload);
       case Kind::kRows: {
-        const ReceivedBatch batch(payload);
+        const ReceivedBatch batch(payload, request_);
         return StopUnless(sink_->write_batch(sink_, &batch.schema(), &batch.array()) == 0);
       }
       case Kind::kKeep:
@@ -359,6 +361,7 @@ class Attempt {
   mr_sink* sink_ = nullptr;
   Target target_ = Target::kTsv;
   const mr_records* records_ = nullptr;           // while the child works on them
+  View request_;                                  // their message, which stays in the payload
   std::pair<std::int64_t, std::int64_t> seen_{};  // position and status_calls
   std::string group_;                             // the beginning of the current one
 };

@@ -2,8 +2,9 @@
 //
 // An array is a sequence of chunks: a BatchNode, its format and its name (both NUL-terminated), and
 // its buffers. Its children follow. A chunk is its size as an int64 (-1 for a missing buffer),
-// 8 unused bytes, and its bytes, padded to a multiple of 16. apps/sdk/python/millrace/_arrow.py is
-// the other side.
+// an int64 0, and its bytes, padded to a multiple of 16. In a result, the second number may be the
+// offset of the bytes in the current request instead; then none follow.
+// apps/sdk/python/millrace/_arrow.py is the other side.
 #pragma once
 
 #include <cstdint>
@@ -64,10 +65,10 @@ inline void AppendBatch(const ArrowSchema& schema, const ArrowArray& array, Payl
     AppendBatch(*schema.children[i], *array.children[i], out);
 }
 
-// The structs of a batch from the child. They point into the message.
+// The structs of a batch from the child. They point into the message and the request.
 class ReceivedBatch {
  public:
-  explicit ReceivedBatch(View message) : rest_(message) { ReadNode(); }
+  ReceivedBatch(View message, View request) : rest_(message), request_(request) { ReadNode(); }
   const ArrowSchema& schema() const { return nodes_.front().schema; }
   const ArrowArray& array() const { return nodes_.front().array; }
 
@@ -87,9 +88,14 @@ class ReceivedBatch {
     return taken;
   }
   const char* ReadChunk() {
-    std::int64_t size = 0;
-    std::memcpy(&size, Take(kChunkAlignment), sizeof size);
-    return size < 0 ? nullptr : Take(size + PaddingOf(size));
+    std::int64_t head[2] = {};
+    std::memcpy(&head, Take(sizeof head), sizeof head);
+    if (head[0] < 0) return nullptr;
+    const std::size_t size = head[0], offset = head[1];
+    if (offset == 0) return Take(size + PaddingOf(size));
+    if (offset > request_.size() || size > request_.size() - offset)
+      throw std::runtime_error("a batch from Python refers to bytes that it was not sent");
+    return request_.data() + offset;
   }
 
   Node& ReadNode() {
@@ -121,6 +127,7 @@ class ReceivedBatch {
   }
 
   View rest_;
+  const View request_;
   std::deque<Node> nodes_;  // they never move
 };
 

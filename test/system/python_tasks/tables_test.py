@@ -199,6 +199,32 @@ class Batches(TableTest):
             addresses = {line.split('"')[1] for line in file if '"address.' in line}
         self.assertEqual(len(addresses), 1, addresses)
 
+    def test_columns_that_are_passed_on_are_not_copied_back(self):
+        table = TABLE.append_column("long", pa.array([f"{i} " * 50000 for i in range(21)]))
+        pq.write_table(table, "in.parquet", row_group_size=8)
+        self.job("""
+            def map_batch(self, batch): return batch.append_column("again", batch["id"])
+            def finish(self): self.count("results", "bytes", len(self._context._channel._out))""")
+        self.submit("in.parquet", "--split-size", "100M")
+        expected = table.append_column("again", table["id"])
+        self.assertEqual(self.output().to_pylist(), expected.to_pylist())
+        self.assertIn('"results.bytes": 65536', Path("out/_SUCCESS").read_text())
+
+    def test_a_result_may_mix_the_last_batch_with_the_present_one(self):
+        pq.write_table(pa.table({"n": range(24)}), "in.parquet", row_group_size=8)
+        self.job(
+            """
+            last = None
+            def map_batch(self, batch):
+                now = batch["n"]
+                if self.last: yield pa.table({"last": self.last, "now": now})
+                self.last = now""",
+            before="import pyarrow as pa\n",
+        )
+        self.submit("in.parquet", "--split-size", "1M")
+        expected = {"last": list(range(16)), "now": list(range(8, 24))}
+        self.assertEqual(self.output().to_pydict(), expected)
+
     def test_other_layouts_are_converted(self):
         self.job("""
             columns = ["repo.name"]

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _NODE = struct.Struct("=6q")
-_CHUNK = struct.Struct("=q8x")
+_CHUNK = struct.Struct("=qq")
 _NULLABLE = 2
 _PADDING = bytes(16)
 
@@ -56,7 +56,7 @@ def read(data: memoryview) -> Array:
 def _chunks(data: memoryview) -> Iterator[Any]:
     at = 0
     while True:
-        (size,) = _CHUNK.unpack_from(data, at)
+        size, _ = _CHUNK.unpack_from(data, at)
         begin = at + _CHUNK.size
         at = begin + (max(size, 0) + 15) // 16 * 16
         yield None if size < 0 else data[begin : begin + size]
@@ -71,21 +71,30 @@ def _read_node(chunks: Iterator[Any]) -> Array:
     return Array(name, form, length, buffers, children, nulls, offset, bool(flags & _NULLABLE))
 
 
-def write(array: Array) -> list[Any]:
-    """The parts of a message."""
+def write(array: Array, request: Any = None) -> list[Any]:
+    """The parts of a message. `request` is a pyarrow.Buffer with the bytes of the current request.
+    The plugin still has those, so the message only refers to buffers that lie in it."""
     flags = _NULLABLE if array.nullable else 0
     counts = len(array.buffers), len(array.children)
     head = _NODE.pack(array.length, array.offset, array.null_count, flags, *counts)
     parts: list[Any] = []
     for chunk in (head, array.format.encode() + b"\0", array.name.encode() + b"\0", *array.buffers):
         if chunk is None:
-            parts.append(_CHUNK.pack(-1))
+            parts.append(_CHUNK.pack(-1, 0))
+        elif request is not None and (offset := _offset_in(request, chunk)):
+            parts.append(_CHUNK.pack(len(chunk), offset))
         else:
             data = memoryview(chunk).cast("B") if len(chunk) else b""
-            parts += _CHUNK.pack(len(data)), data, _PADDING[: -len(data) % 16]
+            parts += _CHUNK.pack(len(data), 0), data, _PADDING[: -len(data) % 16]
     for child in array.children:
-        parts += write(child)
+        parts += write(child, request)
     return parts
+
+
+def _offset_in(request: Any, chunk: Any) -> int:
+    """0 unless the chunk is an aligned part of the request."""
+    offset: int = 0 if isinstance(chunk, bytes) else chunk.address - request.address
+    return offset if 0 < offset <= len(request) - len(chunk) and offset % 16 == 0 else 0
 
 
 def rows(batch: Array, columns: Sequence[str] | None) -> list[dict[str, Any]]:

@@ -44,7 +44,9 @@ class Attempt:
             from . import _batches
 
             if kind == _protocol.BATCH:
-                self.map_batch(_batches.read(data, self._plan.columns))
+                copy = _batches.copy_of(data)
+                batch = _batches.read(copy, self._plan.columns)
+                self.map_batch(batch, copy if self._host.keeps_request else None)
             else:  # the beginning of the file has shown no columns
                 self.map_batch(_batches.of_rows(self.decode(kind, count, data, None)))
         else:
@@ -134,10 +136,11 @@ class Attempt:
                 kept[index >> 3] |= 1 << (index & 7)
         self._host.send(_protocol.KEEP, (kept,))
 
-    def map_batch(self, batch: Any) -> None:
-        self._add_batches(self._job.map_batch(batch))
+    def map_batch(self, batch: Any, request: Any = None) -> None:
+        """`request`: as for _arrow.write()."""
+        self._add_batches(self._job.map_batch(batch), request)
 
-    def _add_batches(self, result: Any) -> None:
+    def _add_batches(self, result: Any, request: Any = None) -> None:
         from . import _batches
 
         output = self._output
@@ -148,7 +151,7 @@ class Attempt:
                 rows = batch.to_pylist()
                 output.add(rows if output.is_json else [tuple(row.values()) for row in rows])
             else:
-                output.add_batch(batch)
+                output.add_batch(batch, request)
 
     # ---- reduce ----
 

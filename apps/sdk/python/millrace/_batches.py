@@ -47,9 +47,11 @@ _NEAREST = {
 _last_copy = bytearray(1)
 
 
-def _copy(data: memoryview) -> memoryview:
-    """Reuses the memory of the last copy if the job has kept nothing of it. The allocators of
-    Python and pyarrow return such large blocks to the kernel, which then has to clear new pages."""
+def copy_of(data: memoryview) -> Any:
+    """A message as a pyarrow.Buffer of its own, because the job may keep a batch.
+
+    Reuses the memory of the last copy if the job has kept nothing of it. The allocators of Python
+    and pyarrow return such large blocks to the kernel, which then has to clear new pages."""
     global _last_copy
     try:
         _last_copy.append(_last_copy.pop())  # refused while a view of it exists
@@ -60,12 +62,11 @@ def _copy(data: memoryview) -> memoryview:
         _last_copy = bytearray(len(data))
     copy = memoryview(_last_copy)[: len(data)]
     copy[:] = data
-    return copy.toreadonly()
+    return pa.py_buffer(copy.toreadonly())
 
 
-def read(data: memoryview, columns: Sequence[str] | None) -> Any:
-    """Copies the message, because the job may keep a batch."""
-    table = _arrow.read(_copy(data))
+def read(message: Any, columns: Sequence[str] | None) -> Any:
+    table = _arrow.read(memoryview(message))
     arrays = [_imported(child).slice(table.offset, table.length) for child in table.children]
     if columns is None:
         return pa.RecordBatch.from_arrays(arrays, schema=_schema_of(table))

@@ -28,6 +28,8 @@ _COUNTERS_MAX = 1000  # the engine fails a job with more
 class _Channel(_protocol.Host):
     """The header of a message goes through the socket, and its payload through shared memory."""
 
+    keeps_request = True
+
     def __init__(self, socket: int, control: int, inbox: int, outbox: int) -> None:
         for descriptor in (socket, control, inbox, outbox):
             os.set_inheritable(descriptor, False)

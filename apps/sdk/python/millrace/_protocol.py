@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from typing import Any
 
-VERSION = 2
+VERSION = 3
 HEADER = struct.Struct("=IIQ")  # kind, count, size of the payload
 
 # To the child.
@@ -31,6 +31,7 @@ class Host:
     """The other side of an attempt: python.so, or the executor of run() and --inline."""
 
     position: Any  # position[0] is the index of the current record or group in its message
+    keeps_request = False  # whether a result may refer to the bytes of the current request
 
     def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
         """The payload is the concatenation of `parts`, which are buffers of bytes."""

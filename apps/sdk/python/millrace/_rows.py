@@ -60,8 +60,8 @@ class RowOutput:
             if len(self._rows) == _BATCH_ROWS or self._bytes > _BATCH_BYTES:
                 self._send_rows()
 
-    def add_batch(self, batch: Any) -> None:
-        self._send(self._batch_writer().arrays(batch))
+    def add_batch(self, batch: Any, request: Any) -> None:
+        self._send(self._batch_writer().arrays(batch), request)
 
     def flush(self) -> None:
         """With a schema, even an output without rows gets its columns."""
@@ -116,9 +116,9 @@ class RowOutput:
         self._bytes = 0
         position[0] = record
 
-    def _send(self, batches: Iterable[_arrow.Array]) -> None:
+    def _send(self, batches: Iterable[_arrow.Array], request: Any = None) -> None:
         for batch in batches:
-            self._host.send(_protocol.ROWS, _arrow.write(batch))
+            self._host.send(_protocol.ROWS, _arrow.write(batch, request))
             self._has_sent = True
 
 
