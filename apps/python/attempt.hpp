@@ -203,7 +203,10 @@ class Attempt {
         if (const std::optional<int>& end = child_->end()) FailAtEnd(*end);
         continue;
       }
-      if (message->kind == Kind::kDone) return;
+      if (message->kind == Kind::kDone) {
+        if (message->count != 0) child_->payload().Keep(request_.size());
+        return;
+      }
       const bool is_offer = message->kind >= Kind::kPlainPairs && message->kind <= Kind::kOnes;
       if (!is_offer) TakeResult(*message);
       child_->Send(Kind::kAck, !is_offer || TakeOffer(*message) ? 1 : 0);

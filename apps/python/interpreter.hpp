@@ -78,8 +78,9 @@ class SharedMemory {
 class Payload {
  public:
   void Append(View bytes) {
-    if (memory_.size() - size_ < bytes.size()) memory_.Grow((size_ + bytes.size()) / 2 * 3 + 2);
-    if (!bytes.empty()) std::memcpy(memory_.data() + size_, bytes.data(), bytes.size());
+    const std::size_t end = kept_ + size_;
+    if (memory_.size() - end < bytes.size()) memory_.Grow((end + bytes.size()) / 2 * 3 + 2);
+    if (!bytes.empty()) std::memcpy(memory_.data() + end, bytes.data(), bytes.size());
     size_ += bytes.size();
   }
   template <class T>
@@ -87,13 +88,15 @@ class Payload {
     Append(View(reinterpret_cast<const char*>(&value), sizeof value));
   }
   void Clear() { size_ = 0; }
-  View bytes() const { return {memory_.data(), size_}; }
+  // Leaves the last request, which had this size, to the child. The payload must be empty.
+  void Keep(std::size_t bytes) { kept_ += bytes; }
+  View bytes() const { return {memory_.data() + kept_, size_}; }
   std::size_t size() const { return size_; }
   int descriptor() const { return memory_.descriptor(); }
 
  private:
   SharedMemory memory_{64 << 10};
-  std::size_t size_ = 0;
+  std::size_t kept_ = 0, size_ = 0;
 };
 
 // The two processes take turns, so the pair uses one CPU, as a plugin does. One thread.

@@ -24,7 +24,7 @@ enum class Kind : std::uint32_t {
   kFinish,
   kAck,  // of a result: the child may reuse its memory. The count is 0 if it was declined.
   // From the child.
-  kDone = 16,
+  kDone = 16,  // The count is 1 if the job keeps the memory of the request.
   kFailed,
   kText,
   kPairs,
@@ -38,7 +38,8 @@ enum class Kind : std::uint32_t {
   kOnes,
 };
 
-// Goes through the socket. The payload is at the beginning of the sender's shared memory.
+// Goes through the socket. The payload is at the beginning of the sender's shared memory, or
+// behind the request that the job keeps.
 struct Header {
   Kind kind;
   std::uint32_t count;

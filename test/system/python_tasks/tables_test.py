@@ -225,6 +225,27 @@ class Batches(TableTest):
         expected = {"last": list(range(16)), "now": list(range(8, 24))}
         self.assertEqual(self.output().to_pydict(), expected)
 
+    def test_a_forked_process_still_has_its_batch_when_others_have_come(self):
+        pq.write_table(pa.table({"n": range(24)}), "in.parquet", row_group_size=8)
+        self.job(
+            """
+            child = None
+            def map_batch(self, batch):
+                if self.child is None:
+                    wait, self.go = os.pipe()
+                    self.child = os.fork()
+                    if self.child == 0:
+                        os.read(wait, 1)
+                        os._exit(sum(batch["n"].to_pylist()))
+            def finish(self):
+                os.write(self.go, b"x")
+                return pa.table({"sum": [os.waitstatus_to_exitcode(os.waitpid(self.child, 0)[1])]})
+            """,
+            before="import os\nimport pyarrow as pa\n",
+        )
+        self.submit("in.parquet", "--split-size", "1M")
+        self.assertEqual(self.output().to_pydict(), {"sum": [sum(range(8))]})
+
     def test_other_layouts_are_converted(self):
         self.job("""
             columns = ["repo.name"]

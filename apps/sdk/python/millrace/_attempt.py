@@ -44,9 +44,9 @@ class Attempt:
             from . import _batches
 
             if kind == _protocol.BATCH:
-                copy = _batches.copy_of(data)
-                batch = _batches.read(copy, self._plan.columns)
-                self.map_batch(batch, copy if self._host.keeps_request else None)
+                request = _batches.buffer_of(self._host.lend(data))
+                batch = _batches.read(request, self._plan.columns)
+                self.map_batch(batch, request if self._host.keeps_request else None)
             else:  # the beginning of the file has shown no columns
                 self.map_batch(_batches.of_rows(self.decode(kind, count, data, None)))
         else:

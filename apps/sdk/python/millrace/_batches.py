@@ -15,7 +15,6 @@ if TYPE_CHECKING:
 pa: Any = importlib.import_module("pyarrow")  # it has no type annotations
 
 _BATCH_ROWS = 65536
-_REUSED_BYTES_MAX = 8 << 20
 _TYPES = {
     "b": pa.bool_(),
     "c": pa.int8(),
@@ -44,28 +43,11 @@ _NEAREST = {
     "date64[ms]": pa.date32(),
 }
 
-_last_copy = bytearray(1)
-
-
-def copy_of(data: memoryview) -> Any:
-    """A message as a pyarrow.Buffer of its own, because the job may keep a batch.
-
-    Reuses the memory of the last copy if the job has kept nothing of it. The allocators of Python
-    and pyarrow return such large blocks to the kernel, which then has to clear new pages."""
-    global _last_copy
-    try:
-        _last_copy.append(_last_copy.pop())  # refused while a view of it exists
-        fits = len(data) <= len(_last_copy) <= _REUSED_BYTES_MAX
-    except BufferError:
-        fits = False
-    if not fits:
-        _last_copy = bytearray(len(data))
-    copy = memoryview(_last_copy)[: len(data)]
-    copy[:] = data
-    return pa.py_buffer(copy.toreadonly())
+buffer_of = pa.py_buffer
 
 
 def read(message: Any, columns: Sequence[str] | None) -> Any:
+    """`message` is a pyarrow.Buffer, which the batch keeps alive."""
     table = _arrow.read(memoryview(message))
     arrays = [_imported(child).slice(table.offset, table.length) for child in table.children]
     if columns is None:

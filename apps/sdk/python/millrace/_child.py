@@ -37,15 +37,43 @@ class _Channel(_protocol.Host):
         self._pid = os.getpid()
         self._control, self._in, self._out = map(_mapped, (control, inbox, outbox))
         self.position = self._control[:16].cast("q")  # the second number counts calls of status()
+        self._lent: memoryview | None = None  # the current request, if the job can see it
+        self._is_lent_to_fork = False  # such a process shares the memory, and may outlive a call
+        self._kept = 0  # the bytes at the beginning of the inbox that belong to the job
+        os.register_at_fork(before=self._note_fork)
 
     def receive(self) -> tuple[int, int, memoryview]:
         header = os.read(self._socket, _protocol.HEADER.size)
         if not header:  # the task process has ended
             os._exit(0)
         kind, count, size = _protocol.HEADER.unpack(header)
-        if size > len(self._in):
+        if self._kept + size > len(self._in):
             self._in = _mapped(self._inbox)
-        return kind, count, self._in[:size]
+        return kind, count, self._in[self._kept : self._kept + size]
+
+    def lend(self, data: memoryview) -> bytes | memoryview:
+        """Copies only for a job that has kept a batch before."""
+        if self._kept:
+            return bytes(data)
+        self._lent = data.toreadonly()
+        return self._lent
+
+    def _note_fork(self) -> None:
+        self._is_lent_to_fork |= self._lent is not None
+
+    def done(self) -> None:
+        """Ends a request. If the job still has a part of it, later ones lie behind it."""
+        lent, self._lent = self._lent, None
+        if lent is None:
+            return self.post(_protocol.DONE)
+        size = len(lent)
+        try:
+            lent.release()
+            is_kept = self._is_lent_to_fork
+        except BufferError:
+            is_kept = True
+        self._kept = size if is_kept else 0
+        return self.post(_protocol.DONE, count=int(is_kept))
 
     def post(self, kind: int, parts: Sequence[Any] = (), count: int = 0) -> None:
         if os.getpid() != self._pid:  # the job has forked, and the new process has come back
@@ -169,7 +197,7 @@ class _Server:
                 _flush_log()
             if kind == _protocol.FINISH or len(self._context.counters) > _COUNTERS_MAX:
                 self._context.send_counters()
-            channel.post(_protocol.DONE)
+            channel.done()
 
     def _begin(self, fields: list[bytes], is_map: bool) -> None:
         is_first = not self._environment

@@ -43,6 +43,10 @@ class Host:
         apps/python/plain_pairs.hpp) or because it never takes any."""
         return False
 
+    def lend(self, data: memoryview) -> bytes | memoryview:
+        """The current request, as bytes that stay unchanged while a buffer refers to them."""
+        return bytes(data)
+
     def more_values(self) -> tuple[str, bool]:
         """The next values of an OPEN_GROUP as a JSON list, and whether more follow."""
         raise NotImplementedError
