@@ -258,6 +258,12 @@ class Batches(TableTest):
         names = [row["a"] for row in self.both_rows("in.jsonl") if row["a"] == row["b"]]
         self.assertEqual(names, ["a", "b", None, "a"])
 
+    def test_an_array_instead_of_a_table_is_shown_on_one_line(self):
+        self.job("""
+            def map_batch(self, batch): return batch["id"]""")
+        error = self.line(self.fails("in.parquet", "--split-size", "1M"), "error")
+        self.assertRegex(error, r"gave the Int64Array .* \[ 0, 1, 2,")
+
     def test_key_columns(self):
         self.job("""
             columns = ["flag", "id", "small"]

@@ -114,9 +114,10 @@ def each_batch(result: Any) -> Iterator[Any]:
         for each in result:
             yield from each_batch(each)
     else:
+        shown = " ".join(_values.brief(result).split())  # pyarrow prints a value on each line
         raise Fatal(
             "map_batch() must return or yield tables of Arrow, such as a pyarrow.RecordBatch, but "
-            f"gave the {type(result).__name__} {_values.brief(result)}"
+            f"gave the {type(result).__name__} {shown}"
         )
 
 
