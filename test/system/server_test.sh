@@ -74,11 +74,21 @@ case_soft_limit_of_open_files_is_raised() {
 }
 
 open_files() { find "/proc/$coordinator/fd" -mindepth 1 | wc -l; }
-# connect COUNT: opens silent connections until the coordinator has COUNT open files.
+# The handshake of a ZeroMQ client without a key. A connection that sends none is soon closed.
+handshake() {
+  printf '\xff\0\0\0\0\0\0\0\0\x7f\x03\0NULL'
+  printf '\0%.0s' {1..48}
+  printf '\x04\x19\x05READY\x0bSocket-Type\0\0\0\x03REQ'
+}
+# connect COUNT: opens idle connections until the coordinator has COUNT open files.
 connect() {
   local address=${endpoint#tcp://} before descriptor
   while before=$(open_files) && ((before < $1)); do
-    for ((; before < $1; ++before)); do exec {descriptor}<>"/dev/tcp/${address%:*}/${address#*:}" && silent+=("$descriptor"); done
+    for ((; before < $1; ++before)); do
+      exec {descriptor}<>"/dev/tcp/${address%:*}/${address#*:}"
+      handshake >&"$descriptor"
+      silent+=("$descriptor")
+    done
     wait_for 5 'the connections are accepted' bash -c "(( \$(find /proc/$coordinator/fd -mindepth 1 | wc -l) >= $before ))" || true
   done
 }
@@ -86,7 +96,7 @@ connect() {
 # Above 80 % of the open-file limit, new clients are refused with an explanation.
 case_few_open_files() {
   ulimit -n 200
-  start_coordinator
+  start_coordinator --auth none --insecure
   endpoint=$(sed -n 's/.*"control": *"\([^"]*\)".*/\1/p' cluster.json)
   expect 0 mr status
   local silent=() descriptor
