@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/location.h"
+#include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
 #include "common/io/paths.h"
@@ -188,6 +189,19 @@ Result<TableCheck> CheckColumnsOf(const RunSite& site, const RunOptions& options
 }
 
 }  // namespace
+
+// Both the history and the private cluster wait for the disk as they remove files.
+RunSite::~RunSite() {
+  cluster.reset();
+  if (!keeper || !local) return;
+  [[maybe_unused]] const Status done = RunInParallel(2, 2, [this](size_t item, size_t) {
+    if (item == 0)
+      local.reset();
+    else
+      keeper.reset();
+    return Status();
+  });
+}
 
 tl::unexpected<int> StopBefore(Invocation& invocation, const Error& error,
                                std::string_view looks_like) {

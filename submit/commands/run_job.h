@@ -56,6 +56,7 @@ struct RunSite {
   // Other jobs are being watched. Their watch takes all events, which must not cancel requests.
   bool is_watching = false;
 
+  ~RunSite();
   int interrupt_fd() const { return is_watching ? -1 : events.descriptor(); }
 };
 

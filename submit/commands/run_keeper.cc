@@ -162,8 +162,9 @@ RunKeeper::RunKeeper(const Invocation& invocation, ForPipeline)
 
 // If anything fails here, ids stay unused, and a later run removes the excess.
 RunKeeper::~RunKeeper() {
-  if (!is_pipeline_ || !history_) return;
-  [[maybe_unused]] const Status returned = history_->MoveEndOfIds(end_of_ids_, next_job_);
+  if (!history_) return;
+  if (is_pipeline_) [[maybe_unused]]
+    const Status returned = history_->MoveEndOfIds(end_of_ids_, next_job_);
   [[maybe_unused]] const auto removed = history_->Remove(LocalHistory::Clean::kExcess);
 }
 
@@ -212,17 +213,17 @@ std::string RunKeeper::End(Cluster& cluster, EventSource& events, const LocalClu
   if (!history_) return "";
   Result<Written> written;
   if (keeps()) written = KeepAll(cluster, events, local, *history_, job);
-  if (!written) history_->Forget(job.id);
-  if (!is_pipeline_) {
-    // What cannot be removed now is removed after a later run.
+  if (!written) {
+    history_->Forget(job.id);
+    // The disk may be full.
     [[maybe_unused]] const auto removed = history_->Remove(LocalHistory::Clean::kExcess);
-  } else if (written && job.state == wire::JobState::kSucceeded) {
+    GiveUp(written.error());
+  } else if (is_pipeline_ && job.state == wire::JobState::kSucceeded) {
     if (keeps()) ForgetEarlierJobsOfStage(*history_, job);
-  } else if (written && job.state == wire::JobState::kFailed) {
+  } else if (is_pipeline_ && job.state == wire::JobState::kFailed) {
     // `last` means the job that the user has to look into.
     [[maybe_unused]] const Status named = history_->SetLast(job.id);
   }
-  if (!written) GiveUp(written.error());
   if (!written || written->tasks.empty()) return "";
   return StrCat(FormatCounted(written->tasks.size(), "task"), " wrote ",
                 FormatCounted(written->lines, "line"), ": mrsubmit logs ", ToString(job.id),

@@ -26,7 +26,7 @@ class RunKeeper {
   // rounds or batches of a stage, those that failed and the last two that succeeded are kept.
   struct ForPipeline {};
   RunKeeper(const Invocation& invocation, ForPipeline);
-  ~RunKeeper();
+  ~RunKeeper();  // removes the oldest runs beyond the limits
   RunKeeper(const RunKeeper&) = delete;
   RunKeeper& operator=(const RunKeeper&) = delete;
 
