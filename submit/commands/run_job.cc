@@ -354,7 +354,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   // The split size has decided which files to inspect. Their compression decides the reduces.
   Sizing sizing =
       SizeJob(options, job, *target, FindOutputFactor(site, options, config, inputs.sized_like),
-              *spec, tables->parquet_bytes);
+              *spec, tables->parquet_bytes, inputs.expected_seconds);
   if (const Status marked = MarkInputs(env, *spec); !marked) return refuse(marked.error());
   // --like copies a split size, also from a job that did not split its CSV files.
   const bool copies_unsplit = site.like && !site.like->spec.config.split_csv &&

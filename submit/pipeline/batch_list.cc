@@ -19,7 +19,14 @@ void AppendListField(std::string_view field, char end, std::string& text) {
   text.push_back(end);
 }
 
-bool ParseListField(std::string_view text, std::string& field) {
+// Removes a field and its `end` from the front of `rest`.
+bool TakeListField(std::string_view& rest, char end, std::string& field) {
+  const size_t size = rest.find(end);
+  if (size == std::string_view::npos) return false;
+  std::string_view text = rest.substr(0, size);
+  rest.remove_prefix(size + 1);
+  if (text.find(end == '\t' ? '\n' : '\t') != std::string_view::npos) return false;
+  field.clear();
   for (size_t at = text.find('%'); at != std::string_view::npos; at = text.find('%')) {
     uint8_t byte = 0;
     if (text.size() < at + 3 || !ParseWhole(text.substr(at + 1, 2), byte, 16)) return false;
@@ -45,7 +52,8 @@ std::string FormatBatchList(const std::vector<BatchEntry>& entries) {
 
 std::string BatchIdOf(std::string_view text) { return Sha256Hex(text).substr(0, kBatchIdDigits); }
 
-Result<std::vector<BatchEntry>> ParseBatchList(std::string_view text, std::string_view id) {
+Status ParseBatchList(std::string_view text, std::string_view id,
+                      const std::function<void(const BatchEntry&)>& take) {
   const auto damaged = [] { return Fail(ErrorCode::kDataLoss, "is damaged"); };
   if (BatchIdOf(text) != id || !text.starts_with(kBatchListMark)) return damaged();
   text.remove_prefix(kBatchListMark.size());
@@ -57,18 +65,15 @@ Result<std::vector<BatchEntry>> ParseBatchList(std::string_view text, std::strin
                        kBatchListVersion, ". Upgrade Millrace, or choose another --work"));
   }
   if (text.size() < 2 || text.front() != '\n' || text.back() != '\n') return damaged();
-  std::vector<BatchEntry> entries;
-  const std::vector<std::string_view> lines = Split(text.substr(1, text.size() - 2), '\n');
-  entries.reserve(lines.size());
-  for (const std::string_view line : lines) {
-    const std::vector<std::string_view> fields = Split(line, '\t');
-    BatchEntry& entry = entries.emplace_back();
-    if (fields.size() != 4 || !ParseListField(fields[0], entry.path) ||
-        !ParseListField(fields[1], entry.tag) || !ParseWhole(fields[2], entry.copy) ||
-        !ParseListField(fields[3], entry.version))
+  text.remove_prefix(1);
+  BatchEntry entry;
+  for (std::string copy; !text.empty(); take(entry)) {
+    if (!TakeListField(text, '\t', entry.path) || !TakeListField(text, '\t', entry.tag) ||
+        !TakeListField(text, '\t', copy) || !ParseWhole(copy, entry.copy) ||
+        !TakeListField(text, '\n', entry.version))
       return damaged();
   }
-  return entries;
+  return {};
 }
 
 std::string_view BatchIdIn(std::string_view name, std::string_view suffix) {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,9 +32,10 @@ struct BatchEntry {
 
 std::string FormatBatchList(const std::vector<BatchEntry>& entries);
 std::string BatchIdOf(std::string_view text);
-// Errors: kDataLoss if `text` is not the list with this id; kUnsupported if it is, but has a newer
-// version.
-Result<std::vector<BatchEntry>> ParseBatchList(std::string_view text, std::string_view id);
+// Passes each entry to `take`, perhaps before it finds an error. Errors: kDataLoss if `text` is not
+// the list with this id; kUnsupported if it is, but has a newer version.
+Status ParseBatchList(std::string_view text, std::string_view id,
+                      const std::function<void(const BatchEntry&)>& take);
 
 // ID for the name "batch-ID" + `suffix`; empty for any other.
 std::string_view BatchIdIn(std::string_view name, std::string_view suffix = {});

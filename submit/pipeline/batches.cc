@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "common/base/clock.h"
 #include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
@@ -100,20 +101,20 @@ class BatchPlanner {
     const std::string path = JoinPath(directory_, StrCat(kBatchPrefix, known.id, kBatchListSuffix));
     const Result<std::string> text = ReadWholeFile(env_, path);
     if (!text) return text.error().code == ErrorCode::kNotFound ? Status() : Fail(text.error());
-    Result<std::vector<BatchEntry>> listed = ParseBatchList(*text, known.id);
-    if (!listed && listed.error().code == ErrorCode::kDataLoss) return {};
-    if (!listed) return Fail(listed.error().code, StrCat(path, " ", listed.error().text));
     size_t next = 0;
-    for (BatchEntry& entry : *listed) {
+    const Status parsed = ParseBatchList(*text, known.id, [&](const BatchEntry& entry) {
       const std::optional<size_t> found = FindEntry(entry, next);
-      if (!found) {
-        known.removed.push_back(std::move(entry.path));
-        continue;
-      }
+      if (!found) return known.removed.push_back(entry.path);
       next = *found + 1;
       const size_t position = by_name_[*found];
       known.positions.push_back(position);
       if (VersionOf(inputs_[position]) != entry.version) known.changed.push_back(position);
+    });
+    if (!parsed) {
+      known = {};
+      const Error& error = parsed.error();
+      if (error.code == ErrorCode::kDataLoss) return {};
+      return Fail(error.code, StrCat(path, " ", error.text));
     }
     std::vector<size_t>& positions = known.positions;
     known.is_intact =
@@ -260,6 +261,13 @@ class BatchPlanner {
   BatchPlan plan_;
 };
 
+double InputBytesOfBatch(const Batch& batch) {
+  double bytes = 0;
+  for (const RecipeFile& input : batch.recipe.inputs)
+    bytes += static_cast<double>(input.file.size_bytes);
+  return bytes;
+}
+
 // 3 for …/part-m-00003.gz
 size_t TaskOfBatchPart(std::string_view path) {
   std::string_view name = path.substr(path.rfind('/') + 1);
@@ -274,6 +282,21 @@ std::set<std::string> BatchPlan::Names() const {
   std::set<std::string> names;
   for (const Batch& batch : batches) names.insert(StrCat(kBatchPrefix, batch.id));
   return names;
+}
+
+std::optional<double> BatchPlan::ExpectedSeconds(const Batch& batch) const {
+  double largest_bytes = 0, seconds_per_byte = 0;
+  for (const Batch& earlier : batches) {
+    const double bytes = earlier.runs() ? 0 : InputBytesOfBatch(earlier);
+    if (bytes <= largest_bytes) continue;
+    const std::optional<int64_t> begin_ms = ParseUtc(earlier.output.receipt.submitted_at);
+    const std::optional<int64_t> end_ms = ParseUtc(earlier.output.receipt.committed_at);
+    if (!begin_ms || !end_ms || *end_ms <= *begin_ms) continue;
+    largest_bytes = bytes;
+    seconds_per_byte = static_cast<double>(*end_ms - *begin_ms) / 1000 / bytes;
+  }
+  if (largest_bytes == 0) return std::nullopt;
+  return seconds_per_byte * InputBytesOfBatch(batch);
 }
 
 Result<BatchPlan> PlanBatches(Env& env, const std::string& directory, Recipe recipe,

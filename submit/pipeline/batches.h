@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -46,6 +47,8 @@ struct BatchPlan {
 
   // "batch-ID" for each batch: what RemoveStageOutputs() must keep.
   std::set<std::string> Names() const;
+  // How long the job of `batch` takes at the rate of the largest batch that is up to date.
+  std::optional<double> ExpectedSeconds(const Batch& batch) const;
 };
 
 // Called only if there are new files, because the default needs the size of the cluster.

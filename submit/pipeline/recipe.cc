@@ -29,7 +29,7 @@ constexpr size_t kShortDigestDigits = 6;
 class RecipeText {
  public:
   RecipeText& Add(std::string_view text) {
-    bytes_.append(StrCat(text.size(), ":")).append(text);
+    bytes_.append(std::to_string(text.size())).append(1, ':').append(text);
     return *this;
   }
   RecipeText& AddFiles(const std::vector<RecipeFile>& files) {

@@ -368,6 +368,7 @@ Result<PlannedJob> RecipeOutputs::PlanBatch(size_t stage, uint32_t unit) {
   if (described.incremental) {
     MR_RETURN_IF_ERROR(WriteBatchList(env_, batch));
     config.labels[kBatchLabel] = batch.id;
+    planned.inputs.expected_seconds = record.plan.ExpectedSeconds(batch);
   } else if (!IsLast(stage)) {
     MR_RETURN_IF_ERROR(RemoveOthers(stage, {kPlainOutput}));  // it may have had rounds or batches
   }

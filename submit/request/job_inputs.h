@@ -1,6 +1,7 @@
 // The input files of a job, and what is already known about them.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@ struct JobInputs {
   std::vector<wire::InputFile> files = {};
   // The output of an earlier job from which this one may be sized: the previous stage or round.
   std::string sized_like = {};
+  std::optional<double> expected_seconds = {};  // of the job, if an earlier one tells
   // Comparing their columns with the job's starts a process, and the tasks do it again. False if
   // the declarations of the jobs have shown that they fit.
   bool need_column_check = true;

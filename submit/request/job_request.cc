@@ -411,7 +411,8 @@ Status CheckOutput(Env& env, const std::string& output_dir, bool overwrite, uint
 }
 
 Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize cluster,
-               std::optional<OutputFactor> measured, wire::JobSpec& spec, uint64_t parquet_bytes) {
+               std::optional<OutputFactor> measured, wire::JobSpec& spec, uint64_t parquet_bytes,
+               std::optional<double> expected_seconds) {
   wire::JobConfig& config = spec.config;
   SizingFacts facts;
   uint64_t named_parquet_bytes = 0;
@@ -420,6 +421,7 @@ Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize clus
                                               ? CompressionFor(ExpectedContent(file.path).kind)
                                               : file.compression;
     facts.input_bytes += file.size_bytes;
+    facts.largest_file_bytes = std::max(facts.largest_file_bytes, file.size_bytes);
     if (compression != wire::Compression::kNone) facts.compressed_bytes += file.size_bytes;
     if (compression == wire::Compression::kNone && HasParquetSuffix(file.path))
       named_parquet_bytes += file.size_bytes;
@@ -434,6 +436,7 @@ Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize clus
   facts.has_reduce = job.has_reduce && !job.map_only;
   facts.has_combiner = CombinesMapOutput(config);
   facts.measured = std::move(measured);
+  facts.expected_seconds = expected_seconds;
   facts.part_bytes = PartBytesOf(config);
   if (options.split_given) facts.split_bytes = options.config.split_bytes;
   if (config.per_file) facts.split_bytes = wire::JobConfig().split_bytes;  // without effect

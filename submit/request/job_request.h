@@ -92,7 +92,7 @@ struct ClusterSize {
 // known.
 Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize cluster,
                std::optional<OutputFactor> measured, wire::JobSpec& spec,
-               uint64_t parquet_bytes = 0);
+               uint64_t parquet_bytes = 0, std::optional<double> expected_seconds = {});
 
 // Builds the complete spec once inputs and plugin are known. Sizes it without an earlier run.
 Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,

@@ -12,6 +12,9 @@ namespace mr::submit {
 namespace {
 
 constexpr uint64_t kSplitsPerSlot = 3;
+// In a shorter job, further tasks cost more than their finer balance gains.
+constexpr double kBriefJobSeconds = 0.2;
+constexpr uint64_t kPackedFilesPerSplitMin = 8;
 constexpr uint64_t kSmallestSplitBytes = uint64_t{1} << 20;
 constexpr uint64_t kSmallestStoreSplitBytes = uint64_t{8} << 20;  // a request takes long to start
 constexpr uint64_t kLargestSplitBytes = uint64_t{64} << 20;
@@ -48,8 +51,12 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
   const bool in_store = facts.store_bytes > facts.input_bytes / 2;
   const uint64_t smallest = in_store ? kSmallestStoreSplitBytes : kSmallestSplitBytes;
   const char* const where = in_store ? " in a store" : "";
-  const uint64_t splits = kSplitsPerSlot * facts.slots;
-  const uint64_t even = (facts.input_bytes + splits - 1) / splits;
+  const bool is_brief = facts.expected_seconds && *facts.expected_seconds < kBriefJobSeconds;
+  const uint64_t per_slot = is_brief ? 1 : kSplitsPerSlot;
+  const uint64_t splits = per_slot * facts.slots;
+  uint64_t even = (facts.input_bytes + splits - 1) / splits;
+  // Small files are packed whole. Without room for one more, those left over would form a task.
+  if (facts.largest_file_bytes <= even / kPackedFilesPerSplitMin) even += facts.largest_file_bytes;
   // So that a job that works only with a single map fails before it reaches a cluster.
   const uint64_t half = std::max<uint64_t>((facts.input_bytes + 1) / 2, 1);
   if (facts.local && half < smallest) return choose(half, "at least 2 in a local run");
@@ -61,7 +68,7 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
   }
   if (even < smallest) return choose(smallest, StrCat("the smallest default", where));
   if (even > kLargestSplitBytes) return choose(kLargestSplitBytes, "the largest default");
-  choose(even, StrCat(kSplitsPerSlot, " per slot for ", Counted(facts.slots, "slot")));
+  choose(even, StrCat(per_slot, " per slot for ", Counted(facts.slots, "slot")));
 }
 
 double OutputFactorFor(const SizingFacts& facts) {

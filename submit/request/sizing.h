@@ -22,11 +22,13 @@ struct SizingFacts {
   uint64_t input_bytes = 0;       // as stored
   uint64_t compressed_bytes = 0;  // the part of the input that is compressed, or in Parquet
   uint64_t store_bytes = 0;       // the part of the input that is in S3 or HDFS
-  uint32_t slots = 1;             // how many tasks of the job can run at once
+  uint64_t largest_file_bytes = 0;
+  uint32_t slots = 1;  // how many tasks of the job can run at once
   bool local = false;
   bool has_reduce = true;
   bool has_combiner = false;
   std::optional<OutputFactor> measured = {};
+  std::optional<double> expected_seconds = {};  // of the whole job
   uint64_t part_bytes = kDefaultPartBytes;
   // The user's choices, which always win.
   std::optional<uint64_t> split_bytes = {};

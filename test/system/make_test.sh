@@ -306,6 +306,25 @@ case_batches_run_two_at_a_time_and_only_when_needed() {
   stop_cluster
 }
 
+# At the rate of a tiny batch, the next one takes long. At that of a large one, it is brief.
+case_a_brief_batch_has_one_task_for_each_slot() {
+  local first parts
+  printf '%s\n' '[stage.find]' 'plugin = "grep"' 'input = ["@input"]' 'params = { pattern = "y" }' \
+    'incremental = true' >p.toml
+  stage count Tally '"@find"'
+  for first in 1:3 200M:1; do
+    parts=${first#*:}
+    rm -rf in out && mkdir in
+    head -c "${first%:*}" <(yes "$(printf '%01000d' 0)") >in/old
+    SECONDS=0
+    expect 0 mr make --local=1 p.toml in -o out
+    ((SECONDS < 15)) || skip 'this machine is too slow for a brief batch'
+    head -c 2200K <(yes "$(printf '%01000d' 0)") >in/new
+    expect 0 mr make --local=1 p.toml in -o out
+    says "\"map_tasks\": $parts," "$(grep -l '"input_bytes": 2252800,' out/_work/find/*/_SUCCESS)"
+  done
+}
+
 # A newer directory starts the private cluster early, and decides nothing else.
 case_a_newer_input_directory_is_only_a_hint() {
   words

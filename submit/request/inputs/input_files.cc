@@ -322,8 +322,8 @@ class Expander {
         PlaceOf(*path) == Scheme::kFile ? 1 : path->size() - ParseLocation(*path)->path.size();
     const std::vector<std::string_view> parts = Split(std::string_view(*path).substr(root), '/');
     Search search(env_, output_, std::vector<std::string>(parts.begin(), parts.end()));
-    MR_ASSIGN_OR_RETURN(const auto found, search.From(path->substr(0, root), 0));
-    if (!found.empty()) return AddFiles(pattern, found);
+    MR_ASSIGN_OR_RETURN(auto found, search.From(path->substr(0, root), 0));
+    if (!found.empty()) return AddFiles(pattern, std::move(found));
     if (search.met_output()) return RefuseOutput(pattern.text);
     return RefuseNoMatch(pattern.text);
   }
@@ -338,8 +338,8 @@ class Expander {
     MR_ASSIGN_OR_RETURN(const Whereabouts::Place place, whereabouts_.Find(path, stat.is_link));
     MR_RETURN_IF_ERROR(CheckPlace(pattern, path, place));
     if (!stat.is_directory) return AddFile(pattern, path, stat);
-    MR_ASSIGN_OR_RETURN(const auto found, Search(env_, output_, {}).From(path, kEverything));
-    if (!found.empty()) return AddFiles(pattern, found);
+    MR_ASSIGN_OR_RETURN(auto found, Search(env_, output_, {}).From(path, kEverything));
+    if (!found.empty()) return AddFiles(pattern, std::move(found));
     return RefuseAbsent(
         StrCat("input directory ", path,
                " contains no files (names that begin with '_' or '.' are skipped)"));
@@ -409,13 +409,13 @@ class Expander {
                   StrCat("input '", input, "' matches no file"));
   }
 
-  Status AddFiles(const InputPattern& pattern, const std::vector<Search::Found>& found) {
+  Status AddFiles(const InputPattern& pattern, std::vector<Search::Found> found) {
     ReserveMore(files_, found.size());
-    for (const auto& [path, stat] : found) MR_RETURN_IF_ERROR(AddFile(pattern, path, stat));
+    for (auto& [path, stat] : found) MR_RETURN_IF_ERROR(AddFile(pattern, std::move(path), stat));
     return {};
   }
 
-  Status AddFile(const InputPattern& pattern, const std::string& path, const FileStat& stat) {
+  Status AddFile(const InputPattern& pattern, std::string path, const FileStat& stat) {
     if (!stat.is_regular) {
       return Refuse(kCodeInputMissing, ErrorCode::kInvalidArgument,
                     StrCat("input ", path,
@@ -428,7 +428,8 @@ class Expander {
                            ". Does it include a sparse file (du and ls -l differ)?"));
     }
     bytes_ += stat.size_bytes;
-    files_.push_back({path, pattern.tag, stat.size_bytes, stat.mtime_ns, wire::Compression::kAuto});
+    files_.push_back(
+        {std::move(path), pattern.tag, stat.size_bytes, stat.mtime_ns, wire::Compression::kAuto});
     return {};
   }
 

@@ -22,6 +22,13 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
+Result<std::vector<BatchEntry>> EntriesOf(std::string_view text, std::string_view id) {
+  std::vector<BatchEntry> entries;
+  MR_RETURN_IF_ERROR(
+      ParseBatchList(text, id, [&](const BatchEntry& entry) { entries.push_back(entry); }));
+  return entries;
+}
+
 TEST(BatchList, KeepsAnyName_InAFixedForm) {
   const std::vector<BatchEntry> entries = {{"/a b/100%\t\n\xff", "left", 0, "1 time 2"},
                                            {"s3://box/x", "", 1, "3 etag \"e\""}};
@@ -29,7 +36,7 @@ TEST(BatchList, KeepsAnyName_InAFixedForm) {
   EXPECT_EQ(text,
             "millrace batch list 1\n/a b/100%25%09%0a\xff\tleft\t0\t1 time 2\n"
             "s3://box/x\t\t1\t3 etag \"e\"\n");
-  EXPECT_EQ(Must(ParseBatchList(text, BatchIdOf(text))), entries);
+  EXPECT_EQ(Must(EntriesOf(text, BatchIdOf(text))), entries);
 }
 
 TEST(BatchList, AnyDamage_Shows) {
@@ -38,12 +45,20 @@ TEST(BatchList, AnyDamage_Shows) {
     std::string flipped = text;
     flipped[i] ^= 1;
     for (const std::string& damaged : {flipped, text.substr(0, i)}) {
-      const auto read = ParseBatchList(damaged, BatchIdOf(text));
+      const auto read = EntriesOf(damaged, BatchIdOf(text));
       EXPECT_TRUE(!read && read.error().code == ErrorCode::kDataLoss) << i;
       // Also under its own name, any text gives an error or some entries.
-      const auto renamed = ParseBatchList(damaged, BatchIdOf(damaged));
+      const auto renamed = EntriesOf(damaged, BatchIdOf(damaged));
       EXPECT_TRUE(!renamed || !renamed->empty()) << i;
     }
+  }
+}
+
+TEST(BatchList, LineWithOtherFields_IsDamage) {
+  for (const char* lines : {"/a\t\t0\n/b\t\t0\t1\n", "/a\t\t0\t1\t2\n", "/a\t\t0\t1\n\n"}) {
+    const std::string text = StrCat(kBatchListMark, "1\n", lines);
+    const auto read = EntriesOf(text, BatchIdOf(text));
+    EXPECT_TRUE(!read && read.error().code == ErrorCode::kDataLoss) << lines;
   }
 }
 
@@ -110,6 +125,21 @@ TEST_P(Batches, Files_AreGroupedBySize) {
   inputs_[1].file.size_bytes = 100;
   EXPECT_THAT(Sizes(), ElementsAre(1, 1, 3, 3));
   EXPECT_THAT(Everything(), IsEmpty());
+}
+
+// In these tests, the receipt of each job says that it took a second.
+TEST_P(Batches, ExpectedTime_FollowsTheLargestCurrentBatch) {
+  const auto of_last = [&] {
+    const BatchPlan plan = Plan(40);
+    return plan.ExpectedSeconds(plan.batches.back());
+  };
+  AddFiles(5);
+  EXPECT_EQ(of_last(), std::nullopt);
+  Make(40);
+  AddFiles(2);
+  EXPECT_DOUBLE_EQ(of_last().value_or(0), 0.5);
+  code_ = "other code";
+  EXPECT_EQ(of_last(), std::nullopt);
 }
 
 TEST_P(Batches, OnlyNewFilesAndChangedBatches_Run) {
