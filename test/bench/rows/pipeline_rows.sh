@@ -17,6 +17,10 @@ before_pipelines_warm_first() { before_pipelines_first; }
 pipelines_warm_first() { make_shards "--coordinator=$endpoint"; }
 before_pipelines_warm_more() { before_pipelines_more; }
 pipelines_warm_more() { make_shards "--coordinator=$endpoint"; }
+before_pipelines_double_first() { before_pipelines_first; }
+pipelines_double_first() { pipelines_first; }
+before_pipelines_double_more() { before_pipelines_more; }
+pipelines_double_more() { pipelines_more; }
 
 # make_loop ROUNDS: each round is a map and a reduce task with one word.
 make_loop() {
@@ -39,11 +43,15 @@ row_pipelines() {
   start_worker w1 --slots 2
   alternate pipelines "$runs" warm_first warm_more
   stop_cluster
+  # shellcheck disable=SC2016  # split sets FILE
+  split -d -a 5 -n l/10100 --filter 'cat >>"$FILE"' "$text" "$work/shards/"
+  alternate pipelines "$runs" double_first double_more
   printf 'a\n' >"$work/one"
   alternate pipelines "$runs" short long
   paste "$work/samples/pipelines."{long,short} | awk '{ print ($1 - $2) / 50 }' >"$work/samples/pipelines.round"
   report_value pipelines '10,000 unchanged files' s unchanged '< 1'
   report_ratio pipelines 'incremental, 1 % more files' more first 'its first run' '<= 0.03'
   report_ratio pipelines '  on a running cluster' warm_more warm_first 'its first run' '<= 0.03'
+  report_ratio pipelines '  local, files twice as large' double_more double_first 'its first run' '<= 0.03'
   report_value pipelines 'a round of a tiny job' s round '<= 0.05'
 }
