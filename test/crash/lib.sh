@@ -94,12 +94,6 @@ finish() {
   done
   verify
   ((coordinators == 1)) || check_group
-  # Workers stop first. Only the coordinator can tell them that a leftover attempt is not needed.
-  for name in "${names[@]}"; do
-    pid=worker_$name
-    [[ -z ${!pid:-} ]] || gone "${!pid}" || kill -TERM "${!pid}"
-  done
-  for name in "${living[@]}"; do wait_gone "$(pid_of "$name")" 20; done
   stop_cluster
   # A worker that ends normally removes its map outputs. Those of a killed worker are removed by the
   # next worker that gets its directory.

@@ -250,12 +250,11 @@ start_worker() {
   printf -v "worker_$name" '%s' "$spawned"
 }
 
-# Stops the cluster with SIGTERM and checks that no process is left. A worker that has not heard of
-# the end of a job may use its whole --drain-timeout of 30 s.
+# Stops the cluster with SIGTERM and checks that no process is left.
 stop_cluster() {
   local group
   for group in "${groups[@]}"; do kill -TERM "$group" 2>/dev/null || true; done
-  for group in "${groups[@]}"; do wait_gone "$group" 40; done
+  for group in "${groups[@]}"; do wait_gone "$group" 30; done
   groups=()
   wait_for 10 "no process is left over: $(leftovers)" no_leftovers
 }

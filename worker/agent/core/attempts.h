@@ -84,7 +84,7 @@ class Attempts {
   uint32_t busy_slots() const;
   // attempts that have not begun, as far as this worker knows
   size_t queued_count() const { return queue_.count(); }
-  // Whether any attempt does more than wait for permission to commit.
+  // Whether any attempt is at work, and does not wait for its plugin, its input or its commit.
   bool working() const;
   // Whether no process waits for this worker soon, because all have enough to do.
   bool all_have_next() const;

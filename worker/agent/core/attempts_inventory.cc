@@ -25,7 +25,8 @@ uint32_t Attempts::busy_slots() const {
 
 bool Attempts::working() const {
   return std::any_of(slots_.begin(), slots_.end(), [](const Slot& slot) {
-    return slot.stage != Stage::kIdle && slot.stage != Stage::kWantsCommit;
+    return slot.stage != Stage::kIdle && slot.stage != Stage::kFetching &&
+           slot.stage != Stage::kWantsCommit && !AwaitsSources(slot);
   });
 }
 

@@ -179,6 +179,35 @@ TEST_F(AgentCoreTest, Drain_WithoutCoordinatorStillLetsUserCodeFinish) {
   EXPECT_TRUE(All<Exit>().empty());
 }
 
+// Only the coordinator can say where the missing map outputs are, or that the job has ended.
+TEST_F(AgentCoreTest, Drain_WithoutCoordinatorGivesUpAReduceThatLacksInput) {
+  Register();
+  Run(Reduce(0));
+  Step(StopRequested{});
+  After(3999);
+  EXPECT_TRUE(All<Exit>().empty());
+  After(1);
+  EXPECT_TRUE(HasExit(0));
+}
+
+TEST_F(AgentCoreTest, Drain_WithoutCoordinatorGivesUpAnAttemptThatLacksItsPlugin) {
+  Register();
+  Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {AssignmentOf(Map(0))}});
+  ASSERT_TRUE(All<StartAttempt>().empty());
+  ASSERT_EQ(core_.busy_slots(), 1u);
+  Step(StopRequested{});
+  After(4000);
+  EXPECT_TRUE(HasExit(0));
+}
+
+TEST_F(AgentCoreTest, Drain_WithoutCoordinatorStillLetsAReduceWithItsInputFinish) {
+  Register();
+  Step(TaskFetchedSources{Run(Reduce(0)), Reduce(0)});
+  Step(StopRequested{});
+  After(4500);
+  EXPECT_TRUE(All<Exit>().empty());
+}
+
 // Reduces on other workers may fetch these outputs until the coordinator reports the job's end.
 TEST_F(AgentCoreTest, Drain_ServesItsMapOutputsUntilTheirJobEnds) {
   Register();
