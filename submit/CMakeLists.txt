@@ -78,10 +78,10 @@ mr_room(mr_submit_doctor
   DEPS mr_submit_watch mr_common_json mr_common_net mr_common_options)
 
 mr_room(mr_submit_pipeline
-  SOURCES pipeline/batch_list.cc pipeline/batches.cc pipeline/freshness.cc pipeline/next_step.cc
-    pipeline/pipeline_check.cc pipeline/pipeline_file.cc pipeline/recipe.cc pipeline/recipe_outputs.cc
-    pipeline/references.cc pipeline/removal.cc pipeline/stage_options.cc pipeline/stage_reader.cc
-    pipeline/stage_sources.cc pipeline/stored_output.cc
+  SOURCES pipeline/batch_list.cc pipeline/batches.cc pipeline/counter_warnings.cc pipeline/freshness.cc
+    pipeline/next_step.cc pipeline/pipeline_check.cc pipeline/pipeline_file.cc pipeline/recipe.cc
+    pipeline/recipe_outputs.cc pipeline/references.cc pipeline/removal.cc pipeline/stage_options.cc
+    pipeline/stage_reader.cc pipeline/stage_sources.cc pipeline/stored_output.cc
   DEPS mr_submit_request mr_common_json)
 
 mr_room(mr_submit

@@ -13,6 +13,7 @@
 #include "common/output/labels.h"
 #include "common/output/names.h"
 #include "submit/errors/error_codes.h"
+#include "submit/pipeline/counter_warnings.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/pipeline/removal.h"
 #include "submit/request/leftovers.h"
@@ -476,7 +477,10 @@ Status RecipeOutputs::Complete(size_t stage, uint32_t unit) {
   std::set<std::string> keep = {kPlainOutput};
   if (described.repeat) {
     keep = {NameOfRound(unit), NameOfRound(unit - 1)};
-    sources_.SetResult(stage, record.rounds.at(unit));
+    const StoredOutput& last = record.rounds.at(unit);
+    sources_.SetResult(stage, last);
+    if (const std::string& counter = described.repeat->until_zero; unit == 1 && !counter.empty())
+      surroundings_.warn(WarningsOfUntilZero(described.name, counter, last.receipt.counters));
   } else if (described.incremental) {
     keep = record.plan.Names();
     // A batch that has lost its list can be up to date, so that it has not run.

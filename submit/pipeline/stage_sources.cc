@@ -10,6 +10,7 @@
 #include "common/output/names.h"
 #include "common/output/receipt.h"
 #include "submit/errors/error_codes.h"
+#include "submit/pipeline/counter_warnings.h"
 #include "submit/request/inputs/input_receipts.h"
 
 namespace mr::submit {
@@ -177,6 +178,8 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
                                               static_cast<uint64_t>(value));
           }
         }
+        if (checked_counters_.emplace(stage, counter).second)
+          warn_(WarningsOfCounterReference(counter, sums));
         return CounterText(ValueOfCounter(sums, counter));
       }};
   MR_ASSIGN_OR_RETURN(resolved.options,

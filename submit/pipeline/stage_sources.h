@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -65,6 +66,7 @@ class StageSources {
   std::vector<std::string> skipped_dirs_;
   const WarningSink warn_;
   std::map<size_t, StageResult> results_;
+  std::set<std::pair<size_t, std::string>> checked_counters_;  // not again in each round
   std::vector<std::pair<std::vector<InputPattern>, std::vector<RecipeFile>>> lists_;
 };
 

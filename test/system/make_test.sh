@@ -191,6 +191,36 @@ case_loop_with_a_fixed_number_of_rounds() {
   ran halve halve
 }
 
+case_misspelt_counters() {
+  # looping COUNTER REFERENCE
+  looping() {
+    rm -f p.toml
+    stage start Halve '"@input"'
+    stage halve Halve '"@start"' "params = { before = \"@start#$2\" }" \
+      "repeat = { replaces = \"start\", until-zero = \"$1\" }"
+    expect 0 here
+  }
+  warnings_are() { same <(grep -oE '(stage halve|the reference).* never counted.*' err.txt) <(printf '%s\n' "$@" | grep .); }
+  local ended='stage halve: the loop has ended after one round, because'
+  echo 40 >in
+  looping lfet left
+  warnings_are "$ended lfet was never counted. Did you mean until-zero = \"left\"?"
+  for _ in made reused; do
+    looping moved left
+    warnings_are "$ended moved was never counted. Check until-zero; the round counted left"
+  done
+  # Once for the first round, and once for the four others.
+  looping left lefts
+  local reference='the reference to #lefts is 0, because that was never counted. Did you mean #left?'
+  warnings_are "$reference" "$reference"
+  looping left never
+  warnings_are
+  echo 2 >in # the first round has nothing left
+  looping left left
+  holds out/_work/halve round-1
+  warnings_are
+}
+
 case_loop_over_a_side_file() {
   echo 3 >in
   echo 8 >start.txt
