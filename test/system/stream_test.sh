@@ -310,7 +310,7 @@ python_tasks() {
   wait_for 10 'all processes end' no_leftovers
 }
 case_python_keys() { python_tasks keys; }
-case_python_records() { python_tasks records; }
+case_python_records() { python_tasks records "$source_dir/test/system"; }
 case_python_process() { python_tasks process; }
 case_python_tables() {
   [[ -d $source_dir/build/tools/python/pyarrow ]] || skip 'scripts/setup --tests installs pyarrow'

@@ -5,14 +5,18 @@ import gzip
 import json
 import lzma
 import os
+import random
 import shutil
+import struct
 import subprocess
 import unittest
+import zlib
 from pathlib import Path
 from unittest import mock
 
 import millrace
 from support import JobTest
+from warc_records import record, response
 
 ECHO = "def map(self, record): yield ascii(record)"
 TEXT = b"\xef\xbb\xbfa,Oslo\r\n\nb\x0c\xe2\x80\xa8\xff\nlast"
@@ -38,6 +42,35 @@ class Records(JobTest):
         for tool in tools:
             self.write(f"in/{tool}", subprocess.check_output([tool, "-c"], input=TEXT))
         self.assertCountEqual(self.both("in"), shown(LINES) * (4 + len(tools)))
+
+    def test_hadoop_codecs(self):
+        self.job(ECHO)
+        self.write("in/a.deflate", zlib.compress(TEXT))
+        literal = bytes([len(TEXT), (len(TEXT) - 1) << 2]) + TEXT
+        self.write("in/b.snappy", struct.pack(">II", len(TEXT), len(literal)) + literal)
+        self.assertCountEqual(self.both("in"), shown(LINES) * 2)
+
+    def test_compressed_files_that_are_split(self):
+        dice = random.Random(1)
+        lines = [dice.randbytes(dice.randrange(1, 100)).hex() for _ in range(4000)]
+        self.write("plain", "".join(line + "\n" for line in lines))
+        self.job("def map(self, line): yield line")
+        self.submit("plain", "--compress-output", "bgzf")
+        os.rename("out", "bgzf")
+        self.write("in.bz2", bz2.compress(Path("plain").read_bytes(), 1))
+        for name in "bgzf", "in.bz2":
+            with self.subTest(name):
+                read = self.both(name, "--split-size", "64k", "--task-per-split")
+                self.assertCountEqual(read, lines)
+                self.assertGreater(len(list(Path("out").glob("part-*"))), 1)
+
+    def test_web_archives(self):
+        self.job('columns = ["url", "body"]\ndef map(self, row): yield ascii(row)')
+        pages = [record(response(b"page %d" % i), str(i)) for i in range(3)]
+        self.write("in/a.warc", pages[0])
+        self.write("in/b.warc.gz", b"".join(map(gzip.compress, pages[1:])))
+        rows = [{"url": f"http://a.example/{i}", "body": b"page %d" % i} for i in range(3)]
+        self.assertCountEqual(self.both("in", "--output-format", "tsv"), shown(rows))
 
     def test_inline_without_an_engine(self):
         self.job(ECHO)
