@@ -142,6 +142,20 @@ TEST_F(PipelineRunsTest, KilledCommandLeavesAStalledRun) {
   EXPECT_EQ(States("j1"), "stopped: stopped skipped");
 }
 
+// The command sends a report with each job that it submits or watches, so any job may have the last.
+TEST_F(PipelineRunsTest, NewestReportCountsWhicheverJobHasIt) {
+  for (const size_t carrier : {0u, 1u, 2u}) {
+    jobs_.clear();
+    report_.stages = {{"a"}, {"b"}, {"c"}, {"last", {0, 1, 2}}};
+    for (const char* stage : {"a", "b", "c"}) Add(stage, JobIs::kSucceeded);
+    const std::string id = StrCat("j", last_job_);
+    EXPECT_EQ(States(id), "running: succeeded succeeded succeeded waiting");
+    report_.stages.back().state = Told::kReused;
+    Tell(jobs_[carrier]);
+    EXPECT_EQ(States(id), "succeeded: succeeded succeeded succeeded reused") << carrier;
+  }
+}
+
 TEST_F(PipelineRunsTest, LastJobDecidesWithoutAFinalReport) {
   report_.stages = {{"a", {}, Told::kReused},
                     {.name = "loop",

@@ -122,6 +122,20 @@ TEST_F(ResourceHistoryTest, TimeUse_SumsWhatIsCredible) {
             (wire::TimeUse{2, 11, 21, 31, 41, 51, 61}));
 }
 
+TEST_F(ResourceHistoryTest, TimeUseOfAnEndedJob_SurvivesARestart) {
+  parts_.core.Commit(wire::VersionRaised{1});  // older logs have no such field
+  const JobId job = parts_.Submit(test::MakeSpec(1, 1));
+  const wire::TimeUse use{1, 10, 20, 300, 40, 50, 60};
+  wire::AttemptOutcome outcome = test::MakeSuccess(parts_.Ask(worker_).value_or(AttemptId{}), 1);
+  outcome.time_use = use;
+  parts_.lifecycle.OnOutcome(parts_.worker(worker_), outcome);
+  while (const std::optional<AttemptId> attempt = parts_.Ask(worker_)) parts_.Succeed(*attempt);
+  test::CoreParts next = test::CoreParts::AfterRestartOf(parts_);
+  const wire::JobView view = WatchedView(next.core, job, false);
+  EXPECT_EQ(view.state, wire::JobState::kSucceeded);
+  EXPECT_EQ(view.time_use, use);
+}
+
 TEST(LimitedBy, NeedsMoreThanHalf) {
   EXPECT_EQ(wire::LimitedBy({}), "unknown");
   EXPECT_EQ(wire::LimitedBy({.attempts = 1, .tasks_us = 9}), "unknown");
