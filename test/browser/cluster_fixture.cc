@@ -10,7 +10,7 @@ namespace mr::test {
 void ClusterTest::SetUp() {
   BrowserTest::SetUp();
   if (IsSkipped() || HasFatalFailure()) return;
-  auto started = LiveCluster::Start(CoordinatorOptions());
+  auto started = LiveCluster::Start(CoordinatorOptions(), Members());
   ASSERT_TRUE(started.has_value()) << started.error().text;
   cluster_ = std::move(*started);
   EXPECT_OK(cluster_->Write("in.txt", "to be or not to be\n"));

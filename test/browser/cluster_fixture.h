@@ -16,6 +16,8 @@ class ClusterTest : public BrowserTest {
   void SetUp() override;
   // More options for mrcoordinator.
   virtual std::vector<std::string> CoordinatorOptions() const { return {}; }
+  // See LiveCluster::Start().
+  virtual int Members() const { return 0; }
 
   // Runs `mrsubmit run` with a plugin of this tree. Returns the last line of its output.
   Json Run(const std::string& plugin, const std::vector<std::string>& arguments, int exit_code = 0);

@@ -32,11 +32,14 @@ void Crash(submit::ChildProcess& child) {
 
 }  // namespace
 
-Result<std::unique_ptr<LiveCluster>> LiveCluster::Start(std::vector<std::string> options) {
+Result<std::unique_ptr<LiveCluster>> LiveCluster::Start(std::vector<std::string> options,
+                                                        int members) {
   MR_ASSIGN_OR_RETURN(std::string directory, CreateTemporaryDirectory("/tmp/mr-live-cluster-"));
   std::unique_ptr<LiveCluster> cluster(new LiveCluster(std::move(directory)));
   cluster->coordinator_options_ = std::move(options);
-  MR_RETURN_IF_ERROR(cluster->StartCoordinator());
+  MR_RETURN_IF_ERROR(members == 0 ? cluster->StartCoordinator(1) : cluster->StartGroup(members));
+  for (const auto& [node, member] : cluster->members_)
+    cluster->control_ += StrCat(node == 1 ? "" : ",", member.control);
   MR_RETURN_IF_ERROR(cluster->AddWorker("w1"));
   return cluster;
 }
@@ -44,7 +47,7 @@ Result<std::unique_ptr<LiveCluster>> LiveCluster::Start(std::vector<std::string>
 LiveCluster::~LiveCluster() {
   // Killed tasks need no coordinator, and a gated one would never end by itself.
   for (auto& [name, worker] : workers_) Crash(worker);
-  Crash(coordinator_);
+  for (auto& [node, member] : members_) Crash(member.process);
   // Orphaned tasks die a moment later, and may still write.
   const Time deadline = Later(kStopMax);
   while (!PosixEnv().RemoveTree(directory_) && SystemClock().Read().mono < deadline)
@@ -65,26 +68,45 @@ std::vector<std::string> LiveCluster::Command(const std::string& program,
   return command;
 }
 
-Status LiveCluster::StartCoordinator() {
-  const std::string file = Path("cluster.json"), log = Path("coordinator.log");
-  const std::string page = url_.substr(url_.find("//") + 2);
-  std::vector<std::string> arguments = {"--listen",    control_,      "--http",       page,
-                                        "--state-dir", Path("state"), "--rendezvous", file};
+Status LiveCluster::StartCoordinator(int node) {
+  Member& member = members_[node];
+  const std::string state = Path(StrCat("state-", node)), file = state + ".json",
+                    log = state + ".log";
+  const std::string page = member.url.substr(member.url.find("//") + 2);
+  std::vector<std::string> arguments = {"--listen",    member.control, "--http",       page,
+                                        "--state-dir", state,          "--rendezvous", file};
+  arguments.insert(arguments.end(), member.options.begin(), member.options.end());
   arguments.insert(arguments.end(), coordinator_options_.begin(), coordinator_options_.end());
-  MR_ASSIGN_OR_RETURN(coordinator_,
+  MR_ASSIGN_OR_RETURN(member.process,
                       submit::ChildProcess::Start(Command("mrcoordinator", arguments), log));
   const Time deadline = Later(kStartMax);
-  while (!coordinator_.HasEnded() && SystemClock().Read().mono < deadline) {
+  while (!member.process.HasEnded() && SystemClock().Read().mono < deadline) {
     // A killed coordinator leaves its file behind.
     const auto found = net::ReadRendezvous(file);
-    if (found && found->pid == static_cast<uint64_t>(coordinator_.pid())) {
-      control_ = found->control;
-      url_ = found->http;
+    if (found && found->pid == static_cast<uint64_t>(member.process.pid())) {
+      member.control = found->control;
+      member.url = found->http;
       return {};
     }
     ::poll(nullptr, 0, 10);
   }
   return NotStarted(log);
+}
+
+Status LiveCluster::StartGroup(int members) {
+  std::string peers;
+  for (int node = 1; node <= members; ++node)
+    peers += StrCat(node == 1 ? "" : ",", node, "=ipc://", Path(StrCat("peer-", node)));
+  for (int node = 1; node <= members; ++node) {
+    members_[node].options = {"--node", StrCat(node), "--peers", peers};
+    const std::vector<std::string> bootstrap =
+        Command("mrcoordinator", {"bootstrap", "--state-dir", Path(StrCat("state-", node)),
+                                  "--node", StrCat(node), "--peers", peers});
+    MR_ASSIGN_OR_RETURN(const submit::CapturedRun run, submit::RunCaptured(bootstrap, kCommandMax));
+    if (run.exit_code != 0) return Fail(ErrorCode::kInternal, run.err);
+    MR_RETURN_IF_ERROR(StartCoordinator(node));
+  }
+  return {};
 }
 
 Status LiveCluster::AddWorker(const std::string& name, int slots,
@@ -134,8 +156,10 @@ Result<submit::ChildProcess> LiveCluster::SubmitInBackground(
   return submit::ChildProcess::Start(Command("mrsubmit", arguments), Path("background.log"));
 }
 
-void LiveCluster::CrashCoordinator() { Crash(coordinator_); }
+void LiveCluster::CrashCoordinator() { CrashMember(1); }
 
-Status LiveCluster::ReviveCoordinator() { return StartCoordinator(); }
+void LiveCluster::CrashMember(int node) { Crash(members_.at(node).process); }
+
+Status LiveCluster::ReviveCoordinator() { return StartCoordinator(1); }
 
 }  // namespace mr::test

@@ -16,12 +16,14 @@ namespace mr::test {
 class LiveCluster {
  public:
   // Returns when the first worker, w1, is there. `options`: more for mrcoordinator.
-  static Result<std::unique_ptr<LiveCluster>> Start(std::vector<std::string> options = {});
+  // `members`: how many coordinators form a replicated group; 0 starts a standalone one.
+  static Result<std::unique_ptr<LiveCluster>> Start(std::vector<std::string> options = {},
+                                                    int members = 0);
   ~LiveCluster();  // ends the programs and removes the directory
   LiveCluster(const LiveCluster&) = delete;
   LiveCluster& operator=(const LiveCluster&) = delete;
 
-  const std::string& url() const { return url_; }  // "http://127.0.0.1:40113"
+  const std::string& url() const { return MemberUrl(1); }  // "http://127.0.0.1:40113"
   // For `mrsubmit -c`.
   const std::string& control() const { return control_; }
   const std::string& directory() const { return directory_; }
@@ -47,17 +49,28 @@ class LiveCluster {
   // Starts it again with the same state and the same addresses.
   Status ReviveCoordinator();
 
+  // These are for a group, whose members count from 1. url() is the page of the first one.
+  const std::string& MemberUrl(int node) const { return members_.at(node).url; }
+  void CrashMember(int node);
+
  private:
   explicit LiveCluster(std::string directory) : directory_(std::move(directory)) {}
-  Status StartCoordinator();
+  Status StartCoordinator(int node);
+  Status StartGroup(int members);
   std::vector<std::string> Command(const std::string& program,
                                    const std::vector<std::string>& arguments) const;
 
+  struct Member {
+    std::string control = "tcp://127.0.0.1:0";
+    std::string url = "http://127.0.0.1:0";
+    std::vector<std::string> options;
+    submit::ChildProcess process;
+  };
+
   std::string directory_;
-  std::string control_ = "tcp://127.0.0.1:0";
-  std::string url_ = "http://127.0.0.1:0";
+  std::string control_;  // of all members
   std::vector<std::string> coordinator_options_;
-  submit::ChildProcess coordinator_;
+  std::map<int, Member> members_;                        // a standalone coordinator is member 1
   std::map<std::string, submit::ChildProcess> workers_;  // by name
 };
 

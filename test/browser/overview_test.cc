@@ -168,11 +168,55 @@ TEST_F(OverviewTest, Problems_AreNamedAndLinkedAndTheirTextsStayText) {
   OpenPage("/config");
   ExpectText("coordinator", "this is the only coordinator");
   ExpectText("version", Answer("/version")["version"].get<std::string>());
-  // A group of coordinators would take seconds to start.
+  // A real member cannot have markup for an address.
   Eval(StrCat("Patch(main, [MembersPanel({commit_index: 9, members: [{node: 2, answers: false, ",
               "match_index: 4, http: '', protocol: '1.0', endpoint: ", DumpJson(markup), "}]})]),",
               "window.members = ", RowsOf("members")));
   EXPECT_EQ(Eval("members"), Json::array({"member 2|✗ silent|" + markup + "||1.0|5"}));
+}
+
+class GroupOverviewTest : public OverviewTest {
+ protected:
+  std::vector<std::string> CoordinatorOptions() const override { return {}; }
+  int Members() const override { return 3; }
+
+  // Returns the number of the member whose page the browser ends up on.
+  int OpenOverviewOf(int node) {
+    const std::string& url = cluster_->MemberUrl(node);
+    // A member's page learns of a new leader a moment after the election.
+    const auto led =
+        submit::RunCaptured({"/usr/bin/env", "curl", "-qfsL", "--noproxy", "*", "--retry", "20",
+                             "--retry-delay", "1", "--retry-all-errors", url + "/api/v1/cluster"},
+                            std::chrono::seconds(30));
+    EXPECT_TRUE(led.has_value() && led->exit_code == 0) << "member " << node << " knows no leader";
+    Open(url + "/");
+    return Answer("/cluster").value("node", 0);
+  }
+};
+
+TEST_F(GroupOverviewTest, NewLeader_ShowsTheWorkAndTheSilentMember) {
+  RunGated(1);
+  const int first = OpenOverviewOf(1), survivor = first % 3 + 1;
+  EXPECT_EQ(OpenOverviewOf(survivor), first);
+  ExpectText("tile-slots", "1 of 2");
+  EXPECT_TRUE(Becomes("main.innerText.includes('3 coordinator replicas')"));
+
+  cluster_->CrashMember(first);
+  const int second = OpenOverviewOf(survivor);
+  EXPECT_NE(second, first);
+  ExpectText("verdict", "unhealthy");
+  ExpectText("problem-member_silent", "1 coordinator replica silent");
+  ExpectText("active-jobs", "j1 Gated");
+  ExpectText("tile-slots", "1 of 2");
+  EXPECT_OK(browser_->WaitFor("tile-cpu", "/\\d %.* of [\\d.]+ cores/.test(e.textContent)"));
+  ExpectFitsAndIsAccessible();
+
+  Follow("[data-testid=problem-member_silent] strong a");
+  ExpectText("coordinator", StrCat("3 members; member ", second, " leads"));
+  std::vector<std::string> roles(3, "● follower");
+  roles.at(static_cast<size_t>(first - 1)) = "✗ silent";
+  roles.at(static_cast<size_t>(second - 1)) = "★ leader";
+  EXPECT_EQ(Eval(RowsOf("members") + ".map(row => row.split('|')[1])"), Json(roles));
 }
 
 class LargeOverviewTest : public OverviewTest {

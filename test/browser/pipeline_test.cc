@@ -70,7 +70,7 @@ class PipelinePageTest : public ClusterTest {
   Result<wire::ResponseBody> SendReport(uint64_t job, Labels labels) {
     net::NetContext context;
     MR_ASSIGN_OR_RETURN(const auto client,
-                        net::Client::Connect(context, "file:" + cluster_->Path("cluster.json")));
+                        net::Client::Connect(context, "file:" + cluster_->Path("state-1.json")));
     const Duration limit = std::chrono::seconds(10);
     wire::WatchJobRequest watch;
     watch.job.value = job;
