@@ -142,7 +142,7 @@ TEST_F(PipelineRunsTest, KilledCommandLeavesAStalledRun) {
   EXPECT_EQ(States("j1"), "stopped: stopped skipped");
 }
 
-// The command sends a report with each job that it submits or watches, so any job may have the last.
+// The command sends a report with each job that it submits or watches, so any may have the last.
 TEST_F(PipelineRunsTest, NewestReportCountsWhicheverJobHasIt) {
   for (const size_t carrier : {0u, 1u, 2u}) {
     jobs_.clear();
