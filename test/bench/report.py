@@ -16,13 +16,14 @@ TABLES = {
     "everyday": "csv_groups json_lines json_gzip many_keys long_keys hot_key_join",
     "tables": "table_groups write_numbers table_join pagerank pagerank_shuffle",
     "engines": "word_count sort",
-    "corpus": "dedup dedup_short quality",
+    "corpus": "dedup dedup_short quality paragraphs lines",
+    "training": "mix_json mix_parquet embed",
     "python": "python_words python_json python_batches python_join",
     "shuffle": "shuffle",
 }
 BEST_PEER_ONLY = ("everyday", "tables")
 # These peers have one thread, so a ratio of wall times would flatter Millrace.
-CPU_ONLY = ("dedup", "dedup_short", "quality", "write_numbers")
+CPU_ONLY = ("dedup", "dedup_short", "quality", "paragraphs", "lines", "write_numbers")
 # The figures without a peer: the row, the start of its name in the JSON, and its name in the page.
 LATENCIES = (
     ("tiny_job", "tiny job, run", "a job with one byte of input, `run --local`"),

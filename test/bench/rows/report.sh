@@ -24,6 +24,11 @@ shuffle          3
 many_keys        3 chdb polars duckdb
 json_gzip        3 chdb polars duckdb
 quality          1 datatrove
+paragraphs       1 dolma
+lines            1 dolma
+mix_json         3 duckdb datasets
+mix_parquet      3 duckdb datasets
+embed            3 loop ray_data daft_udf
 write_numbers    3 pyarrow
 python_batches   3
 python_join      3
