@@ -69,8 +69,8 @@ mr_room(mr_submit_project SOURCES project/project.cc ${TEMPLATES_SOURCE}
 
 mr_room(mr_submit_client SOURCES client/cluster.cc DEPS mr_submit_views mr_submit_history mr_common_net)
 mr_room(mr_submit_watch
-  SOURCES watch/attempt_log.cc watch/events.cc watch/full_screen.cc watch/interrupt_rules.cc watch/job_watch.cc
-    watch/pipeline_display.cc watch/progress_display.cc watch/task_echo.cc
+  SOURCES watch/attempt_log.cc watch/events.cc watch/follow.cc watch/full_screen.cc watch/interrupt_rules.cc
+    watch/job_watch.cc watch/pipeline_display.cc watch/progress_display.cc watch/task_echo.cc
   DEPS mr_submit_client)
 
 mr_room(mr_submit_replay
@@ -93,12 +93,22 @@ mr_room(mr_submit_pipeline
     pipeline/stage_options.cc pipeline/stage_reader.cc pipeline/stage_sources.cc pipeline/stored_output.cc
   DEPS mr_submit_request mr_common_json)
 
+# Runs the jobs of `mrsubmit run` and `mrsubmit make`.
+mr_room(mr_submit_stages
+  SOURCES stages/invocation.cc stages/job_end.cc stages/run_chain.cc stages/run_check.cc stages/run_job.cc
+    stages/run_keeper.cc stages/run_plugin.cc stages/run_reporter.cc stages/run_reuse.cc stages/run_stages.cc
+  DEPS mr_submit_pipeline mr_submit_watch)
+
 mr_room(mr_submit
   SOURCES commands/attach.cc commands/cat.cc commands/command_table.cc commands/complete.cc commands/completion.cc
-          commands/config.cc commands/config_grant.cc commands/config_keygen.cc commands/config_set.cc commands/counters.cc commands/describe.cc commands/doctor.cc commands/drain.cc commands/events.cc commands/explain.cc commands/find_output.cc commands/follow.cc
-          commands/gc.cc commands/gen.cc commands/help.cc commands/help_topics.cc commands/job_end.cc commands/kill.cc commands/local_runs.cc commands/logs.cc commands/ls.cc commands/make.cc commands/new.cc commands/replay.cc commands/report.cc commands/run.cc
-          commands/run_chain.cc commands/run_check.cc commands/run_job.cc commands/run_keeper.cc commands/run_plugin.cc commands/run_reporter.cc commands/run_reuse.cc commands/run_stages.cc commands/set.cc commands/shared.cc commands/status.cc commands/stream.cc
-          commands/tasks.cc commands/test.cc commands/timeline.cc commands/top.cc commands/verify.cc commands/verify_sorted.cc commands/wait.cc commands/workers.cc
-  DEPS mr_common_page mr_submit_pipeline mr_submit_streaming mr_submit_watch mr_submit_replay mr_submit_gen mr_submit_project mr_submit_verify mr_submit_doctor)
+    commands/config.cc commands/config_grant.cc commands/config_keygen.cc commands/config_set.cc
+    commands/counters.cc commands/describe.cc commands/doctor.cc commands/drain.cc commands/events.cc
+    commands/explain.cc commands/find_output.cc commands/gc.cc commands/gen.cc commands/help.cc
+    commands/help_topics.cc commands/kill.cc commands/local_runs.cc commands/logs.cc commands/ls.cc commands/make.cc
+    commands/new.cc commands/replay.cc commands/report.cc commands/run.cc commands/set.cc commands/shared.cc
+    commands/status.cc commands/stream.cc commands/tasks.cc commands/test.cc commands/timeline.cc commands/top.cc
+    commands/verify.cc commands/verify_sorted.cc commands/wait.cc commands/workers.cc
+  DEPS mr_common_page mr_submit_stages mr_submit_streaming mr_submit_replay mr_submit_gen mr_submit_project
+    mr_submit_verify mr_submit_doctor)
 
 mr_program(mrsubmit SOURCES main.cc DEPS mr_submit)

@@ -68,6 +68,7 @@ submit/pipeline       common submit/errors submit/config submit/local submit/req
 submit/views          common submit/errors submit/config submit/request submit/views apps/pattern
 submit/client         common submit/errors submit/config submit/history submit/request submit/views submit/client
 submit/watch          common submit/errors submit/config submit/history submit/local submit/request submit/views submit/client submit/watch
+submit/stages         common submit/errors submit/config submit/history submit/local submit/request submit/pipeline submit/views submit/watch submit/client submit/stages
 submit/gen            common submit/request submit/views submit/gen
 submit/project        common submit/errors submit/config submit/request submit/project
 submit/replay         common submit/errors submit/config submit/history submit/local submit/request submit/views submit/watch submit/client submit/replay
@@ -148,8 +149,8 @@ submit/commands/gen.cc                 ReplaceFile  in a temporary directory
 submit/commands/new.cc                 ReplaceFile  in a temporary directory
 submit/commands/replay.cc              ReplaceFile  in a temporary directory of this process
 submit/commands/report.cc              RewriteGivenFile  the file that the user names with --overwrite
-submit/commands/run_chain.cc           RemoveDirectory  made for this run, and empty
-submit/commands/run_check.cc           RemoveDirectory  made for this run, and empty
+submit/stages/run_chain.cc             RemoveDirectory  made for this run, and empty
+submit/stages/run_check.cc             RemoveDirectory  made for this run, and empty
 submit/doctor/path_check.cc            RemoveFile  the file that it has created
 submit/history/kept_run.cc             RemoveTree,ReplaceFile,Rename,Lock  its own names in a marked directory
 submit/history/known_plugins.cc        RemoveFile,ReplaceFile  names with a SHA-256 in a marked directory

@@ -52,7 +52,7 @@ mr_unit(agent COLD mr_worker_agent_core mr_worker_agent_spawn mr_worker_agent_sh
 mr_unit(submit COLD mr_submit_errors mr_submit_settings mr_submit_config mr_submit_local mr_submit_history
   mr_submit_inputs mr_submit_plugin mr_submit_streaming mr_submit_request mr_submit_views mr_submit_gen
   mr_submit_project mr_submit_client mr_submit_watch mr_submit_replay mr_submit_verify mr_submit_doctor
-  mr_submit_pipeline mr_submit)
+  mr_submit_pipeline mr_submit_stages mr_submit)
 mr_unit(docgen COLD mr_docgen)
 mr_unit(reference COLD mr_docgen_reference)
 

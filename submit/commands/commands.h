@@ -9,27 +9,11 @@
 
 #include "common/io/env.h"
 #include "submit/client/cluster.h"
-#include "submit/config/command_line.h"
-#include "submit/config/config_files.h"
-#include "submit/errors/exit_codes.h"
-#include "submit/history/known_plugins.h"
-#include "submit/history/local_history.h"
 #include "submit/local/janitor.h"
-#include "submit/views/console.h"
+#include "submit/stages/invocation.h"
 #include "submit/views/export_file.h"
 
 namespace mr::submit {
-
-struct Invocation {
-  const std::vector<CommandSpec>& commands;
-  const CommandSpec& command;
-  std::vector<std::string> arguments;
-  Settings settings;  // flags, variables and the top level of the files
-  Console& console;
-  Env& env;
-  ConfigPlaces places;
-  Variables variables;
-};
 
 const std::vector<CommandSpec>& Commands();
 std::vector<std::string> ConfigActions();  // the first words after `mrsubmit config`
@@ -76,12 +60,6 @@ int CompletionCommand(Invocation& invocation);
 int CompleteCommand(Invocation& invocation);
 int HelpCommand(Invocation& invocation);
 
-// Prints the error and returns its exit code.
-int StopWith(Invocation& invocation, const Error& error);
-// The same for a given exit code. UsageStop is for usage errors: it adds "try 'mrsubmit X --help'".
-int StopAs(Invocation& invocation, int exit_code, const std::string& text);
-int UsageStop(Invocation& invocation, const std::string& text);
-
 // The value of one of the command's own options, with the range and the default of its row.
 Result<uint64_t> NumberOption(const Invocation& invocation, std::string_view name);
 
@@ -91,11 +69,6 @@ bool Confirm(const Invocation& invocation, const std::string& question);
 // The argument that names a job: "j42" or "last". If it is missing: "last".
 std::string JobArgument(const Invocation& invocation, size_t index);
 
-// The runs of `run --local` (submit/history). Errors: kInvalidArgument for wrong settings,
-// kNotFound if there is no home directory.
-Result<LocalHistory> HistoryOf(const Invocation& invocation);
-// The plugins that earlier commands have described. Errors: kNotFound as above.
-Result<KnownPlugins> KnownPluginsOf(const Invocation& invocation);
 // Connects to what answers requests about the job, task or attempt `name`: the coordinator, or for
 // a local run the history. For commands that only read.
 Result<std::unique_ptr<Cluster>> ConnectFor(const Invocation& invocation, const std::string& name);

@@ -4,10 +4,10 @@
 #include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
-#include "submit/commands/follow.h"
 #include "submit/views/json_views.h"
 #include "submit/views/progress.h"
 #include "submit/views/table.h"
+#include "submit/watch/follow.h"
 
 namespace mr::submit {
 namespace {
@@ -96,12 +96,15 @@ int EventsCommand(Invocation& invocation) {
   Shorten(*events, *since, *limit);
   if (!Print(invocation.console, job, *events) || ended || !settings.Flag("follow"))
     return kExitDone;
-  return Follow(invocation, **cluster, signals, [&]() -> Result<bool> {
+  const auto show_more = [&]() -> Result<bool> {
     MR_ASSIGN_OR_RETURN(auto more, ListNewEvents(**cluster, job, last));
     const bool over = HasEnded(more, job);
     KeepNamed(more, *named);
     return Print(invocation.console, job, more) && !over;
-  });
+  };
+  const Result<int> end =
+      Follow(invocation.settings, invocation.console, **cluster, signals, show_more);
+  return end ? *end : StopWith(invocation, end.error());
 }
 
 }  // namespace mr::submit

@@ -1,28 +1,9 @@
 // How commands find local runs.
 #include "common/base/strings.h"
-#include "common/io/private_files.h"
 #include "submit/commands/commands.h"
 
 namespace mr::submit {
 namespace {
-
-// Where programs keep state of a user, by the XDG Base Directory Specification: relative paths do
-// not count.
-Result<std::string> StateDirectory(const Variables& variables) {
-  const std::string state = variables("XDG_STATE_HOME").value_or("");
-  if (state.starts_with('/')) return state;
-  const std::string home = variables("HOME").value_or("");
-  if (home.starts_with('/')) return JoinPath(home, ".local/state");
-  return Fail(ErrorCode::kNotFound, "HOME is not set");
-}
-
-Result<uint64_t> NumberOf(const Settings& settings, const Option& key) {
-  const std::string name = StrCat("local.", key.name);
-  const Result<uint64_t> number = ParseNumber(key.range, settings.Get(name, key.default_value));
-  if (number) return number;
-  return Fail(kUsage,
-              StrCat(settings.values().at(name).origin, ": ", name, ": ", number.error().text));
-}
 
 // The coordinator or cluster that the command line names; empty if it names none.
 std::string GivenCluster(const Settings& settings) {
@@ -51,21 +32,6 @@ std::optional<JobId> LocalRunNamed(const Invocation& invocation, const std::stri
 }
 
 }  // namespace
-
-Result<LocalHistory> HistoryOf(const Invocation& invocation) {
-  MR_ASSIGN_OR_RETURN(const std::string state, StateDirectory(invocation.variables));
-  HistoryLimits limits;
-  MR_ASSIGN_OR_RETURN(limits.runs, NumberOf(invocation.settings, LocalKeys()[0]));
-  MR_ASSIGN_OR_RETURN(limits.bytes, NumberOf(invocation.settings, LocalKeys()[1]));
-  LocalHistory history(PrivateEnv(), JoinPath(state, "mr/local"), limits);
-  MR_RETURN_IF_ERROR(history.CheckVersion());
-  return history;
-}
-
-Result<KnownPlugins> KnownPluginsOf(const Invocation& invocation) {
-  MR_ASSIGN_OR_RETURN(const std::string state, StateDirectory(invocation.variables));
-  return KnownPlugins(PrivateEnv(), JoinPath(state, "mr/plugins"));
-}
 
 Result<std::unique_ptr<Cluster>> ConnectFor(const Invocation& invocation, const std::string& name) {
   const std::optional<JobId> local = LocalRunNamed(invocation, name);

@@ -4,11 +4,11 @@
 #include "common/base/clock.h"
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
-#include "submit/commands/follow.h"
 #include "submit/views/json_views.h"
 #include "submit/views/log_filter.h"
 #include "submit/watch/attempt_log.h"
 #include "submit/watch/events.h"
+#include "submit/watch/follow.h"
 
 namespace mr::submit {
 namespace {
@@ -42,13 +42,16 @@ int TaskLogs(Invocation& invocation, Cluster& cluster, EventSource& events, cons
   if (!follow || log->state != wire::AttemptState::kRunning) return kExitDone;
   LogFilter rest = filter;
   const uint32_t number = log->attempt.number;
-  return Follow(invocation, cluster, events, [&]() -> Result<bool> {
+  const auto show_more = [&]() -> Result<bool> {
     MR_ASSIGN_OR_RETURN(wire::GetLogResponse more, FetchLog(cluster, events, task, number, shown));
     const bool running = more.state == wire::AttemptState::kRunning;
     more.text = rest.Next(more.text, !running);
     if (more.text.empty()) return running;
     return PrintText(invocation, more) && running;
-  });
+  };
+  const Result<int> end =
+      Follow(invocation.settings, invocation.console, cluster, events, show_more);
+  return end ? *end : StopWith(invocation, end.error());
 }
 
 // Chooses the attempts to print, out of a list of tasks.

@@ -15,8 +15,7 @@
 #include "common/json/json.h"
 #include "common/output/contents.h"
 #include "common/output/names.h"
-#include "submit/commands/job_end.h"
-#include "submit/commands/run_stages.h"
+#include "submit/commands/commands.h"
 #include "submit/local/child_process.h"
 #include "submit/pipeline/damaged_files.h"
 #include "submit/pipeline/pipeline_check.h"
@@ -24,6 +23,8 @@
 #include "submit/pipeline/recipe_outputs.h"
 #include "submit/pipeline/removal.h"
 #include "submit/request/work_places.h"
+#include "submit/stages/job_end.h"
+#include "submit/stages/run_stages.h"
 #include "submit/views/table.h"
 
 namespace mr::submit {

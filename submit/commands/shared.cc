@@ -6,21 +6,6 @@
 
 namespace mr::submit {
 
-int StopWith(Invocation& invocation, const Error& error) {
-  if (error.code == kUsage) return UsageStop(invocation, error.text);
-  return StopAs(invocation, ExitCodeOf(error), error.text);
-}
-
-int StopAs(Invocation& invocation, int exit_code, const std::string& text) {
-  invocation.console.Error(text, exit_code);
-  return exit_code;
-}
-
-int UsageStop(Invocation& invocation, const std::string& text) {
-  return StopAs(invocation, kExitUsage,
-                StrCat(text, "\ntry 'mrsubmit ", invocation.command.name, " --help'"));
-}
-
 Result<uint64_t> NumberOption(const Invocation& invocation, std::string_view name) {
   const std::vector<Option>& options = invocation.command.options;
   const auto row = std::ranges::find(options, name, &Option::name);

@@ -9,11 +9,12 @@
 #include "common/output/side_table.h"
 #include "common/wire/codec.h"
 #include "common/wire/tables.h"
-#include "submit/commands/run_job.h"
+#include "submit/commands/commands.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
 #include "submit/request/failing_input.h"
 #include "submit/request/table_job.h"
+#include "submit/stages/run_job.h"
 #include "submit/views/law_report.h"
 #include "submit/views/line_diff.h"
 

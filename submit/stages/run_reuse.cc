@@ -1,13 +1,13 @@
-#include "submit/commands/run_reuse.h"
+#include "submit/stages/run_reuse.h"
 
 #include "common/base/strings.h"
-#include "submit/commands/run_job.h"
 #include "submit/pipeline/damaged_files.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/pipeline/named_files.h"
 #include "submit/pipeline/recipe.h"
 #include "submit/pipeline/stored_output.h"
 #include "submit/request/leftovers.h"
+#include "submit/stages/run_job.h"
 
 namespace mr::submit {
 namespace {

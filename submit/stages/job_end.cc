@@ -1,4 +1,4 @@
-#include "submit/commands/job_end.h"
+#include "submit/stages/job_end.h"
 
 #include <algorithm>
 #include <optional>

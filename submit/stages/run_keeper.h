@@ -12,8 +12,9 @@
 
 #include "common/base/ids.h"
 #include "common/base/result.h"
-#include "submit/commands/commands.h"
+#include "submit/client/cluster.h"
 #include "submit/local/local_cluster.h"
+#include "submit/stages/invocation.h"
 #include "submit/watch/events.h"
 
 namespace mr::submit {

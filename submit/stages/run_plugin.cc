@@ -5,8 +5,8 @@
 
 #include "common/base/strings.h"
 #include "common/io/paths.h"
-#include "submit/commands/run_job.h"
 #include "submit/local/child_process.h"
+#include "submit/stages/run_job.h"
 
 namespace mr::submit {
 namespace {

@@ -1,6 +1,7 @@
-#include "submit/commands/follow.h"
+#include "submit/watch/follow.h"
 
 #include "common/base/clock.h"
+#include "submit/errors/exit_codes.h"
 #include "submit/watch/outage.h"
 
 namespace mr::submit {
@@ -21,12 +22,11 @@ std::optional<int> ExitCodeAfterSignal(EventSource& events) {
 
 }  // namespace
 
-int Follow(Invocation& invocation, const Cluster& cluster, EventSource& events,
-           const std::function<Result<bool>()>& show_more) {
-  const Result<Duration> patience = OutageTimeout(invocation.settings);
-  if (!patience) return UsageStop(invocation, patience.error().text);
+Result<int> Follow(const Settings& settings, const Console& console, const Cluster& cluster,
+                   EventSource& events, const std::function<Result<bool>()>& show_more) {
+  MR_ASSIGN_OR_RETURN(const Duration patience, OutageTimeout(settings));
   const SystemClock clock;
-  Outage outage(*patience);
+  Outage outage(patience);
   while (true) {
     events.Wait(kFollowInterval);
     if (const std::optional<int> code = ExitCodeAfterSignal(events)) return *code;
@@ -36,12 +36,12 @@ int Follow(Invocation& invocation, const Cluster& cluster, EventSource& events,
           more.error().code == ErrorCode::kTimeout || more.error().code == ErrorCode::kUnavailable;
       const Time now = clock.Read().mono;
       const Outage::Verdict verdict = lost ? outage.OnSilence(now) : Outage::Verdict::kGiveUp;
-      if (verdict == Outage::Verdict::kGiveUp) return StopWith(invocation, more.error());
+      if (verdict == Outage::Verdict::kGiveUp) return Fail(more.error());
       if (verdict == Outage::Verdict::kSayAndTryAgain)
-        invocation.console.Note(OutageText(cluster.endpoint(), more.error(), outage.Lasted(now)));
+        console.Note(OutageText(cluster.endpoint(), more.error(), outage.Lasted(now)));
       continue;
     }
-    if (outage.OnAnswer()) invocation.console.Note("mrsubmit: the coordinator is back");
+    if (outage.OnAnswer()) console.Note("mrsubmit: the coordinator is back");
     if (!*more) return kExitDone;
   }
 }

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "submit/commands/run_job.h"
 #include "submit/pipeline/next_step.h"
 #include "submit/pipeline/stage_outputs.h"
+#include "submit/stages/run_job.h"
 #include "submit/watch/pipeline_display.h"
 
 namespace mr::submit {

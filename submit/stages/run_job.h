@@ -14,12 +14,12 @@
 
 #include "common/wire/job.h"
 #include "submit/client/cluster.h"
-#include "submit/commands/commands.h"
-#include "submit/commands/run_keeper.h"
 #include "submit/local/local_cluster.h"
 #include "submit/request/job_inputs.h"
 #include "submit/request/job_request.h"
 #include "submit/request/output_hold.h"
+#include "submit/stages/invocation.h"
+#include "submit/stages/run_keeper.h"
 #include "submit/watch/events.h"
 
 namespace mr::submit {

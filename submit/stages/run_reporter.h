@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/web/api/pipeline_report.h"
-#include "submit/commands/run_stages.h"
+#include "submit/stages/run_stages.h"
 
 namespace mr::submit {
 

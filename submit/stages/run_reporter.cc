@@ -1,4 +1,4 @@
-#include "submit/commands/run_reporter.h"
+#include "submit/stages/run_reporter.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 // Runs the jobs of `run … --then PLUGIN`, one after the other.
 #pragma once
 
-#include "submit/commands/run_job.h"
+#include "submit/stages/run_job.h"
 
 namespace mr::submit {
 

@@ -1,4 +1,4 @@
-#include "submit/commands/run_chain.h"
+#include "submit/stages/run_chain.h"
 
 #include <algorithm>
 #include <optional>
@@ -12,13 +12,13 @@
 #include "common/io/paths.h"
 #include "common/output/contents.h"
 #include "common/output/names.h"
-#include "submit/commands/run_check.h"
-#include "submit/commands/run_stages.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/chain.h"
 #include "submit/request/output_hold.h"
 #include "submit/request/shell_text.h"
 #include "submit/request/table_job.h"
+#include "submit/stages/run_check.h"
+#include "submit/stages/run_stages.h"
 #include "submit/views/json_views.h"
 #include "submit/views/output_reader.h"
 

@@ -1,4 +1,4 @@
-#include "submit/commands/run_keeper.h"
+#include "submit/stages/run_keeper.h"
 
 #include <algorithm>
 #include <chrono>

@@ -6,7 +6,7 @@
 
 #include "common/base/ids.h"
 #include "common/wire/job.h"
-#include "submit/commands/run_job.h"
+#include "submit/stages/run_job.h"
 #include "submit/views/report.h"
 #include "submit/watch/job_watch.h"
 

@@ -1,8 +1,8 @@
 // run --skip-damaged-files: the job that checks the inputs of a job or a chain.
 #pragma once
 
-#include "submit/commands/run_job.h"
 #include "submit/pipeline/damaged_files.h"
+#include "submit/stages/run_job.h"
 
 namespace mr::submit {
 

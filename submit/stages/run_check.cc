@@ -1,4 +1,4 @@
-#include "submit/commands/run_check.h"
+#include "submit/stages/run_check.h"
 
 #include <optional>
 #include <string>
@@ -8,8 +8,8 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/output/contents.h"
-#include "submit/commands/job_end.h"
 #include "submit/request/work_places.h"
+#include "submit/stages/job_end.h"
 #include "submit/views/output_reader.h"
 
 namespace mr::submit {

@@ -1,4 +1,4 @@
-#include "submit/commands/run_stages.h"
+#include "submit/stages/run_stages.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,10 +12,10 @@
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
 #include "common/output/labels.h"
-#include "submit/commands/job_end.h"
-#include "submit/commands/run_reporter.h"
 #include "submit/pipeline/recipe.h"
 #include "submit/request/hot_keys.h"
+#include "submit/stages/job_end.h"
+#include "submit/stages/run_reporter.h"
 #include "submit/views/planning_progress.h"
 
 namespace mr::submit {

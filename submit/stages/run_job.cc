@@ -1,4 +1,4 @@
-#include "submit/commands/run_job.h"
+#include "submit/stages/run_job.h"
 
 #include <algorithm>
 #include <optional>

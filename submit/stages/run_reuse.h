@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "common/wire/job.h"
-#include "submit/commands/commands.h"
 #include "submit/request/job_request.h"
 #include "submit/request/plugin/plugin_copy.h"
 #include "submit/request/plugin/plugin_info.h"
+#include "submit/stages/invocation.h"
 
 namespace mr::submit {
 
