@@ -21,6 +21,7 @@
 #include "submit/pipeline/pipeline_check.h"
 #include "submit/pipeline/pipeline_file.h"
 #include "submit/pipeline/recipe_outputs.h"
+#include "submit/pipeline/references.h"
 #include "submit/pipeline/removal.h"
 #include "submit/request/work_places.h"
 #include "submit/stages/job_end.h"
@@ -104,7 +105,9 @@ Stage CopyOfLoop(const Stage& loop, size_t index) {
 }
 
 // Stages with the same plugin and the same shipped files share one copy, and so one build.
-Result<RunnableStage> LoadStage(const RunSite& site, const MakePlan& plan, const Stage& stage) {
+// `failed`: see LoadPlugin().
+Result<RunnableStage> LoadStage(const RunSite& site, const MakePlan& plan, const Stage& stage,
+                                const ShippedPath** failed = nullptr) {
   const RunOptions& options = stage.job.options;
   const PluginReference reference = PluginReferenceOf(site.in.env, options.plugin);
   RunnableStage loaded{.node = {.after = stage.after}, .name = stage.name};
@@ -114,7 +117,7 @@ Result<RunnableStage> LoadStage(const RunSite& site, const MakePlan& plan, const
       loaded.plugin = plan.stages[i].plugin;
   }
   if (!loaded.plugin) {
-    MR_ASSIGN_OR_RETURN(LoadedPlugin plugin, LoadPlugin(site, options));
+    MR_ASSIGN_OR_RETURN(LoadedPlugin plugin, LoadPlugin(site, options, failed));
     loaded.plugin = std::make_shared<const LoadedPlugin>(std::move(plugin));
   }
   MR_ASSIGN_OR_RETURN(const PluginJob* const job, ChooseJob(loaded.plugin->info, reference));
@@ -134,8 +137,14 @@ Status LoadStages(const RunSite& site, MakePlan& plan) {
   Pipeline& pipeline = plan.pipeline;
   std::vector<PluginJob> jobs;
   for (const Stage& stage : pipeline.stages) {
-    Result<RunnableStage> loaded = LoadStage(site, plan, stage);
-    if (!loaded) return Fail(AtPluginOf(stage, loaded.error()));
+    const ShippedPath* failed = nullptr;
+    Result<RunnableStage> loaded = LoadStage(site, plan, stage, &failed);
+    if (!loaded) {
+      const std::string& origin =
+          OriginOfKey(stage, failed != nullptr ? failed->option() : "plugin");
+      return Fail(loaded.error().code,
+                  StrCat(origin, ": stage ", stage.name, ": ", loaded.error().text));
+    }
     RunOptions options = stage.job.options;
     options.local_slots = pipeline.whole.local_slots;
     if (const Status fits = CheckLocalSlots(options); !fits)

@@ -381,12 +381,4 @@ Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline) 
   return {};
 }
 
-Error AtPluginOf(const Stage& stage, Error error) {
-  const char* const key = error.text.starts_with("--ship-archive") ? "ship-archive"
-                          : error.text.starts_with("--ship")       ? "ship"
-                                                                   : "plugin";
-  error.text = StrCat(OriginOfKey(stage, key), ": stage ", stage.name, ": ", error.text);
-  return error;
-}
-
 }  // namespace mr::submit

@@ -14,7 +14,4 @@ namespace mr::submit {
 // Errors: kInvalidArgument with the file and the line.
 Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline);
 
-// An error in finding the stage's job, with the line that names its plugin.
-Error AtPluginOf(const Stage& stage, Error error);
-
 }  // namespace mr::submit

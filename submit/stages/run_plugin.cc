@@ -16,7 +16,8 @@ struct PluginFile {
   PluginReference reference;
 };
 
-Result<PluginFile> FindPluginFile(const RunSite& site, const RunOptions& options) {
+Result<PluginFile> FindPluginFile(const RunSite& site, const RunOptions& options,
+                                  const ShippedPath** failed) {
   Env& env = site.in.env;
   if (options.plugin.empty() || options.plugin.front() == ':') {
     // --like without a plugin uses the stored one.
@@ -39,7 +40,7 @@ Result<PluginFile> FindPluginFile(const RunSite& site, const RunOptions& options
   if (site.like && reference.job.empty() && options.config.stage <= 1)
     reference.job = site.like->spec.config.job_name;
   if (!options.files.empty()) {
-    MR_ASSIGN_OR_RETURN(copy, AddFiles(env, copy, options.files));
+    MR_ASSIGN_OR_RETURN(copy, AddFiles(env, copy, options.files, failed));
   }
   return PluginFile{std::move(copy), std::move(reference)};
 }
@@ -86,8 +87,9 @@ Result<std::string> FindBundledPlugin(Env& env, const std::string& file) {
                                            Join(folders, " or "), ". Install Millrace again"));
 }
 
-Result<LoadedPlugin> LoadPlugin(const RunSite& site, const RunOptions& options) {
-  MR_ASSIGN_OR_RETURN(PluginFile file, FindPluginFile(site, options));
+Result<LoadedPlugin> LoadPlugin(const RunSite& site, const RunOptions& options,
+                                const ShippedPath** failed) {
+  MR_ASSIGN_OR_RETURN(PluginFile file, FindPluginFile(site, options, failed));
   MR_ASSIGN_OR_RETURN(PluginInfo info, DescribeOnce(site, file.copy));
   return LoadedPlugin{std::move(file.copy), std::move(info), std::move(file.reference)};
 }

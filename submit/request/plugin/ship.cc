@@ -46,16 +46,47 @@ void UnifyScript(std::string_view name, std::string& content) {
   content.resize(size);
 }
 
+// unzip ends with 1 after warnings. This one, about archives from PowerShell, is harmless.
+bool WarnsOnlyOfBackslashes(const CapturedRun& run) {
+  const std::vector<std::string_view> lines = Split(Trim(run.err), '\n');
+  return run.exit_code == 1 && Trim(run.out).empty() && lines.size() == 1 &&
+         lines.front().ends_with("backslashes as path separators");
+}
+
+// Unpacks it into a temporary directory, whose path is returned. tar recognises compression by
+// itself. Both programs create links that lead outside only after all files.
+Result<std::string> Unpack(Env& env, const std::string& archive) {
+  MR_ASSIGN_OR_RETURN(const std::string directory, MakeRunDirectory());
+  std::string head(4, '\0');
+  MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(archive));
+  MR_ASSIGN_OR_RETURN(const size_t size, file->ReadAt(0, head));
+  const bool zip = std::string_view(head).substr(0, size) == "PK\x03\x04";
+  MR_ASSIGN_OR_RETURN(const std::string program, InstalledProgram(zip ? "unzip" : "tar"));
+  const std::vector<std::string> command =
+      zip ? std::vector<std::string>{program, "-q", archive, "-d", directory}
+          : std::vector<std::string>{program, "-xf", archive, "-C", directory};
+  const Result<CapturedRun> run = RunCaptured(command, kUnpackTime);
+  if (!run) return Fail(run.error().code, StrCat("--ship-archive: ", run.error().text));
+  if (run->exit_code == 0 || (zip && WarnsOnlyOfBackslashes(*run))) return directory;
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("--ship-archive: ", program, " cannot unpack ", archive, ": ",
+                     run->err.substr(0, run->err.find('\n'))));
+}
+
 // Adds files and directories to a shipment, under names that no other file has.
 class Packer {
  public:
   Packer(Env& env, std::string plugin)
       : env_(env), bytes_(plugin.size()), out_(std::move(plugin)) {}
 
-  // `path`: that of `shipped`, or where it was unpacked.
-  Status Pack(const ShippedPath& shipped, const std::string& path) {
+  Status Pack(const ShippedPath& shipped) {
+    if (!env_.Exists(shipped.path))
+      return Refuse(kCodeSideFile, ErrorCode::kNotFound,
+                    StrCat("--ship: there is no ", shipped.path, "."));
     archive_ = shipped.is_archive ? shipped.path : "";
-    return Add(path, shipped.name);
+    if (!shipped.is_archive) return Add(shipped.path, shipped.name);
+    MR_ASSIGN_OR_RETURN(const std::string unpacked, Unpack(env_, shipped.path));
+    return Add(unpacked, shipped.name);
   }
   std::string Finish() { return std::move(out_).Finish(); }
 
@@ -119,33 +150,6 @@ class Packer {
   std::string archive_;  // that is being added; empty for other files
 };
 
-// unzip ends with 1 after warnings. This one, about archives from PowerShell, is harmless.
-bool WarnsOnlyOfBackslashes(const CapturedRun& run) {
-  const std::vector<std::string_view> lines = Split(Trim(run.err), '\n');
-  return run.exit_code == 1 && Trim(run.out).empty() && lines.size() == 1 &&
-         lines.front().ends_with("backslashes as path separators");
-}
-
-// Unpacks it into a temporary directory, whose path is returned. tar recognises compression by
-// itself. Both programs create links that lead outside only after all files.
-Result<std::string> Unpack(Env& env, const std::string& archive) {
-  MR_ASSIGN_OR_RETURN(const std::string directory, MakeRunDirectory());
-  std::string head(4, '\0');
-  MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(archive));
-  MR_ASSIGN_OR_RETURN(const size_t size, file->ReadAt(0, head));
-  const bool zip = std::string_view(head).substr(0, size) == "PK\x03\x04";
-  MR_ASSIGN_OR_RETURN(const std::string program, InstalledProgram(zip ? "unzip" : "tar"));
-  const std::vector<std::string> command =
-      zip ? std::vector<std::string>{program, "-q", archive, "-d", directory}
-          : std::vector<std::string>{program, "-xf", archive, "-C", directory};
-  const Result<CapturedRun> run = RunCaptured(command, kUnpackTime);
-  if (!run) return Fail(run.error().code, StrCat("--ship-archive: ", run.error().text));
-  if (run->exit_code == 0 || (zip && WarnsOnlyOfBackslashes(*run))) return directory;
-  return Fail(ErrorCode::kInvalidArgument,
-              StrCat("--ship-archive: ", program, " cannot unpack ", archive, ": ",
-                     run->err.substr(0, run->err.find('\n'))));
-}
-
 }  // namespace
 
 Result<std::vector<ShippedPath>> ReadShippedPaths(const Settings& settings) {
@@ -166,21 +170,17 @@ Result<std::vector<ShippedPath>> ReadShippedPaths(const Settings& settings) {
 }
 
 Result<PluginCopy> AddFiles(Env& env, const PluginCopy& plugin,
-                            const std::vector<ShippedPath>& paths) {
+                            const std::vector<ShippedPath>& paths, const ShippedPath** failed) {
   Packer packer(env, plugin.bytes());
   std::string watched_sha256;
   for (const ShippedPath& each : paths) {
     DCHECK(watched_sha256.empty() || !each.is_watched) << "unwatched files come last";
     if (!each.is_watched && watched_sha256.empty())
       watched_sha256 = Sha256Hex(Packer(packer).Finish());
-    if (!env.Exists(each.path))
-      return Refuse(kCodeSideFile, ErrorCode::kNotFound,
-                    StrCat("--ship: there is no ", each.path, "."));
-    std::string path = each.path;
-    if (each.is_archive) {
-      MR_ASSIGN_OR_RETURN(path, Unpack(env, each.path));
-    }
-    MR_RETURN_IF_ERROR(packer.Pack(each, path));
+    const Status packed = packer.Pack(each);
+    if (packed) continue;
+    if (failed != nullptr) *failed = &each;
+    return Fail(packed.error());
   }
   PluginCopy copy = PluginCopy::Make(env, plugin.source(), packer.Finish(), plugin.file_unix_ms());
   copy.set_watched_sha256(std::move(watched_sha256));

@@ -66,6 +66,17 @@ TEST(AddFiles, Errors) {
   EXPECT_NE(NamesIn({{file, "../x"}}).find("cannot be the name"), std::string::npos);
 }
 
+TEST(AddFiles, Error_PointsToItsPath) {
+  TemporaryTree tree;
+  const PluginCopy plugin = PluginCopy::Make(PosixEnv(), "p.so", "code");
+  const std::vector<ShippedPath> paths = {{tree.Write("one.txt", "1"), "x"},
+                                          {tree.Path("none.zip"), "y", /*is_archive=*/true}};
+  const ShippedPath* failed = nullptr;
+  EXPECT_FALSE(AddFiles(PosixEnv(), plugin, paths, &failed));
+  ASSERT_EQ(failed, &paths[1]);
+  EXPECT_STREQ(failed->option(), "ship-archive");
+}
+
 TEST(AddFiles, UnwatchedFiles_TravelButDoNotCount) {
   TemporaryTree tree;
   const PluginCopy plugin = PluginCopy::Make(PosixEnv(), "p.so", "plugin");
