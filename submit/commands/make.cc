@@ -417,12 +417,8 @@ std::vector<SummaryEntry> ReadSummaries(const RunSite& site, const MakePlan& pla
     for (SummaryEntry& entry : ParseSummary(text.value_or(""), directory))
       all.push_back(std::move(entry));
   }
-  // Its further lines begin with a TAB instead of spaces.
-  std::string damaged;
-  const std::string told = TellDamagedFiles(outputs.damaged());
-  for (const std::string_view line : Split(told, '\n'))
-    damaged += StrCat(damaged.empty() ? "warning" : "", "\t", Trim(line), "\n");
-  if (!told.empty()) all.push_back(ParseSummary(damaged, directory).front());
+  if (const std::string damaged = TellDamagedFiles(outputs.damaged(), "\n\t"); !damaged.empty())
+    all.push_back(ParseSummary("warning\t" + damaged, directory).front());
   return all;
 }
 

@@ -33,8 +33,7 @@ std::vector<std::string> FirstReasons(const DamagedFiles& damaged, size_t count_
       reasons.push_back(StrCat("… and ", FormatCount(damaged.size() - count_max), " more"));
       break;
     }
-    reasons.push_back(Printable(reason.starts_with(path) ? reason : StrCat(path, ": ", reason),
-                                path.size() + kReasonBytesMax));
+    reasons.push_back(Printable(reason, path.size() + kReasonBytesMax));
   }
   return reasons;
 }
@@ -104,12 +103,12 @@ std::vector<std::string> ListDamagedFiles(const DamagedFiles& damaged) {
   return FirstReasons(damaged, kDamagedListedMax);
 }
 
-std::string TellDamagedFiles(const DamagedFiles& damaged) {
+std::string TellDamagedFiles(const DamagedFiles& damaged, std::string_view line_break) {
   constexpr size_t kShownMax = 10;
   if (damaged.empty()) return "";
   return StrCat("left out ", FormatCounted(damaged.size(), "damaged file"),
-                " (see damaged_files in _SUCCESS):\n  ",
-                Join(FirstReasons(damaged, kShownMax), "\n  "));
+                " (see damaged_files in _SUCCESS):", line_break,
+                Join(FirstReasons(damaged, kShownMax), line_break));
 }
 
 std::string TellDamagedFilesOf(Env& env, const std::string& output_dir) {
@@ -118,7 +117,7 @@ std::string TellDamagedFilesOf(Env& env, const std::string& output_dir) {
   if (!receipt.is_object()) return "";
   DamagedFiles damaged;
   for (const Json& reason : receipt.value("damaged_files", Json::array())) {
-    // Each reason begins with its path.
+    // The receipt has only the reasons. Each begins with its path, so they sort as the paths do.
     if (reason.is_string()) damaged.emplace(reason.get<std::string>(), reason.get<std::string>());
   }
   if (damaged.size() <= kDamagedListedMax) return TellDamagedFiles(damaged);

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/io/env.h"
@@ -13,7 +14,8 @@
 
 namespace mr::submit {
 
-using DamagedFiles = std::map<std::string, std::string>;  // by path: a reason that names the file
+// The reason for each path. It is the error of one of the engine's readers, which all begin with the path.
+using DamagedFiles = std::map<std::string, std::string>;
 
 inline constexpr char kCheckPlugin[] = "check.so";
 inline constexpr char kCheckStage[] = "_check";  // no stage of a file can have this name
@@ -35,7 +37,7 @@ Status ReadDamagedFiles(Env& env, const std::string& part, DamagedFiles& damaged
 // the first 5,000.
 std::vector<std::string> ListDamagedFiles(const DamagedFiles& damaged);
 // For the summary: several lines. Empty if there are no such files.
-std::string TellDamagedFiles(const DamagedFiles& damaged);
+std::string TellDamagedFiles(const DamagedFiles& damaged, std::string_view line_break = "\n  ");
 // The same for the files that the receipt of an output lists.
 std::string TellDamagedFilesOf(Env& env, const std::string& output_dir);
 tl::unexpected<Error> RefuseOnlyDamagedFiles(const DamagedFiles& damaged);

@@ -32,13 +32,6 @@ std::vector<StageJob*> JobsOfStage(Stage& stage) {
   return jobs;
 }
 
-// The error's text with another sentence before its code.
-std::string WithSentence(const Error& error, std::string_view sentence) {
-  const std::string_view code = CodeIn(error.text);
-  const size_t end = error.text.size() - WithCode("", code).size();
-  return WithCode(StrCat(error.text.substr(0, end), " ", sentence), code);
-}
-
 // The job's parameters, with 0 for each counter.
 std::vector<std::string> ParamsBeforeRun(const StageJob& job) {
   std::vector<std::string> params = job.options.params;
@@ -60,11 +53,13 @@ Status CheckStageParams(const Stage& stage, const PluginJob& plugin) {
     const std::string key = StrCat("params.", name);
     const std::string& use = OriginOfKey(stage, stage.origins.contains(key) ? key : "param-file");
     const auto value = stage.origins.find(StrCat("value.", name));
-    if (value == stage.origins.end() || CodeIn(error.text) != kCodeParameterValue)
-      return RefuseAt(use, stage.name, error.text);
+    // A declared parameter can only be refused for its value.
+    const bool is_declared = std::ranges::count(plugin.params, name, &ParamInfo::name) > 0;
+    if (value == stage.origins.end() || !is_declared) return RefuseAt(use, stage.name, error.text);
     if (value->second.starts_with("-P "))
-      return RefuseAt(use, stage.name, WithSentence(error, StrCat("Correct ", value->second, ".")));
-    return RefuseAt(value->second, stage.name, WithSentence(error, "Correct its default."));
+      return RefuseAt(use, stage.name,
+                      WithAdvice(error.text, StrCat(" Correct ", value->second, ".")));
+    return RefuseAt(value->second, stage.name, WithAdvice(error.text, " Correct its default."));
   }
   for (const ParamInfo& param : plugin.params) {
     if (param.default_value || given.contains(param.name)) continue;
@@ -118,8 +113,9 @@ Status CheckStageTags(const Stage& stage, const PluginJob& plugin, const StageJo
   for (const StageInput& input : job.inputs) tags.insert(input.pattern.tag);
   const Status known = CheckInputTags(plugin, tags);
   if (known) return {};
-  return RefuseAt(OriginOfKey(stage, "input"), stage.name,
-                  WithSentence(known.error(), "In a stage, write input = [\"TAG=@STAGE\", …]."));
+  return RefuseAt(
+      OriginOfKey(stage, "input"), stage.name,
+      WithAdvice(known.error().text, " In a stage, write input = [\"TAG=@STAGE\", …]."));
 }
 
 Status CheckSummaryStage(const Stage& stage, const PluginJob& plugin, bool is_last) {

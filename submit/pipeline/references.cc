@@ -121,6 +121,12 @@ const std::string& OriginOfKey(const Stage& stage, const std::string& key) {
   return found == stage.origins.end() ? stage.origin : found->second;
 }
 
+std::string WithAdvice(std::string text, std::string_view advice) {
+  const std::string code = WithCode("", CodeIn(text));
+  text.insert(text.size() - (text.ends_with(code) ? code.size() : 0), advice);
+  return text;
+}
+
 std::string SuggestName(std::string_view nearest) {
   return nearest.empty() ? "" : StrCat(" Did you mean ", Printable(nearest), "?");
 }

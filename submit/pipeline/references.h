@@ -47,6 +47,8 @@ tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,
 tl::unexpected<Error> RefuseOption(const Stage& stage, const Error& error);
 // Where the stage has this entry of Stage::origins, or else its header.
 const std::string& OriginOfKey(const Stage& stage, const std::string& key);
+// Appends `advice` to the text of an error. A code such as [MR0316] stays at the end.
+std::string WithAdvice(std::string text, std::string_view advice);
 // " Did you mean NEAREST?", or nothing if `nearest` is empty.
 std::string SuggestName(std::string_view nearest);
 

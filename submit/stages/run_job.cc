@@ -26,6 +26,7 @@
 #include "submit/errors/error_codes.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
+#include "submit/pipeline/references.h"
 #include "submit/request/csv_splits.h"
 #include "submit/request/hot_keys.h"
 #include "submit/request/inputs/input_marks.h"
@@ -137,7 +138,7 @@ void MarkPlace(const RunSite& site, const RunOptions& options, wire::JobConfig& 
 }
 
 // Adds what the user can do about a damaged input, or about a column that only directories have.
-Error WithAdviceOnInputs(Error error, const PluginJob& job, const wire::JobSpec& spec) {
+Error WithAdviceOnInputs(const Error& error, const PluginJob& job, const wire::JobSpec& spec) {
   std::string advice;
   if (error.code == ErrorCode::kDataLoss) advice = "; --skip-damaged-files leaves out such files";
   if (error.code == ErrorCode::kInvalidArgument && !spec.inputs.empty()) {
@@ -152,9 +153,7 @@ Error WithAdviceOnInputs(Error error, const PluginJob& job, const wire::JobSpec&
                       "directory");
     }
   }
-  const std::string_view code = CodeIn(error.text);
-  error.text.insert(error.text.size() - (code.empty() ? 0 : WithCode("", code).size()), advice);
-  return error;
+  return {error.code, WithAdvice(error.text, advice)};
 }
 
 // Runs a step that looks at many files. The step gets the callback for its progress.

@@ -22,7 +22,7 @@ namespace mr::submit {
 namespace {
 
 // How often in a row the coordinator may refuse a job because of one that this command then cannot
-// find. That happens if the other job ends at once, or if its directory has another name.
+// find. That happens if the other job ends at once, if its directory has another name, or if a chain is between two of its stages.
 constexpr int kLostRacesMax = 3;
 
 // The newest job of this user that has left finished maps for the job `config`; none (0) if there
@@ -288,8 +288,8 @@ class StageExecutor {
     }
     const auto tolerates = [&](const Error& refusal) {
       cluster_is_full_ = refusal.code == ErrorCode::kUnavailable && !running_.empty();
-      return cluster_is_full_ ||
-             (shares_cluster && JobInTheWay(refusal) && ++lost_races_ <= kLostRacesMax);
+      const bool is_taken = refusal.code == ErrorCode::kAlreadyExists;  // the output directory
+      return cluster_is_full_ || (shares_cluster && is_taken && ++lost_races_ <= kLostRacesMax);
     };
     reporter_.Label(action.stage, config);
     const Step<JobId> id = SubmitJob(site_, options, *stage.plugin, *ready, nonce, tolerates);
