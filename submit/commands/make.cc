@@ -469,7 +469,7 @@ int MakeCommand(Invocation& invocation) {
   RunSite site{.in = invocation, .events = events};
   const Result<MakePlan> plan = PlanMake(site);
   if (!plan) return StopBefore(invocation, plan.error()).value();
-  const Result<WatchDisplay::Options> display_options = DisplayOptionsOf(site);
+  const Result<WatchDisplay::Options> display_options = DisplayOptionsOf(invocation);
   if (!display_options) return UsageStop(invocation, display_options.error().text);
   const Pipeline& pipeline = plan->pipeline;
   RecipeOutputs outputs(invocation.env, pipeline, plan->setups, plan->stages.back().node.is_wanted,

@@ -96,13 +96,12 @@ void OpenPage(const Console& console, const std::string& url) {
     console.Note(StrCat("--open: '", program, "' cannot be run; the page is ", url));
 }
 
-Result<WatchDisplay::Options> DisplayOptionsOf(const RunSite& site) {
-  const Settings& settings = site.in.settings;
+Result<WatchDisplay::Options> DisplayOptionsOf(const Invocation& invocation) {
+  const Settings& settings = invocation.settings;
   WatchDisplay::Options display;
-  MR_ASSIGN_OR_RETURN(display.mode, ChooseProgressMode(settings, site.in.console));
+  MR_ASSIGN_OR_RETURN(display.mode, ChooseProgressMode(settings, invocation.console));
   MR_ASSIGN_OR_RETURN(const int64_t interval, settings.DurationMs("progress-interval", 10'000));
   display.interval = std::chrono::milliseconds(std::max<int64_t>(interval, 100));
-  display.json_to_err = site.prints_output;
   return display;
 }
 
@@ -110,7 +109,8 @@ Result<WatchOptions> WatchOptionsOf(const RunSite& site, const RunOptions& optio
   const Settings& settings = site.in.settings;
   const Console& console = site.in.console;
   WatchOptions watch;
-  MR_ASSIGN_OR_RETURN(watch.display, DisplayOptionsOf(site));
+  MR_ASSIGN_OR_RETURN(watch.display, DisplayOptionsOf(site.in));
+  watch.display.json_to_err = site.prints_output;
   watch.on_interrupt = options.on_interrupt;
   if (options.wait_timeout_ms)
     watch.wait_timeout = std::chrono::milliseconds(*options.wait_timeout_ms);
@@ -125,24 +125,28 @@ Result<WatchOptions> WatchOptionsOf(const RunSite& site, const RunOptions& optio
   return watch;
 }
 
-ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job) {
-  const Console& console = site.in.console;
-  const wire::JobConfig& config = job.config;
+ReportContext ReportContextOf(const Console& console, const wire::JobConfig& config) {
   ReportContext report;
   report.style = console.err_style();
-  report.local = site.local != nullptr;
-  report.kept = !site.local || site.keeper->keeps();
-  report.keeps_stages = config.stage > 1 && !site.prints_output;
-  if (site.local) report.endpoint = site.local->endpoint();
-  report.slots = site.local ? site.local->slots() : 0;
   report.build = config.plugin_build;
   // If records are skipped, failures and attempts differ in number. The job's reason states both.
   report.max_attempts = config.skip_bad_records > 0 ? 0 : config.max_attempts;
   report.keeps_work = !config.kept_name.empty();
   report.skip_limit = config.skip_bad_records;
-  report.output = site.prints_output ? "-" : job.output;
+  report.output = config.output_dir;
   report.hints = console.err_is_terminal();
-  report.verbose = console.verbose() > 0;
+  return report;
+}
+
+ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job) {
+  ReportContext report = ReportContextOf(site.in.console, job.config);
+  report.local = site.local != nullptr;
+  report.kept = !site.local || site.keeper->keeps();
+  report.keeps_stages = job.config.stage > 1 && !site.prints_output;
+  if (site.local) report.endpoint = site.local->endpoint();
+  report.slots = site.local ? site.local->slots() : 0;
+  report.output = site.prints_output ? "-" : job.output;
+  report.verbose = site.in.console.verbose() > 0;
   return report;
 }
 

@@ -24,8 +24,10 @@ std::string PageOf(const RunSite& site, JobId job);
 void OpenPage(const Console& console, const std::string& url);
 
 // Errors: kUsage for an invalid option. Needs no cluster.
-Result<WatchDisplay::Options> DisplayOptionsOf(const RunSite& site);
+Result<WatchDisplay::Options> DisplayOptionsOf(const Invocation& invocation);
 Result<WatchOptions> WatchOptionsOf(const RunSite& site, const RunOptions& options);
+// For any job, and for one that this command has submitted.
+ReportContext ReportContextOf(const Console& console, const wire::JobConfig& config);
 ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job);
 
 // Shows the job with a display of its own, until it ends or the user stops watching.

@@ -129,6 +129,17 @@ case_other_slots_get_the_same_splits() {
   is_copy out
 }
 
+case_attach_knows_that_work_is_kept() {
+  prepare
+  start_coordinator
+  start_worker w1
+  allow 0
+  expect 0 mr "${job[@]}" -o out --detach
+  expect 1 mr attach "$(cat out.txt)"
+  says 'the job published nothing in '
+  stop_cluster
+}
+
 case_nothing_stale_is_reused() {
   prepare
   job+=(-o out --local=1)
