@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/output/names.h"
@@ -72,6 +73,7 @@ bool SkipsDamagedFiles(const Pipeline& pipeline) {
 }
 
 void AddCheckStage(const std::string& plugin, Pipeline& pipeline) {
+  DCHECK(!pipeline.stages.empty());
   const Stage& first = pipeline.stages.front();
   Stage check{.name = kCheckStage, .origin = first.origin, .incremental = true, .is_check = true};
   check.job.options = OptionsOfCheck(first.job.options);
@@ -94,6 +96,7 @@ void AddCheckStage(const std::string& plugin, Pipeline& pipeline) {
 
 Status ReadDamagedFiles(Env& env, const std::string& part, DamagedFiles& damaged) {
   MR_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(env, part));
+  // PATH NUL REASON NUL for each file: see apps/check.cc.
   const std::vector<std::string_view> fields = Split(text, '\0');
   for (size_t i = 0; i + 1 < fields.size(); i += 2) damaged.emplace(fields[i], fields[i + 1]);
   return {};

@@ -184,6 +184,7 @@ int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms) {
 bool HaveSameFiles(std::string_view label, std::string_view other, bool in_any_code) {
   const std::vector<std::string_view> words = Split(label, ' '), others = Split(other, ' ');
   if (words.size() != others.size() || words.front() != others.front()) return false;
+  // The first word is the version, and the last one the seal of the named files.
   for (size_t i = 1; i + (in_any_code ? 1 : 0) < words.size(); ++i) {
     if (!AreSealsOfSameFiles(words[i], others[i])) return false;
   }

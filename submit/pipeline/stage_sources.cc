@@ -257,6 +257,7 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
     MR_RETURN_IF_ERROR(AddListed(*listing, job.reading, resolved.inputs));
     has_lost_input |= resolved.inputs.size() == before;
   }
+  // A job without any input left would succeed with an empty output.
   if (has_lost_input && resolved.inputs.empty()) return RefuseOnlyDamagedFiles(damaged_);
   const ReferenceValues values{
       [this](const OutputReference& output) -> Result<ReferencedFiles> {

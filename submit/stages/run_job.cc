@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/location.h"
+#include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
@@ -244,7 +245,7 @@ void WarnOfInputs(const Console& console, const std::vector<std::string>& warnin
 Result<SelectedInputs> ListInputs(const Invocation& invocation,
                                   const std::vector<InputPattern>& patterns, RowReading reading,
                                   const wire::JobConfig& config, const std::string& output_dir) {
-  std::set<std::string> told;
+  std::set<std::string> told;  // SelectInputs() may list twice, but each warning is printed once
   const auto tell = [&](std::vector<std::string>& warnings) {
     std::erase_if(warnings, [&](const std::string& each) { return told.contains(each); });
     told.insert(warnings.begin(), warnings.end());
@@ -381,6 +382,8 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   config.user = UserName();
   config.umask = CurrentUmask();
   config.output_real_dir = RealPath(config.output_dir);
+  // Kept tasks fit only the splits of their own job, so the kept plan is applied again after each
+  // step that may change the splits.
   const KeptPlan kept = inputs.is_forced ? KeptPlan() : FindKeptPlan(env, config);
   FollowKeptPlan(kept, config);
   // The previous stage wrote uncompressed data, even if it looks compressed.
@@ -472,6 +475,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
 
 Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
                       ReadyJob& job, uint64_t nonce, const RefusalFilter& tolerates) {
+  DCHECK(site.cluster != nullptr) << "PrepareJob() has connected";
   wire::JobConfig& config = job.spec.config;
   // A dry run uploads the plugin too, because the coordinator plans only a job that it could run.
   // Stored plugins cost little and expire.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/location.h"
+#include "common/base/logging.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
@@ -349,6 +350,7 @@ class StageExecutor {
   }
 
   void Wait() {
+    DCHECK(watch_ != nullptr) << "only jobs with a shared display are awaited here";
     SetDeparture();
     KeepEndedJobs(/*no_job_follows=*/false);
     reporter_.SendNews();
@@ -359,6 +361,7 @@ class StageExecutor {
       return;
     }
     const auto ended = running_.extract(end.job->id.value);
+    DCHECK(!ended.empty()) << "the watch has only the jobs in running_";
     SetContext(ended.mapped().stage);
     Finish(ended.mapped(), end);
     if (const std::optional<int> exit_code = watch_->interrupted()) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/content.h"
+#include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
@@ -68,6 +69,7 @@ class PartsAheadEnv final : public ReadOnlyEnv {
   // may want only the first lines.
   void Prepare(std::span<const std::string> parts) {
     constexpr size_t kPartsMax = 64;
+    DCHECK(!parts.empty());
     if (PlaceOf(parts.front()) == Scheme::kFile || opened_.contains(parts.front())) return;
     parts = parts.first(std::min(parts.size(), count_));
     count_ = std::min(2 * count_, kPartsMax);
