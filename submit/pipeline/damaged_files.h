@@ -14,7 +14,8 @@
 
 namespace mr::submit {
 
-// The reason for each path. It is the error of one of the engine's readers, which all begin with the path.
+// The reason for each path. It is the error of one of the engine's readers, which all begin with
+// the path.
 using DamagedFiles = std::map<std::string, std::string>;
 
 inline constexpr char kCheckPlugin[] = "check.so";

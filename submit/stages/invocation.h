@@ -1,5 +1,5 @@
-// One call of mrsubmit: what the user has given, how it ends with an error, and where it keeps state
-// for later calls.
+// One call of mrsubmit: what the user has given, how it ends with an error, and where it keeps
+// state for later calls.
 #pragma once
 
 #include <string>

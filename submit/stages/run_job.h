@@ -77,7 +77,8 @@ PluginReference PluginReferenceOf(Env& env, const std::string& text);
 // The path of a plugin that Millrace itself needs. A file of that name in the working directory
 // does not take its place.
 Result<std::string> FindBundledPlugin(Env& env, const std::string& file);
-// Reads and describes the plugin of `options`, with the files that they ship. `failed` is set only if one of these files is the cause of the error.
+// Reads and describes the plugin of `options`, with the files that they ship. `failed` is set only
+// if one of these files is the cause of the error.
 Result<LoadedPlugin> LoadPlugin(const RunSite& site, const RunOptions& options,
                                 const ShippedPath** failed = nullptr);
 

@@ -23,7 +23,8 @@ namespace mr::submit {
 namespace {
 
 // How often in a row the coordinator may refuse a job because of one that this command then cannot
-// find. That happens if the other job ends at once, if its directory has another name, or if a chain is between two of its stages.
+// find. That happens if the other job ends at once, if its directory has another name, or if a
+// chain is between two of its stages.
 constexpr int kLostRacesMax = 3;
 
 // The newest job of this user that has left finished maps for the job `config`; none (0) if there

@@ -29,7 +29,8 @@ Result<std::vector<ShippedPath>> ReadShippedPaths(const Settings& settings);
 
 // The plugin with these files behind it. Links in archives stay links, and scripts get LF as line
 // end. Errors: kNotFound for a missing path, kInvalidArgument for an archive that cannot be
-// unpacked and for more than 256 MiB in total. After an error, `failed` points to the element of `paths` that caused it.
+// unpacked and for more than 256 MiB in total. After an error, `failed` points to the element of
+// `paths` that caused it.
 Result<PluginCopy> AddFiles(Env& env, const PluginCopy& plugin,
                             const std::vector<ShippedPath>& paths,
                             const ShippedPath** failed = nullptr);
