@@ -38,12 +38,7 @@ Obstacle ObstacleFor(const CoreContext& core, const JobEntry& job, Phase phase,
   if (phase != Phase::kFinish && !Speaks(worker.info, job.spec.config)) return Obstacle::kAbi;
   if (phase != Phase::kFinish && job.maps_copied > 0 && !KnowsCopies(worker.info.minor))
     return Obstacle::kAbi;
-  // The finish task must know MapWork::defers_output.
-  if (job.spec.config.split_csv && !SplitsCsv(worker.info)) return Obstacle::kAbi;
-  if (worker.info.minor < 1 && HasTableFields(job.spec.config)) return Obstacle::kAbi;
-  // Even the cleanup must know partitions.
-  if (worker.info.minor < 2 && wire::HasPartitions(job.spec.config)) return Obstacle::kAbi;
-  if (worker.info.minor < 2 && !job.spec.config.kept_name.empty()) return Obstacle::kAbi;
+  if (worker.info.minor < MinorForFinish(job.spec.config)) return Obstacle::kAbi;
   if (phase == Phase::kFinish && job.success && !CanCommit(job, worker)) return Obstacle::kAbi;
   if (!OffersGpusFor(job, phase, worker)) return Obstacle::kGpus;
   if (worker.info.slots < job.SlotsOf(phase)) return Obstacle::kSlots;

@@ -5,12 +5,21 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/wire/output_name.h"
 #include "common/wire/tables.h"
 
 namespace mr::coordinator {
 namespace {
 
 constexpr size_t kMaxWorkersNamed = 6;
+
+// JobConfig::needs_minor leaves out the fields that the coordinator clears for an older cluster.
+// An old worker may still join after the job was accepted with them.
+uint32_t MinorForTasks(const wire::JobConfig& job) {
+  if (job.pack_shuffle || !job.kept_name.empty() || job.divided_group_bytes > 0)
+    return std::max(job.needs_minor, 2u);
+  return std::max(job.needs_minor, job.split_csv ? 1u : 0u);
+}
 
 }  // namespace
 
@@ -24,23 +33,15 @@ bool Speaks(const wire::RegisterRequest& worker, const wire::PluginBuild& plugin
 }
 
 bool Speaks(const wire::RegisterRequest& worker, const wire::JobConfig& job) {
-  return worker.minor >= job.needs_minor && (!job.split_csv || SplitsCsv(worker)) &&
-         (!job.pack_shuffle || ReadsPacks(worker)) && (!job.needs_parquet || worker.has_parquet) &&
-         (job.kept_name.empty() || worker.minor >= 2) &&
-         (job.divided_group_bytes == 0 || DividesRowGroups(worker)) &&
+  return worker.minor >= MinorForTasks(job) && (!job.needs_parquet || worker.has_parquet) &&
          Speaks(worker, job.plugin_build);
 }
 
-bool SplitsCsv(const wire::RegisterRequest& worker) { return worker.minor >= 1; }
-
-bool ReadsPacks(const wire::RegisterRequest& worker) { return worker.minor >= 2; }
-
-bool DividesRowGroups(const wire::RegisterRequest& worker) { return worker.minor >= 2; }
-
-bool AllDivideRowGroups(const WorkerTable& workers) {
-  return std::ranges::all_of(workers.workers(), [](const Worker& worker) {
-    return !worker.alive || DividesRowGroups(worker.info);
-  });
+uint32_t MinorForFinish(const wire::JobConfig& job) {
+  // Even the cleanup must know partitions and kept work.
+  if (wire::HasPartitions(job) || !job.kept_name.empty()) return 2;
+  // With split_csv, it must know MapWork::defers_output.
+  return job.split_csv || HasTableFields(job) ? 1 : 0;
 }
 
 bool HasTableFields(const wire::JobConfig& job) {

@@ -14,11 +14,8 @@ bool Speaks(const wire::RegisterRequest& worker, const wire::PluginBuild& plugin
 // The same for the job's plugin. The worker must also know the protocol that the job needs, and
 // have the Parquet module if the job needs that.
 bool Speaks(const wire::RegisterRequest& worker, const wire::JobConfig& job);
-bool SplitsCsv(const wire::RegisterRequest& worker);   // it knows JobConfig::split_csv
-bool ReadsPacks(const wire::RegisterRequest& worker);  // it knows JobConfig::pack_shuffle
-// Whether the worker knows JobConfig::divided_group_bytes.
-bool DividesRowGroups(const wire::RegisterRequest& worker);
-bool AllDivideRowGroups(const WorkerTable& workers);  // of those that are alive
+// The oldest protocol 1.MINOR with which a worker can finish the job, or clean up after it.
+uint32_t MinorForFinish(const wire::JobConfig& job);
 
 // Whether the job has a field or an enumerator for tables. A program of protocol 1.0 would misread
 // its configuration, or could not decode the message that has it.

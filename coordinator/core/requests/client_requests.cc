@@ -28,28 +28,35 @@ constexpr uint32_t kMaxJobsPerPage = 1000;
 constexpr size_t kMaxPreview = 10;
 constexpr size_t kMaxLogPageBytes = 1u << 20;
 
-// Programs of protocol 1.0 read each CSV file with one task. A job that resumes such a job must do
-// the same, or no map would fit.
-bool CanSplitCsv(const CoreContext& core, const wire::JobConfig& config) {
-  const JobEntry* resumed = core.state().Find(config.resume_from);
-  const auto is_old = [](const Worker& worker) { return worker.alive && !SplitsCsv(worker.info); };
-  return core.state().minor >= 1 && std::ranges::none_of(core.workers.workers(), is_old) &&
-         (resumed == nullptr || resumed->spec.config.split_csv || resumed->maps_completed == 0);
-}
+// Clears the fields that only save time if a member or a live worker does not know them, and adds
+// the needs that a client has left out. Doing it twice changes nothing.
+wire::JobConfig FittedToCluster(const CoreContext& core, wire::JobConfig config) {
+  uint32_t minor = core.state().minor;
+  for (const Worker& worker : core.workers.workers()) {
+    if (worker.alive) minor = std::min(minor, worker.info.minor);
+  }
+  if (minor < 1) config.split_csv = false;
+  if (minor < 2) {
+    config.pack_shuffle = false;
+    config.kept_name.clear();
+    // With --split-lines, the job is refused instead (JobConfig::needs_minor).
+    config.divided_group_bytes = 0;
+  }
+  // A member that does not know the field would plan other splits from the job's record.
+  if (core.state().minor < 2) config.open_bytes = 0;
 
-// Workers of protocol 1.1 cannot read packed runs. A job that resumes a job without them must write
-// none, or its maps would look as if they had changed their output.
-bool CanPackShuffle(const CoreContext& core, const wire::JobConfig& config) {
+  // With other splits, no finished map would fit. With other runs, maps would look as if they had
+  // changed their output.
   const JobEntry* resumed = core.state().Find(config.resume_from);
-  const auto is_old = [](const Worker& worker) { return worker.alive && !ReadsPacks(worker.info); };
-  return core.state().minor >= 2 && std::ranges::none_of(core.workers.workers(), is_old) &&
-         (resumed == nullptr || resumed->spec.config.pack_shuffle || resumed->maps_completed == 0);
-}
+  if (resumed != nullptr && resumed->maps_completed > 0) {
+    config.split_csv &= resumed->spec.config.split_csv;
+    config.pack_shuffle &= resumed->spec.config.pack_shuffle;
+  }
 
-// mrsubmit sets both fields. Other clients may not know that they must.
-bool UnderstatesNeeds(const wire::JobConfig& config) {
-  return (HasTableFields(config) && config.needs_minor < 1) ||
-         (config.output_format == wire::OutputFormat::kParquet && !config.needs_parquet);
+  // mrsubmit sets both fields. Other clients may not know that they must.
+  if (HasTableFields(config)) config.needs_minor = std::max(config.needs_minor, 1u);
+  config.needs_parquet |= config.output_format == wire::OutputFormat::kParquet;
+  return config;
 }
 
 wire::SubmitJobResponse DescribePlan(const SplitPlan& plan, uint32_t reducers) {
@@ -241,38 +248,12 @@ Status ClientRequests::CheckMemory(uint64_t bytes) const {
 }
 
 void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& request) {
-  if (request.spec.config.split_csv && !CanSplitCsv(core_, request.spec.config)) {
-    wire::SubmitJobRequest unsplit = request;
-    unsplit.spec.config.split_csv = false;
-    return Handle(asker, unsplit);
-  }
-  // Both of these only save time, and need protocol 1.2 in the whole cluster.
-  if ((request.spec.config.pack_shuffle || !request.spec.config.kept_name.empty()) &&
-      !CanPackShuffle(core_, request.spec.config)) {
-    wire::SubmitJobRequest plain = request;
-    plain.spec.config.pack_shuffle = false;
-    plain.spec.config.kept_name.clear();
-    return Handle(asker, plain);
-  }
-  // With --split-lines, the job is refused instead (JobConfig::needs_minor).
-  if (request.spec.config.divided_group_bytes > 0 &&
-      (core_.state().minor < 2 || !AllDivideRowGroups(core_.workers))) {
-    wire::SubmitJobRequest by_groups = request;
-    by_groups.spec.config.divided_group_bytes = 0;
-    return Handle(asker, by_groups);
-  }
-  // A member that does not know the field would plan other splits from the job's record.
-  if (request.spec.config.open_bytes > 0 && core_.state().minor < 2) {
-    wire::SubmitJobRequest by_bytes = request;
-    by_bytes.spec.config.open_bytes = 0;
-    return Handle(asker, by_bytes);
-  }
-  if (UnderstatesNeeds(request.spec.config)) {
-    wire::SubmitJobRequest completed = request;
-    wire::JobConfig& needs = completed.spec.config;
-    needs.needs_minor = std::max(needs.needs_minor, 1u);
-    needs.needs_parquet |= needs.output_format == wire::OutputFormat::kParquet;
-    return Handle(asker, completed);
+  // The request may be large, so it is copied only if it must change.
+  if (wire::JobConfig fitted = FittedToCluster(core_, request.spec.config);
+      fitted != request.spec.config) {
+    wire::SubmitJobRequest changed = request;
+    changed.spec.config = std::move(fitted);
+    return Handle(asker, changed);
   }
   // A retry after a lost answer gets the job that the first request created.
   const auto known = core_.state().by_request.find({asker.client, asker.request_id});

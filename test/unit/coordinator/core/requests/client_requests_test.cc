@@ -95,6 +95,24 @@ TEST_F(ClientRequestsTest, Submit_AllowsPacks_OnceTheWholeClusterReadsThem) {
   EXPECT_TRUE(Speaks(worker, packed));
 }
 
+TEST_F(ClientRequestsTest, Submit_ResumingAJobWithoutPacks_StillKeepsWork) {
+  parts_.core.Commit(wire::VersionRaised{2});
+  const WorkerId worker = parts_.Register("w");
+  parts_.worker(worker).info.minor = 2;
+  wire::JobSpec spec = MakeSpec(2, 0);
+  const JobId first = parts_.Submit(spec);
+  parts_.Succeed(parts_.Ask(worker).value());
+  ASSERT_EQ(Entry(first).maps_completed, 1u);
+
+  spec.config.output_dir += "2";
+  spec.config.resume_from = first;
+  spec.config.pack_shuffle = true;
+  spec.config.kept_name = "kept";
+  const wire::JobConfig& accepted = Entry(parts_.Submit(spec)).spec.config;
+  EXPECT_FALSE(accepted.pack_shuffle);
+  EXPECT_EQ(accepted.kept_name, "kept");
+}
+
 // The answers to Ada were lost with their leader, and Bob has changed the same things since.
 TEST_F(ClientRequestsTest, RetryOfAChange_DoesNotUndoALaterOne) {
   const JobId job = parts_.Submit(MakeSpec(1, 1));
