@@ -40,7 +40,7 @@ class BgzfReader final : public BlockReader {
 
   Result<bool> Next(Block& block) override {
     MR_ASSIGN_OR_RETURN(const bool more, window_.SkipZeros(at_));
-    if (!more && is_behind_text_) return DamagedAt(at_, kNoBgzfEnd);
+    if (!more && is_behind_text_) return Fail(MissingBgzfEnd(window_.path(), at_, window_.size()));
     if (!more) return false;
     MR_ASSIGN_OR_RETURN(const std::string_view bytes, window_.At(at_, kBgzfBytesMax));
     const size_t size = BgzfBlockBytes(bytes);

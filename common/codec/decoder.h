@@ -41,14 +41,13 @@ std::unique_ptr<Decoder> MakeLz4Decoder();
 tl::unexpected<Error> Damaged(std::string_view what);
 tl::unexpected<Error> OutOfMemory();
 
-// Completes the error of a decoder for users. `name`: of the format and its program, if any.
-Error InFile(const Error& error, std::string_view name, const std::string& path, uint64_t byte,
+// Completes the error of a decoder for users. `checker`: the program whose option -t finds such
+// damage; empty if there is none.
+Error InFile(const Error& error, std::string_view checker, const std::string& path, uint64_t byte,
              uint64_t size);
 
 // A file that is cut between two blocks is valid gzip. Only the missing empty block shows it.
-inline constexpr std::string_view kNoBgzfEnd =
-    "it lacks the empty block that ends bgzf, so it seems to be truncated. If it is complete, "
-    "--input-compression gzip reads it";
+Error MissingBgzfEnd(const std::string& path, uint64_t byte, uint64_t size);
 
 // The size of reads.
 inline constexpr size_t kRawBufferBytes = 256u << 10;

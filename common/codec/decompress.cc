@@ -18,12 +18,18 @@ tl::unexpected<Error> OutOfMemory() {
   return Fail(ErrorCode::kNoSpace, "cannot be decompressed, because memory has run out");
 }
 
-Error InFile(const Error& error, std::string_view name, const std::string& path, uint64_t byte,
+Error InFile(const Error& error, std::string_view checker, const std::string& path, uint64_t byte,
              uint64_t size) {
   if (error.code != ErrorCode::kDataLoss) return {error.code, StrCat(path, " ", error.text)};
-  const bool can_check = name != "zlib" && name != "snappy" && error.text != kNoBgzfEnd;
   return {error.code, StrCat(path, " is damaged near byte ", byte, " of ", size, ": ", error.text,
-                             can_check ? StrCat("; check it with ", name, " -t") : "")};
+                             checker.empty() ? "" : StrCat("; check it with ", checker, " -t"))};
+}
+
+Error MissingBgzfEnd(const std::string& path, uint64_t byte, uint64_t size) {
+  return InFile({ErrorCode::kDataLoss,
+                 "it lacks the empty block that ends bgzf, so it seems to be truncated. If it is "
+                 "complete, --input-compression gzip reads it"},
+                /*checker=*/"", path, byte, size);
 }
 
 }  // namespace codec
@@ -78,7 +84,7 @@ class DecodingSource final : public ByteSource {
     in_ = {buffer_.data(), got};
     if (got > 0) return true;
     if (between_members_ && decoder_->MayEndFile()) return false;
-    if (between_members_) return Refuse({ErrorCode::kDataLoss, std::string(codec::kNoBgzfEnd)});
+    if (between_members_) return Fail(codec::MissingBgzfEnd(path(), raw_bytes(), raw_size()));
     return Refuse({ErrorCode::kDataLoss,
                    raw_->raw_bytes() == 0
                        ? StrCat("the file is empty: it has no ", name_, " header")
@@ -86,8 +92,9 @@ class DecodingSource final : public ByteSource {
   }
 
   tl::unexpected<Error> Refuse(const Error& error) const {
+    const std::string_view checker = name_ == "zlib" || name_ == "snappy" ? "" : name_;
     return tl::unexpected(
-        codec::InFile(error, name_, path(), raw_bytes() - in_.size(), raw_size()));
+        codec::InFile(error, checker, path(), raw_bytes() - in_.size(), raw_size()));
   }
 
   const std::unique_ptr<ByteSource> raw_;

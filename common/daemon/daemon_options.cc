@@ -262,7 +262,7 @@ Status FinishCommand(const Tool& tool, const Flags& flags) {
 }  // namespace
 
 Error OfOption(std::string_view option, Error error) {
-  if (error.text.find(option) == std::string::npos) error.text = StrCat(option, ": ", error.text);
+  error.text = StrCat(option, ": ", error.text);
   return error;
 }
 

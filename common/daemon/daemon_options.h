@@ -29,7 +29,7 @@ struct DaemonOption {
   bool live = false;               // SIGHUP can change it while the daemon runs
 };
 
-// Adds the option to an error about a path or an address, unless the text already names it:
+// Adds the option to an error about a path or an address:
 // "--scratch: cannot create /data/tmp: Permission denied".
 Error OfOption(std::string_view option, Error error);
 template <class T>

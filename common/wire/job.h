@@ -320,7 +320,8 @@ struct Failure {
 inline std::string DescribeFailure(const Failure& failure) {
   if (failure.type.empty()) return failure.message;
   if (failure.message.empty()) return failure.type;
-  if (failure.message.starts_with(failure.type)) return failure.message;  // "SIGSEGV, access to …"
+  // The message of a crash begins with its signal, also in stored jobs, and no field says so.
+  if (failure.message.starts_with(failure.type)) return failure.message;
   return failure.type + ": " + failure.message;
 }
 
