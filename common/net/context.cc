@@ -127,8 +127,6 @@ NetContext::~NetContext() {
   impl_->context.close();
 }
 
-void NetContext::Shutdown() { impl_->context.shutdown(); }
-
 void NetContext::SetKeys(Domain domain, KeyTable keys) { impl_->keys.Set(domain, std::move(keys)); }
 
 Result<KeyPair> MakeKeyPair() {

@@ -55,7 +55,6 @@ class NetContext {
   ~NetContext();
   NetContext(const NetContext&) = delete;
   NetContext& operator=(const NetContext&) = delete;
-  void Shutdown();  // from any thread: from now on, every Wait returns kCancelled
   // From now on, servers of this kind accept exactly these keys. An open connection with another
   // key remains, but its messages no longer have a principal. Callable from any thread.
   void SetKeys(Domain domain, KeyTable keys);

@@ -31,7 +31,7 @@ class Poller {
   // While a key is held, it is not reported and does not end a wait.
   void Hold(int key, bool held);
   // Returns the keys that are ready; none after a timeout. EINTR counts as a timeout. kCancelled
-  // after Shutdown.
+  // once the context is being destroyed.
   Result<std::vector<int>> Wait(Duration timeout);
 
  private:

@@ -30,7 +30,6 @@ inline constexpr Addition kAdditions[] = {
     {2, "InputFile", "partition"},
     {2, "JobConfig", "csv_null"},
     {2, "OutputFile", "schema_hash"},
-    {2, "Failure", "also_lost"},
     {2, "Failure", "failed_copy"},
     {2, "MapOutput", "copy"},
     {2, "MapOutputTable", "copies"},

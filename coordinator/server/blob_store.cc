@@ -97,16 +97,16 @@ std::string BlobStore::PathOf(const std::string& sha256) const {
   return JoinPath(directory_, sha256);
 }
 
-Result<BlobStore::PutResult> BlobStore::Put(const wire::PutBlobRequest& request, Time now) {
+Result<wire::PutBlobResponse> BlobStore::Put(const wire::PutBlobRequest& request, Time now) {
   MR_RETURN_IF_ERROR(CheckPut(request));
   if (const auto known = sizes_.find(request.sha256); known != sizes_.end()) {
-    return PutResult{{true, known->second}, false};
+    return wire::PutBlobResponse{true, known->second};
   }
   MR_ASSIGN_OR_RETURN(const Uploads::Progress progress, uploads_.Put(request, now));
-  if (!progress.complete) return PutResult{{false, progress.received_bytes}, false};
+  if (!progress.complete) return wire::PutBlobResponse{false, progress.received_bytes};
   MR_RETURN_IF_ERROR(Store(request.sha256));
   sizes_[request.sha256] = progress.received_bytes;
-  return PutResult{{true, progress.received_bytes}, true};
+  return wire::PutBlobResponse{true, progress.received_bytes};
 }
 
 // Moves a complete upload to its final name if its bytes match the hash.

@@ -28,12 +28,8 @@ class BlobStore {
   // Plugins whose bytes did not match their names; now in damaged/.
   const std::vector<std::string>& damaged() const { return damaged_; }
 
-  struct PutResult {
-    wire::PutBlobResponse response;
-    bool stored_now = false;  // this piece completed the plugin
-  };
   // Errors: kInvalidArgument (wrong hash, too large), kUnavailable (see Uploads), kNoSpace, kIo.
-  Result<PutResult> Put(const wire::PutBlobRequest& request, Time now);
+  Result<wire::PutBlobResponse> Put(const wire::PutBlobRequest& request, Time now);
   bool Has(const std::string& sha256) const { return sizes_.contains(sha256); }
   // Errors: kNotFound, kInvalidArgument for an offset beyond the end.
   Result<wire::GetBlobResponse> Get(const wire::GetBlobRequest& request);

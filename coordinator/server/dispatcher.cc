@@ -187,7 +187,7 @@ void Dispatcher::Get(const std::string& token, uint64_t request_id,
 void Dispatcher::Put(HeldPiece held) {
   const Time now = parts_.clock.Read().mono;
   const wire::PutBlobRequest& piece = held.piece;
-  const Result<BlobStore::PutResult> result = parts_.blobs.Put(piece, now);
+  const Result<wire::PutBlobResponse> result = parts_.blobs.Put(piece, now);
   if (!result && result.error().code == ErrorCode::kUnavailable && now < held.until &&
       held_pieces_.size() < kMaxHeldPieces) {
     // Replaces an earlier copy of the same request: the client has timed out and retried.
@@ -198,10 +198,8 @@ void Dispatcher::Put(HeldPiece held) {
     return;
   }
   if (!result) return Refuse(held.token, held.request_id, result.error());
-  if (!result->response.complete)
-    return lead_.Answer(held.token, held.request_id, result->response);
-  waiting_puts_.push_back(
-      {held.token, held.request_id, piece.sha256, result->response, held.sender});
+  if (!result->complete) return lead_.Answer(held.token, held.request_id, *result);
+  waiting_puts_.push_back({held.token, held.request_id, piece.sha256, *result, held.sender});
   if (exchange_) exchange_->Offer(piece.sha256, now);
 }
 

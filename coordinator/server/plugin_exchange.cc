@@ -40,7 +40,7 @@ void PluginExchange::On(raft::NodeId from, const PluginAsk& ask, Time /*now*/) {
 void PluginExchange::On(raft::NodeId from, const PluginPart& part, Time now) {
   const auto found = wanted_.find(part.sha256);
   if (found == wanted_.end() || found->second.offset != part.offset) return;
-  const Result<BlobStore::PutResult> put =
+  const Result<wire::PutBlobResponse> put =
       blobs_.Put({part.sha256, part.total_bytes, part.offset, part.bytes}, now);
   if (!put) {
     LOG(WARNING) << "a plugin from member " << from.value
@@ -48,11 +48,11 @@ void PluginExchange::On(raft::NodeId from, const PluginPart& part, Time now) {
     found->second.offset = 0;
     return;  // the next tick asks another member
   }
-  if (put->response.complete) {
+  if (put->complete) {
     wanted_.erase(found);
     return links_.Broadcast(PluginOffer{part.sha256, true});
   }
-  found->second.offset = put->response.received_bytes;
+  found->second.offset = put->received_bytes;
   Ask(part.sha256, found->second, from, now);
 }
 

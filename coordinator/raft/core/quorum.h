@@ -13,7 +13,6 @@ struct Quorum {
   std::set<NodeId> incoming;
   std::set<NodeId> outgoing;  // the old members during a change; otherwise empty
 
-  bool Contains(NodeId id) const { return incoming.contains(id) || outgoing.contains(id); }
   std::set<NodeId> Members() const;
   bool IsMajority(const std::set<NodeId>& who) const;
   // The greatest value that a majority has reached. `reached` returns the value of a member.

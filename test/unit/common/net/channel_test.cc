@@ -459,24 +459,6 @@ TEST(Poller, Wait_TakesASignalAsTimeOut) {
   EXPECT_LT(SteadyNow() - started, kPatience);
 }
 
-TEST(NetContext, Shutdown_EndsEveryWait) {
-  NetContext context;
-  auto server = MakeServer(context);
-  Result<std::vector<int>> ready;
-  std::thread waiter([&] {
-    Poller poller;
-    poller.Add(*server, 0);
-    ready = poller.Wait(kPatience);
-  });
-
-  context.Shutdown();
-  waiter.join();
-
-  ASSERT_FALSE(ready.has_value());
-  EXPECT_EQ(ready.error().code, ErrorCode::kCancelled);
-  EXPECT_FALSE(server->Receive().has_value());
-}
-
 TEST(NetContext, Destructor_DoesNotWaitForUnsentMessages) {
   DeadEndpoint endpoint;
   auto context = std::make_unique<NetContext>();

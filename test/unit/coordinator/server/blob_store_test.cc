@@ -31,13 +31,12 @@ class BlobStoreTest : public testing::Test {
 
 TEST_F(BlobStoreTest, Put_PiecesInOrder_AreStoredAndReadBack) {
   BlobStore store = Open();
-  EXPECT_FALSE(store.Put({Sha256Hex(bytes_), bytes_.size(), 0, ""}, now_)->response.complete);
-  EXPECT_EQ(store.Put(Piece(0, 500), now_)->response.received_bytes, 500u);
-  EXPECT_EQ(store.Put(Piece(0, 500), now_)->response.received_bytes, 500u);  // the answer was lost
+  EXPECT_FALSE(store.Put({Sha256Hex(bytes_), bytes_.size(), 0, ""}, now_)->complete);
+  EXPECT_EQ(store.Put(Piece(0, 500), now_)->received_bytes, 500u);
+  EXPECT_EQ(store.Put(Piece(0, 500), now_)->received_bytes, 500u);  // the answer was lost
   const auto last = store.Put(Piece(500, 503), now_);
-  EXPECT_TRUE(last->response.complete);
-  EXPECT_TRUE(last->stored_now);
-  EXPECT_FALSE(store.Put(Piece(0, 500), now_)->stored_now);  // already here
+  EXPECT_TRUE(last->complete);
+  EXPECT_TRUE(store.Put(Piece(0, 500), now_)->complete);  // already here
 
   const auto got = store.Get({Sha256Hex(bytes_), 900});
   EXPECT_EQ(got->total_bytes, bytes_.size());
@@ -47,10 +46,10 @@ TEST_F(BlobStoreTest, Put_PiecesInOrder_AreStoredAndReadBack) {
 TEST_F(BlobStoreTest, Forget_TakesTheFileAlong_UnlessItIsStoredAgain) {
   BlobStore store = Open();
   const std::string sha256 = Sha256Hex(bytes_);
-  ASSERT_TRUE(store.Put(Piece(0, 1003), now_)->stored_now);
+  ASSERT_TRUE(store.Put(Piece(0, 1003), now_)->complete);
   store.Forget(sha256);
   EXPECT_EQ(store.Get({sha256, 0}).error().code, ErrorCode::kNotFound);
-  EXPECT_TRUE(store.Put(Piece(0, 1003), now_)->stored_now) << "before the file was removed";
+  EXPECT_TRUE(store.Put(Piece(0, 1003), now_)->complete) << "before the file was removed";
   ASSERT_TRUE(store.RemoveForgotten().has_value());
   EXPECT_TRUE(store.Get({sha256, 0}).has_value());
   store.Forget(sha256);
@@ -78,10 +77,10 @@ TEST_F(BlobStoreTest, Put_ManyClientsAtOnce_AllCompleteWithoutStartingOver) {
                                    now_);
         ASSERT_TRUE(put.has_value()) << put.error().text;
         ++puts;
-        EXPECT_TRUE(put->response.complete || put->response.received_bytes > offsets[i])
+        EXPECT_TRUE(put->complete || put->received_bytes > offsets[i])
             << "client " << i << " starts over";
-        offsets[i] = put->response.complete ? UINT64_MAX : put->response.received_bytes;
-        if (put->response.complete) ++done;
+        offsets[i] = put->complete ? UINT64_MAX : put->received_bytes;
+        if (put->complete) ++done;
       }
     }
     EXPECT_LE(puts, kClients * (bytes_.size() / kPiece + 2));
@@ -99,13 +98,13 @@ TEST_F(BlobStoreTest, Put_EveryPlaceTaken_TheNewOneWaits) {
   now_ += Uploads::kForgottenAfter;
   ASSERT_TRUE(begin(0).has_value());
   EXPECT_TRUE(begin(Uploads::kMax).has_value());
-  EXPECT_EQ(store.Put({Sha256Hex("0"), 10, 0, ""}, now_)->response.received_bytes, 1u)
+  EXPECT_EQ(store.Put({Sha256Hex("0"), 10, 0, ""}, now_)->received_bytes, 1u)
       << "an active upload was dropped";
 }
 
 TEST_F(BlobStoreTest, Put_AGap_AsksForTheMissingPiece) {
   BlobStore store = Open();
-  EXPECT_EQ(store.Put(Piece(500, 503), now_)->response.received_bytes, 0u);
+  EXPECT_EQ(store.Put(Piece(500, 503), now_)->received_bytes, 0u);
 }
 
 TEST_F(BlobStoreTest, Put_WrongHash_IsRefusedAndForgotten) {
@@ -115,7 +114,7 @@ TEST_F(BlobStoreTest, Put_WrongHash_IsRefusedAndForgotten) {
   const auto result = store.Put(request, now_);
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().code, ErrorCode::kInvalidArgument);
-  EXPECT_TRUE(store.Put(Piece(0, 1003), now_)->response.complete);
+  EXPECT_TRUE(store.Put(Piece(0, 1003), now_)->complete);
 }
 
 TEST_F(BlobStoreTest, Put_BadSizesAndNames_AreRefused) {

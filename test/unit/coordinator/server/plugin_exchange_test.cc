@@ -32,7 +32,7 @@ class PluginExchangeTest : public ::testing::Test {
   PluginExchangeTest() {
     const std::string bytes = "a plugin";
     sha256_ = Sha256Hex(bytes);
-    EXPECT_TRUE(blobs_.Put({sha256_, bytes.size(), 0, bytes}, now_)->stored_now);
+    EXPECT_TRUE(blobs_.Put({sha256_, bytes.size(), 0, bytes}, now_)->complete);
   }
   // Member 2 offers the plugin and asks whether this member has it.
   bool SaysThatItIsHere() {
