@@ -93,6 +93,11 @@ CounterValue ValueOfCounter(const StoredCounters& counters, const std::string& n
   return found == values.end() ? CounterValue(int64_t{0}) : found->second;
 }
 
+uint64_t CountIn(const StoredCounters& counters, const std::string& name) {
+  const auto found = counters.find(name);
+  return found == counters.end() || found->second < 0 ? 0 : static_cast<uint64_t>(found->second);
+}
+
 std::string CounterText(const CounterValue& value) {
   char text[32];
   const auto print = [&text](auto number) {

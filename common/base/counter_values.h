@@ -29,6 +29,8 @@ using CounterValues = std::map<std::string, CounterValue>;
 CounterValues ValuesOfCounters(const StoredCounters& counters);
 // The value of one counter; 0 if it was never counted.
 CounterValue ValueOfCounter(const StoredCounters& counters, const std::string& name);
+// One of the engine's counts; 0 if it is missing or negative.
+uint64_t CountIn(const StoredCounters& counters, const std::string& name);
 
 // "-12", "0.1", "1e-09", "inf", "-inf", "nan": the shortest text that reads back as the value.
 std::string CounterText(const CounterValue& value);

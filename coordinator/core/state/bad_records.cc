@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/base/counter_values.h"
 #include "common/base/key_text.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
@@ -94,12 +95,6 @@ Json LineOf(const wire::JobConfig& config, const TaskId& task, const wire::BadRe
 const std::vector<wire::BadRecord>& SkippedBy(const Completion& completion) {
   if (const auto* map = std::get_if<wire::MapResult>(&completion.result)) return map->skipped;
   return std::get<wire::ReduceResult>(completion.result).skipped;
-}
-
-uint64_t CountedBy(const Completion& completion, const char* counter) {
-  const auto found = completion.counters.find(counter);
-  if (found == completion.counters.end()) return 0;
-  return static_cast<uint64_t>(std::max<int64_t>(found->second, 0));
 }
 
 // Calls what(task, completion) for each completed task that has skipped records.
@@ -198,8 +193,8 @@ std::string WhyShareIsExceeded(const JobEntry& job, Phase phase) {
     skipped += CountSkipped(completion);
     const char* const good = is_map ? "mr.map_input_records" : "mr.reduce_input_groups";
     // The records of a job with --columns may be blocks of many rows.
-    all += std::max(CountedBy(completion, good) + CountSkipped(completion),
-                    CountedBy(completion, "mr.column_rows"));
+    all += std::max(CountIn(completion.counters, good) + CountSkipped(completion),
+                    CountIn(completion.counters, "mr.column_rows"));
     if (!example.empty() || SkippedBy(completion).empty()) continue;
     const wire::BadRecord& first = SkippedBy(completion).front();
     example = StrCat("; the first", is_map ? " is in " : "", first.input_path, ": ", first.error);
@@ -255,7 +250,7 @@ std::vector<wire::BadRecordFile> BadRecordFiles(const JobEntry& job) {
 
 uint64_t CountSkipped(const Completion& completion) {
   return std::max<uint64_t>(SkippedBy(completion).size(),
-                            CountedBy(completion, "mr.skipped_records"));
+                            CountIn(completion.counters, "mr.skipped_records"));
 }
 
 uint64_t CountSkipped(const JobEntry& job) {

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/counter_values.h"
 #include "common/base/limits.h"
 #include "common/base/strings.h"
 #include "common/options/sizing.h"
@@ -28,10 +29,8 @@ constexpr uint64_t kSmallJobBytes = 256 * kMiB;
 
 // ---- numbers ------------------------------------------------------------------------------------
 
-uint64_t CounterOf(const JobFacts& facts, std::string_view name) {
-  const auto found = facts.counters.find(std::string(name));
-  return found == facts.counters.end() || found->second < 0 ? 0
-                                                            : static_cast<uint64_t>(found->second);
+uint64_t CounterOf(const JobFacts& facts, const char* name) {
+  return CountIn(facts.counters, name);
 }
 
 double Ratio(uint64_t a, uint64_t b) {

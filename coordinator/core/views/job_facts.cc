@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/base/counter_values.h"
 #include "common/base/key_text.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
@@ -216,12 +217,6 @@ void FillPartitions(const JobEntry& job, JobFacts& facts) {
                       job.partitions.all_bytes};
 }
 
-uint64_t CounterOf(const JobRun& run, const std::string& name) {
-  const auto found = run.counters.find(name);
-  return found == run.counters.end() ? 0
-                                     : static_cast<uint64_t>(std::max<int64_t>(found->second, 0));
-}
-
 // <mr/join.hpp> names its partitioning in these ways.
 std::optional<JoinFacts> JoinFactsOf(const wire::JobConfig& config) {
   const std::string partitions = wire::TermOf(config.plugin_build, wire::term::kPartitions);
@@ -323,15 +318,15 @@ void FillWait(const CoreContext& core, const JobEntry& job, int64_t last_end_uni
 
 void FillHotKeys(const JobEntry& job, const JobRun& run, JobFacts& facts) {
   facts.join = JoinFactsOf(job.spec.config);
-  const uint64_t emitted = CounterOf(run, "mr.map_output_records");
-  const uint64_t combined = CounterOf(run, "mr.combine_input_records");
-  const uint64_t left = CounterOf(run, "mr.combine_output_records");
+  const uint64_t emitted = CountIn(run.counters, "mr.map_output_records");
+  const uint64_t combined = CountIn(run.counters, "mr.combine_input_records");
+  const uint64_t left = CountIn(run.counters, "mr.combine_output_records");
   const uint64_t removed = std::min(combined > left ? combined - left : 0, emitted);
   facts.shuffled_records = emitted - removed;
   if (emitted == 0) return;
   const double kept = static_cast<double>(facts.shuffled_records) / static_cast<double>(emitted);
-  facts.shuffled_bytes =
-      static_cast<uint64_t>(kept * static_cast<double>(CounterOf(run, "mr.map_output_bytes")));
+  facts.shuffled_bytes = static_cast<uint64_t>(
+      kept * static_cast<double>(CountIn(run.counters, "mr.map_output_bytes")));
   for (const wire::HeavyGroup& group : run.hot_groups.Heaviest(kMaxHotKeys)) {
     const bool is_cut = group.head.size() == wire::kMaxGroupHead;
     std::string text = KeyText(wire::GroupTypeOf(job.spec.config), group.head, is_cut);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/counter_values.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "coordinator/core/components/can_run.h"
@@ -72,8 +73,7 @@ uint64_t CountMappedRows(const JobEntry& job, const JobRun& run) {
   using enum wire::InputFormat;
   const wire::InputFormat format = job.spec.config.input_format;
   if (format != kRows && format != kLines && format != kCsv) return 0;
-  const auto completed = run.counters.find("mr.map_input_records");
-  auto rows = static_cast<uint64_t>(completed == run.counters.end() ? 0 : completed->second);
+  uint64_t rows = CountIn(run.counters, "mr.map_input_records");
   for (const TaskId& id : run.pool.running_tasks()) {
     if (id.phase != Phase::kMap) continue;
     uint64_t foremost = 0;
@@ -143,9 +143,8 @@ wire::AttemptView MakeAttemptView(const Attempt& attempt) {
 void FillInput(const Completion& won, uint64_t bytes, wire::AttemptView& view) {
   view.bytes_done = view.bytes_total = bytes;
   const bool map = won.attempt.task.phase == Phase::kMap;
-  const auto records = won.counters.find(map ? "mr.map_input_records" : "mr.reduce_input_records");
-  if (records != won.counters.end())
-    view.records_done = static_cast<uint64_t>(std::max<int64_t>(records->second, 0));
+  view.records_done =
+      CountIn(won.counters, map ? "mr.map_input_records" : "mr.reduce_input_records");
 }
 
 const TaskEntry* CompletedEntry(const JobEntry& job, const TaskId& task) {
