@@ -7,15 +7,23 @@
 #include "common/base/strings.h"
 
 namespace mr::wire {
+namespace {
+
+// "x.csv" for x.csv.gz and for x.csv.gz.1.
+std::string_view WithoutCompressionSuffix(std::string_view path) {
+  if (ExpectedContent(path).kind == ContentKind::kPlain) return path;
+  for (bool is_rotation = true; is_rotation;) {
+    const size_t dot = path.rfind('.');
+    is_rotation = dot != path.npos && path.find_first_not_of("0123456789", dot + 1) == path.npos;
+    path = path.substr(0, dot);
+  }
+  return path;
+}
+
+}  // namespace
 
 std::string_view CsvSuffixOf(std::string_view path) {
-  if (ExpectedContent(path).kind != ContentKind::kPlain) {
-    for (bool is_rotation = true; is_rotation;) {  // x.csv.gz.1
-      const size_t dot = path.rfind('.');
-      is_rotation = dot != path.npos && path.find_first_not_of("0123456789", dot + 1) == path.npos;
-      path = path.substr(0, dot);
-    }
-  }
+  path = WithoutCompressionSuffix(path);
   for (const std::string_view suffix : {".csv", ".tsv"}) {
     const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
     if (path.size() >= suffix.size() &&
@@ -26,8 +34,7 @@ std::string_view CsvSuffixOf(std::string_view path) {
 }
 
 bool IsNamedJson(std::string_view path) {
-  if (ExpectedContent(path).kind != ContentKind::kPlain) path = path.substr(0, path.rfind('.'));
-  const std::string name = Lowercase(path);
+  const std::string name = Lowercase(WithoutCompressionSuffix(path));
   return name.ends_with(".jsonl") || name.ends_with(".json") || name.ends_with(".ndjson");
 }
 

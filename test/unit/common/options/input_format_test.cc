@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/wire/tables.h"
+
 namespace mr {
 namespace {
 
@@ -67,6 +69,13 @@ TEST(InputFormat, OptionsThatNeedRecords) {
   config.skip_header = 0;
   config.growing_inputs = true;
   EXPECT_THAT(CheckInputFormat(config).error().text, HasSubstr("--growing-inputs"));
+}
+
+TEST(TableNames, RotationNumber_FollowsTheCompression) {
+  EXPECT_EQ(wire::CsvSuffixOf("/in/x.csv.gz.1"), ".csv");
+  EXPECT_TRUE(wire::IsNamedJson("/in/x.JSONL.gz"));
+  EXPECT_TRUE(wire::IsNamedJson("/in/x.jsonl.gz.1"));
+  EXPECT_FALSE(wire::IsNamedJson("/in/x.log.gz.1"));
 }
 
 }  // namespace
