@@ -31,8 +31,8 @@ template <>
 inline constexpr uint64_t kMaxBytes<Record> = 4 * kMaxMessageBytes;
 
 // M: Request, RequestHead, Response, InputPage, FinishWork, ToTaskMessage, FromTaskMessage, Record,
-// CapsuleOrder, CapsuleOutcome, LawOrder, LawReport, S3KeyRing, EarlierOutput. Instantiated in
-// codec.cc.
+// CapsuleOrder, CapsuleOutcome, LawOrder, LawReport, S3KeyRing, EarlierOutput, SampleOrder,
+// SampleReport. Instantiated in codec.cc.
 template <class M>
 std::string Encode(const M& message);
 // As a program of protocol 1.`minor` writes it: without fields that it does not know.

@@ -228,7 +228,7 @@ struct JobConfig {
   // agree.
   bool infers_output_schema = false;
   bool dataset_layout = false;  // each part has the suffix of its format
-  // the share of its records that each task may leave out, in thousandths; see skip_bad_records
+  // the share of a phase's records that the job may leave out, in thousandths; 0 = no such limit
   uint32_t skip_bad_permille = 0;
   bool skip_damaged_files = false;
   std::vector<std::string> damaged_files;  // inputs that were left out, each with the reason

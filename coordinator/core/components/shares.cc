@@ -6,6 +6,8 @@
 
 #include "coordinator/core/components/can_run.h"
 
+#include "common/base/logging.h"
+
 namespace mr::coordinator {
 namespace {
 
@@ -101,10 +103,12 @@ std::vector<JobId> OrderByTurn(const std::vector<Contender>& jobs, const CoreOpt
   }
   if (rivals.size() < 2) return order;
   const std::vector<JobId> by_gpus = OrderByShare(rivals, options, 0);
+  // Each of these jobs has a place in `order`, because the others have no needs.
   auto next = by_gpus.begin();
   for (JobId& place : order) {
     if (std::ranges::count(by_gpus, place) > 0) place = *next++;
   }
+  DCHECK(next == by_gpus.end()) << "a job with GPUs has a turn, but no place";
   return order;
 }
 

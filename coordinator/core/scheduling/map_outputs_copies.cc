@@ -35,6 +35,7 @@ wire::CopyOrder MakeCopyOrder(const State& state, std::vector<AttemptId> maps) {
   order.config.range_bounds.clear();
   order.config.damaged_files.clear();
   order.config.input_schema.clear();
+  order.config.table_schemas.clear();
   return order;
 }
 
