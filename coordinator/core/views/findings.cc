@@ -200,7 +200,7 @@ Found WholeInput(const JobFacts& facts) {
 }
 
 Found DoubtfulInputs(const JobFacts& facts) {
-  constexpr std::pair<std::string_view, std::string_view> kFlaws[] = {
+  constexpr std::pair<const char*, std::string_view> kFlaws[] = {
       {"mr.binary_inputs", " with binary data"},
       {"mr.cr_inputs",
        " with CR as line end, read as one line (use --input-format 'delimited:\\r')"},
