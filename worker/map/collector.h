@@ -20,6 +20,8 @@ using Spill = std::function<Attempted<void>()>;
 
 // The failure for a key that is not a piece of the input.
 wire::Failure StrayKey(const mr_input_key& key, size_t input_bytes);
+// The failure of a map() that has emitted what no collector can take.
+wire::Failure BadMapOutput(std::string message);
 // The failure for a window with a torn last frame. `offset`: where that frame begins.
 wire::Failure TornFrame(size_t offset, size_t window_bytes);
 // The failure for a value that does not have the size that the job has declared for its fold.

@@ -21,10 +21,8 @@ void Combiner::Count(const char* name, uint64_t count) {
 
 tl::unexpected<wire::Failure> Combiner::Refuse(std::string message, std::string_view type,
                                                std::string_view key) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kBadOutput;
+  wire::Failure failure = FailureOf(wire::FailureCause::kBadOutput, std::move(message));
   failure.function = "combine";
-  failure.message = std::move(message);
   failure.excerpt = key.substr(0, 256);
   failure.key_text = DecodeKey(type, key).value_or("");
   return tl::unexpected(std::move(failure));

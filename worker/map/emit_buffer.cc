@@ -18,30 +18,26 @@ uint64_t WholeEntries(uint64_t bytes) { return bytes / sizeof(IndexEntry) * size
 
 }  // namespace
 
-[[gnu::noinline]] wire::Failure TornFrame(size_t offset, size_t window_bytes) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kBadOutput;
+wire::Failure BadMapOutput(std::string message) {
+  wire::Failure failure = FailureOf(wire::FailureCause::kBadOutput, std::move(message));
   failure.function = "map";
-  failure.message = StrCat("the plugin emitted a torn record: the frame at byte ", offset,
-                           " does not end within the ", window_bytes,
-                           " bytes that were written; a frame is key size, value size, key, value");
   return failure;
+}
+
+[[gnu::noinline]] wire::Failure TornFrame(size_t offset, size_t window_bytes) {
+  return BadMapOutput(StrCat(
+      "the plugin emitted a torn record: the frame at byte ", offset, " does not end within the ",
+      window_bytes, " bytes that were written; a frame is key size, value size, key, value"));
 }
 
 wire::Failure WrongFoldWidth(uint32_t value_size, uint32_t width) {
-  wire::Failure failure = TornFrame(0, 0);
-  failure.message = WrongWidthText(value_size, width);
-  return failure;
+  return BadMapOutput(WrongWidthText(value_size, width));
 }
 
 wire::Failure StrayKey(const mr_input_key& key, size_t input_bytes) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kBadOutput;
-  failure.function = "map";
-  failure.message = StrCat("the plugin emitted a key of ", key.size, " bytes at byte ", key.offset,
-                           " of its records, which have only ", input_bytes,
-                           " bytes: keys in mr_sink.key_cursor must point into the records");
-  return failure;
+  return BadMapOutput(StrCat("the plugin emitted a key of ", key.size, " bytes at byte ",
+                             key.offset, " of its records, which have only ", input_bytes,
+                             " bytes: keys in mr_sink.key_cursor must point into the records"));
 }
 
 EmitBuffer::EmitBuffer(uint64_t budget_bytes, Partitioner& partitioner, Arena* kept)

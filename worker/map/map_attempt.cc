@@ -24,10 +24,7 @@ namespace mr::worker {
 namespace {
 
 tl::unexpected<wire::Failure> BadParameter(std::string message) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kBadParameter;
-  failure.message = std::move(message);
-  return tl::unexpected(std::move(failure));
+  return FailWith(wire::FailureCause::kBadParameter, std::move(message));
 }
 
 class MapAttempt {

@@ -19,11 +19,9 @@ constexpr size_t kPackSlackBytes = 16;
 constexpr size_t kPackPrefetchBytes = 64;
 
 wire::Failure TooLargeToPack(size_t bytes) {
-  wire::Failure failure = TornFrame(0, 0);
-  failure.message = StrCat("the plugin emitted a record of ", bytes,
-                           " bytes, which is too close to the limit of ", kMaxFrameBytes,
-                           ": emit smaller records");
-  return failure;
+  return BadMapOutput(StrCat("the plugin emitted a record of ", bytes,
+                             " bytes, which is too close to the limit of ", kMaxFrameBytes,
+                             ": emit smaller records"));
 }
 
 }  // namespace

@@ -69,11 +69,10 @@ std::vector<CopyRead> PlanCopyReads(std::span<const OpenCopy> copies, uint64_t b
 
 tl::unexpected<wire::Failure> FailureOfCopy(const OpenCopy& copy, const AttemptId& map,
                                             const Error& error) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kFetch;
+  wire::Failure failure = FailureOf(
+      wire::FailureCause::kFetch,
+      StrCat("map output ", ToString(map), " could not be read from its copy: ", error.text));
   failure.type = ErrorCodeName(error.code);
-  failure.message =
-      StrCat("map output ", ToString(map), " could not be read from its copy: ", error.text);
   failure.failed_source = map;
   failure.failed_copy = copy.name;
   return tl::unexpected(std::move(failure));

@@ -179,12 +179,11 @@ class Fetch {
           failure->also_lost.push_back(source.attempt);
         continue;
       }
-      failure.emplace();
-      failure->cause = wire::FailureCause::kFetch;
+      failure =
+          FailureOf(wire::FailureCause::kFetch,
+                    StrCat("map output ", ToString(source.attempt), " could not be fetched from ",
+                           ParseServerAddress(source.endpoint).endpoint, ": ", problem.text));
       failure->type = ErrorCodeName(problem.code);
-      failure->message =
-          StrCat("map output ", ToString(source.attempt), " could not be fetched from ",
-                 ParseServerAddress(source.endpoint).endpoint, ": ", problem.text);
       failure->failed_source = source.attempt;
       if (!IsDenial(problem)) break;
     }

@@ -81,6 +81,9 @@ struct AttemptContext {
 // The cause of a failure that user code has reported. `kind`: MR_FAIL_*.
 wire::FailureCause CauseOfKind(int kind);
 
+// A failure without a position. FailWith() is the same as the result of a step.
+wire::Failure FailureOf(wire::FailureCause cause, std::string message);
+tl::unexpected<wire::Failure> FailWith(wire::FailureCause cause, std::string message);
 // A failure of the engine (I/O, no space). Its cause follows from the error's code.
 wire::Failure FailureOf(const Error& error);
 // The same for an error in the output directory. If a retry would meet the same error (no

@@ -37,12 +37,18 @@ wire::FailureCause CauseOfKind(int kind) {
   }
 }
 
-wire::Failure FailureOf(const Error& error) {
+wire::Failure FailureOf(wire::FailureCause cause, std::string message) {
   wire::Failure failure;
-  failure.cause = CauseOf(error.code);
-  failure.message = error.text;
+  failure.cause = cause;
+  failure.message = std::move(message);
   return failure;
 }
+
+tl::unexpected<wire::Failure> FailWith(wire::FailureCause cause, std::string message) {
+  return tl::unexpected(FailureOf(cause, std::move(message)));
+}
+
+wire::Failure FailureOf(const Error& error) { return FailureOf(CauseOf(error.code), error.text); }
 
 wire::Failure FailureOfOutput(const Error& error) {
   wire::Failure failure = FailureOf(error);

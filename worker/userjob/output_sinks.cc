@@ -57,13 +57,6 @@ std::string KeptPartitionOf(const wire::Assignment& assignment) {
   return wire::KeptPartition(work->splits.front().file);
 }
 
-tl::unexpected<wire::Failure> SinkFailure(wire::FailureCause cause, std::string message) {
-  wire::Failure failure;
-  failure.cause = cause;
-  failure.message = std::move(message);
-  return tl::unexpected(std::move(failure));
-}
-
 // The compiler turns the inner loop into vector instructions, which it does not do for std::count.
 uint64_t CountLineEnds(std::string_view bytes) {
   constexpr size_t kBlockBytes = 240;  // their count fits in a byte
@@ -89,7 +82,7 @@ tl::unexpected<wire::Failure> RowWriterFailure(const std::string& output, const 
                                    : error.code == ErrorCode::kUnsupported
                                        ? kBadPlugin  // another worker may have the module
                                        : FailureOf(error).cause;
-  return SinkFailure(cause, StrCat("cannot write ", DescribeOutput(output), ": ", error.text));
+  return FailWith(cause, StrCat("cannot write ", DescribeOutput(output), ": ", error.text));
 }
 
 wire::PartFormat PartFormatOf(table::FileFormat format, const wire::Assignment& assignment) {
@@ -150,7 +143,7 @@ Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
   else if ((!writes_rows_ || keeps_rows_) && IsPartitioned(main_))
     misfit = "makes no rows of its own, which --partition-by needs: leave the option out";
   if (misfit != nullptr)
-    return SinkFailure(wire::FailureCause::kBadParameter, StrCat("the job ", misfit));
+    return FailWith(wire::FailureCause::kBadParameter, StrCat("the job ", misfit));
   if (keeps_rows_) {
     if (const ArrowSchema* declared = table::InputSchemaOf(job, "")) {
       if (auto chosen = table::ChosenColumns(job, *declared, config.params))
@@ -181,14 +174,14 @@ bool OutputSinks::IsPartitioned(const Output& output) const {
 Attempted<void> OutputSinks::BeginCopy() {
   const auto* work = std::get_if<wire::MapWork>(&context_.assignment.work);
   if (work == nullptr || work->splits.size() != 1)
-    return SinkFailure(wire::FailureCause::kBadParameter, "a task of a copy must read one file");
+    return FailWith(wire::FailureCause::kBadParameter, "a task of a copy must read one file");
   const wire::InputFile& original = work->splits.front().file;
   const std::string name = BaseName(original.path);
   const std::string partition = KeptPartitionOf(context_.assignment);
   const auto file = partition.empty() ? writer_.Named(StrCat("./", name))
                                       : writer_.OpenIn(partition, name, wire::PartFormat::kText);
   if (!file && file.error().code == ErrorCode::kInvalidArgument)
-    return SinkFailure(wire::FailureCause::kBadInput, file.error().text);
+    return FailWith(wire::FailureCause::kBadInput, file.error().text);
   if (!file) return tl::unexpected(FailureOfOutput(file.error()));
   main_.file = *file;
   copied_records_ = ParseAs<uint64_t>(original.tag);
@@ -198,21 +191,21 @@ Attempted<void> OutputSinks::BeginCopy() {
 Attempted<void> OutputSinks::EnterFile(const table::SourceFile& input) {
   if (!keeps_rows_ || main_.sink->failure()) return Check();
   if (source_) {
-    return SinkFailure(wire::FailureCause::kBadParameter,
-                       "the job keeps rows as its input has them, so a task cannot read several "
-                       "files: submit it with --per-file");
+    return FailWith(wire::FailureCause::kBadParameter,
+                    "the job keeps rows as its input has them, so a task cannot read several "
+                    "files: submit it with --per-file");
   }
   if (set_columns_) {
     const auto kept = wire::ParsePartitionPath(KeptPartitionOf(context_.assignment));
     for (const wire::PartitionValue& given : kept) {
       if (set_columns_->Find(given.name) == nullptr) continue;
-      return SinkFailure(wire::FailureCause::kBadParameter,
-                         StrCat("the job sets the column '", Printable(given.name),
-                                "', which the output's directories give. Choose another column"));
+      return FailWith(wire::FailureCause::kBadParameter,
+                      StrCat("the job sets the column '", Printable(given.name),
+                             "', which the output's directories give. Choose another column"));
     }
     auto editor = table::RowEditor::Create(*set_columns_, input);
     // Another attempt would meet the same file.
-    if (!editor) return SinkFailure(wire::FailureCause::kBadParameter, editor.error().text);
+    if (!editor) return FailWith(wire::FailureCause::kBadParameter, editor.error().text);
     editor_ = std::move(*editor);
   }
   const table::SourceFile& file = editor_ ? editor_->file() : input;
@@ -233,8 +226,8 @@ WindowSink* OutputSinks::Named(std::string_view name) {
     // Another attempt would exceed the limit, too.
     const bool at_limit = named_.size() >= kNamedOutputsMax;
     main_.sink->Fail(
-        SinkFailure(at_limit ? wire::FailureCause::kFatal : wire::FailureCause::kBadOutput,
-                    allowed.error().text)
+        FailWith(at_limit ? wire::FailureCause::kFatal : wire::FailureCause::kBadOutput,
+                 allowed.error().text)
             .value());
     return nullptr;
   }
@@ -257,11 +250,11 @@ Attempted<void> OutputSinks::Decide(Output& output, Content content) {
            : what == Content::kBatches ? "rows"
                                        : "rows of its input";
   };
-  return SinkFailure(wire::FailureCause::kBadOutput,
-                     StrCat("the job wrote ", text(content), " to ", DescribeOutput(output.name),
-                            ", which takes only ", text(output.content), ": ",
-                            writes_rows_ ? "write them to a named output of their own"
-                                         : "declare that the job writes rows (mr::Rows)"));
+  return FailWith(wire::FailureCause::kBadOutput,
+                  StrCat("the job wrote ", text(content), " to ", DescribeOutput(output.name),
+                         ", which takes only ", text(output.content), ": ",
+                         writes_rows_ ? "write them to a named output of their own"
+                                      : "declare that the job writes rows (mr::Rows)"));
 }
 
 Attempted<void> OutputSinks::Open(Output& output, wire::PartFormat format) {
@@ -279,7 +272,7 @@ Attempted<void> OutputSinks::Open(Output& output, wire::PartFormat format) {
   }
   const auto file = writer_.Named(output.name, format);
   if (!file && file.error().code == ErrorCode::kInvalidArgument)
-    return SinkFailure(wire::FailureCause::kBadOutput, file.error().text);
+    return FailWith(wire::FailureCause::kBadOutput, file.error().text);
   if (!file) return tl::unexpected(FailureOf(file.error()));
   output.file = *file;
   return Succeeded();
@@ -335,7 +328,7 @@ PartitionTarget OutputSinks::TargetOfPartitions(uint64_t held_bytes) {
   const auto fail = [this](const Error& error) {
     // Another attempt would meet the same rows.
     main_.sink->Fail(error.code == ErrorCode::kInvalidArgument
-                         ? SinkFailure(wire::FailureCause::kBadParameter, error.text).value()
+                         ? FailureOf(wire::FailureCause::kBadParameter, error.text)
                          : FailureOf(error));
   };
   return {&context_.assignment.config,
@@ -379,9 +372,9 @@ Attempted<void> OutputSinks::WriteBatch(Output& output, const ArrowSchema& schem
 
 Attempted<void> OutputSinks::Keep(Output& output, const uint8_t* bitmap) {
   if (!source_) {
-    return SinkFailure(wire::FailureCause::kBadOutput,
-                       "the plugin called keep(), which needs a job that reads and writes rows and "
-                       "has MR_JOB_KEEPS_ROWS");
+    return FailWith(wire::FailureCause::kBadOutput,
+                    "the plugin called keep(), which needs a job that reads and writes rows and "
+                    "has MR_JOB_KEEPS_ROWS");
   }
   const table::SourceFile source = *source_;
   if (auto fits = Decide(output, Content::kKeptRows); !fits) return fits;
@@ -395,8 +388,8 @@ Attempted<void> OutputSinks::Keep(Output& output, const uint8_t* bitmap) {
 
 Attempted<void> OutputSinks::Set(uint32_t row, uint32_t column, mr_bytes value) {
   if (!editor_) {
-    return SinkFailure(wire::FailureCause::kBadOutput,
-                       "the plugin called set(), which needs MR_JOB_KEEPS_ROWS and a set_schema");
+    return FailWith(wire::FailureCause::kBadOutput,
+                    "the plugin called set(), which needs MR_JOB_KEEPS_ROWS and a set_schema");
   }
   if (const Status set = editor_->Set(row, column, value); !set)
     return RowWriterFailure("", set.error());
@@ -441,7 +434,7 @@ Attempted<void> OutputSinks::DescribeMainFields() {
   const Result<std::string> text = ReadWholeFile(context_.env, path);
   if (!text) return tl::unexpected(FailureOf(text.error()));
   const Result<PartDescription> description = DescribeFields(*text);
-  if (!description) return SinkFailure(wire::FailureCause::kBadOutput, description.error().text);
+  if (!description) return FailWith(wire::FailureCause::kBadOutput, description.error().text);
   main_.file->Describe(*description);
   return Succeeded();
 }

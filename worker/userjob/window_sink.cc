@@ -73,12 +73,10 @@ bool WindowSink::FlushKeys() {
 }
 
 void WindowSink::FailOutside() {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kBadOutput;
-  failure.message =
+  Fail(FailureOf(
+      wire::FailureCause::kBadOutput,
       "the plugin moved the sink's cursor outside its window: it must call more() before it "
-      "writes";
-  Fail(std::move(failure));
+      "writes"));
 }
 
 void WindowSink::Fail(wire::Failure failure) {
@@ -92,12 +90,11 @@ int WindowSink::More(mr_sink* sink, size_t need) {
   if (!self.Flush() || !self.FlushKeys()) return 1;
   if (need <= self.capacity_) return 0;
   if (need > kMaxBytes) {
-    wire::Failure failure;
-    failure.cause = wire::FailureCause::kFatal;  // another attempt would exceed it, too
-    failure.message =
+    // Another attempt would exceed it, too.
+    self.Fail(FailureOf(
+        wire::FailureCause::kFatal,
         StrCat("the plugin tried to write ", FormatSize(need), " at once, above the limit of ",
-               FormatSize(kMaxBytes), " per record: emit smaller records");
-    self.Fail(std::move(failure));
+               FormatSize(kMaxBytes), " per record: emit smaller records")));
     return 1;
   }
   self.Resize(std::min(std::bit_ceil(need), kMaxBytes));
@@ -111,10 +108,7 @@ int WindowSink::TakeRows(const char* misuse, Take take) {
   PhaseScope scope(black_box_, MR_PHASE_NONE);
   if (!Flush()) return 1;  // the consumer must see bytes and rows in the order of their writing
   if (misuse != nullptr) {
-    wire::Failure failure;
-    failure.cause = wire::FailureCause::kBadOutput;
-    failure.message = misuse;
-    Fail(std::move(failure));
+    Fail(FailureOf(wire::FailureCause::kBadOutput, misuse));
   } else if (Attempted<void> taken = take(); !taken) {
     Fail(std::move(taken).error());
   }

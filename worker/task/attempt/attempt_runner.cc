@@ -108,13 +108,6 @@ void AddExplanation(Env& env, const AttemptContext& context, uint64_t memory_lim
   ExplainThrow(context.thrown_at, program, assignment.config.plugin_name, failure);
 }
 
-wire::Failure Internal(std::string message) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kInternal;
-  failure.message = std::move(message);
-  return failure;
-}
-
 // Whether the attempt was stopped because its gate has let the last record or group through.
 bool HasEnded(const RecordGate* gate, const Attempted<wire::AttemptResult>& result) {
   return gate != nullptr && gate->ended() && !result &&
@@ -319,12 +312,10 @@ Attempted<void> AttemptRunner::EnterSandboxOf(const wire::JobConfig& config) {
   const Status entered = EnterSandbox(hello_.sandbox, own);
   in_sandbox_ = entered.has_value();
   if (entered) return {};
-  wire::Failure failure =
-      Internal(StrCat("worker ", hello_.worker_name, " ", entered.error().text));
   // Otherwise, the worker has promised it.
   const bool asked = config.sandbox == hello_.sandbox.level;
-  if (asked) failure.cause = wire::FailureCause::kBadParameter;
-  return tl::unexpected(std::move(failure));
+  return FailWith(asked ? wire::FailureCause::kBadParameter : wire::FailureCause::kInternal,
+                  StrCat("worker ", hello_.worker_name, " ", entered.error().text));
 }
 
 Result<std::unique_ptr<AppLibrary>> AttemptRunner::Load(const AttemptContext& context) {
@@ -363,13 +354,11 @@ Attempted<void> AttemptRunner::FindOutput(const AttemptContext& context) {
   const wire::JobConfig& config = context.assignment.config;
   if (has_output_ || SeesOutput(context.outputs(), context.assignment.attempt.task.job, config))
     return {};
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kOtherDirectory;
-  failure.message = StrCat(config.output_dir,
-                           " is not the directory that mrsubmit sees: the path is not shared with "
-                           "this worker. Compare them: mrsubmit doctor --paths ",
-                           ParentPath(config.output_mark));
-  return tl::unexpected(std::move(failure));
+  return FailWith(wire::FailureCause::kOtherDirectory,
+                  StrCat(config.output_dir,
+                         " is not the directory that mrsubmit sees: the path is not shared with "
+                         "this worker. Compare them: mrsubmit doctor --paths ",
+                         ParentPath(config.output_mark)));
 }
 
 Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
@@ -447,12 +436,14 @@ Attempted<wire::AttemptResult> AttemptRunner::PrepareAndWork(AttemptContext& con
   try {
     return Work(context);
   } catch (const std::bad_alloc&) {
-    wire::Failure failure = Internal("the engine itself (--task-memory sets its share)");
+    wire::Failure failure = FailureOf(wire::FailureCause::kInternal,
+                                      "the engine itself (--task-memory sets its share)");
     failure.cause = wire::FailureCause::kMemory;
     return tl::unexpected(std::move(failure));
   } catch (const std::exception& error) {
     return tl::unexpected(
-        Internal(StrCat("uncaught exception in the engine's own code: ", error.what())));
+        FailureOf(wire::FailureCause::kInternal,
+                  StrCat("uncaught exception in the engine's own code: ", error.what())));
   }
 }
 

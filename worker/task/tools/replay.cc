@@ -97,12 +97,11 @@ void CountPassed(const wire::CapsuleOrder& order, wire::AttemptOutcome& outcome)
 
 // The attempt has passed, but without its last record.
 wire::Failure NotReached(const wire::RecordPosition& end) {
-  wire::Failure failure;
-  failure.cause = wire::FailureCause::kBadInput;
-  failure.message = StrCat(
-      "there is no ", end.input_path.empty() ? "group " : "record ", FormatCount(end.number + 1),
-      end.input_path.empty() ? " in this partition" : StrCat(" in this part of ", end.input_path));
-  return failure;
+  return FailureOf(wire::FailureCause::kBadInput,
+                   StrCat("there is no ", end.input_path.empty() ? "group " : "record ",
+                          FormatCount(end.number + 1),
+                          end.input_path.empty() ? " in this partition"
+                                                 : StrCat(" in this part of ", end.input_path)));
 }
 
 // Only a finish task puts parts into their partitions.

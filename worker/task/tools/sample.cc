@@ -194,10 +194,8 @@ class KeySampler {
 
   Attempted<void> TakeFrames(std::string_view frames) {
     if (AddFrames(frames, weight_, *target_)) return {};
-    wire::Failure failure;
-    failure.cause = wire::FailureCause::kBadOutput;
-    failure.message = "map() left a torn record in its output window";
-    return tl::unexpected(std::move(failure));
+    return FailWith(wire::FailureCause::kBadOutput,
+                    "map() left a torn record in its output window");
   }
 
   Attempted<void> Flush() {
