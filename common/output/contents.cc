@@ -51,16 +51,18 @@ class Inspector {
       completed_ns_ = stat.mtime_ns;
     }
     MR_RETURN_IF_ERROR(LearnAnnounced());
-    std::vector<std::string> paths;
-    paths.reserve(names->size());
-    for (const std::string& name : *names) paths.push_back(JoinPath(out_, name));
-    const std::vector<Result<FileStat>> stats = StatEach(env_, paths);
+    const std::vector<Result<FileStat>> stats = StatInOutput(*names);
     for (size_t i = 0; i < stats.size(); ++i) MR_RETURN_IF_ERROR(Sort((*names)[i], stats[i]));
     MR_RETURN_IF_ERROR(SortPartitions());
     return std::move(contents_);
   }
 
  private:
+  std::vector<Result<FileStat>> StatInOutput(std::vector<std::string> names) {
+    for (std::string& name : names) name = JoinPath(out_, name);
+    return StatEach(env_, names);
+  }
+
   // Reads what unfinished jobs have announced.
   Status LearnAnnounced() {
     const std::string hidden = JoinPath(out_, kHiddenDirectory);
@@ -129,16 +131,14 @@ class Inspector {
   Status SortPartitions() {
     if (partitions_.empty()) return {};
     const std::vector<std::string> names = ExpandPartitions(env_, out_, partitions_);
-    std::vector<std::string> paths;
-    paths.reserve(names.size());
-    for (const std::string& name : names) paths.push_back(JoinPath(out_, name));
-    const std::vector<Result<FileStat>> stats = StatEach(env_, paths);
+    const std::vector<Result<FileStat>> stats = StatInOutput(names);
     std::set<std::string> mixed;
     for (size_t i = 0; i < names.size(); ++i) {
       MR_ASSIGN_OR_RETURN(const bool is_own_file, IsOwnFile(names[i], stats[i]));
       if (is_own_file || BaseName(names[i]).starts_with(kNetworkGhost)) continue;
-      const bool is_emptied = stats[i] && !stats[i]->is_link && HasPartsBelow(names[i]) &&
-                              env_.ListDirectory(paths[i]) == std::vector<std::string>();
+      const bool is_emptied =
+          stats[i] && !stats[i]->is_link && HasPartsBelow(names[i]) &&
+          env_.ListDirectory(JoinPath(out_, names[i])) == std::vector<std::string>();
       if (is_emptied) continue;
       contents_.foreign.push_back(names[i]);
       mixed.insert(names[i].substr(0, names[i].find('/')));

@@ -97,6 +97,7 @@ bool Collecting::lets_plugin_fold() const {
 
 // Creates the collector, and gives it the windows that were kept for the choice.
 Attempted<void> Collecting::Begin(bool packs) {
+  DCHECK(collection_ == nullptr) << "the records of the first collector would be lost";
   const auto collect_in = [this]<class C>(std::type_identity<C>, uint64_t budget) {
     collection_ =
         std::make_unique<CollectionIn<C>>(context_, job_, mode_, fold_, budget, partitioner_);
@@ -125,6 +126,7 @@ Attempted<void> Collecting::Consume(std::string_view frames) {
 }
 
 Attempted<void> Collecting::Consume(std::string_view input, std::span<const mr_input_key> keys) {
+  DCHECK(collection_ != nullptr) << "keys are offered only after the collector is chosen";
   return collection_->Consume(input, keys);
 }
 

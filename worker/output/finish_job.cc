@@ -65,7 +65,7 @@ class Finisher {
         job_(job),
         config_(config),
         overwrite_(config.overwrite),
-        swaps_(overwrite_ || wire::HasPartitions(config)),
+        swaps_(SwapsOutput(config)),
         earlier_stages_(EarlierStages(config)),
         work_(std::move(work)),
         layout_(job, config),
@@ -214,8 +214,7 @@ Status Finisher::MoveIntoPartition(const std::string& from, const std::string& t
   if (job_runs) return MoveEntry(from, to, true);
   // This run has created the job's directory again after the job was over.
   MR_RETURN_IF_ERROR(env_.RemoveTree(InJob(kNewDirectory)));
-  [[maybe_unused]] Status ignored = env_.RemoveDirectory(layout_.job);
-  ignored = env_.RemoveDirectory(layout_.hidden);
+  RemoveEmptyJobDirectory(env_, layout_);
   return Fail(ErrorCode::kNotFound, StrCat(from, " is gone"));
 }
 

@@ -117,6 +117,22 @@ Status CheckFinishNames(const wire::JobConfig& config, const wire::FinishWork& w
                      "; put the task's number into the name, such as $mapreduce_task_partition"));
 }
 
+bool SwapsOutput(const wire::JobConfig& config) {
+  return config.overwrite || wire::HasPartitions(config);
+}
+
+void RemoveEmptyJobDirectory(Env& env, const OutputLayout& layout) {
+  [[maybe_unused]] Status ignored = env.RemoveDirectory(layout.job);
+  ignored = env.RemoveDirectory(layout.hidden);
+}
+
+Status WriteAndSync(Env& env, const std::string& path, std::string_view text) {
+  MR_ASSIGN_OR_RETURN(const auto file, env.CreateNew(path));
+  MR_RETURN_IF_ERROR(file->Append(text));
+  MR_RETURN_IF_ERROR(file->Sync());
+  return file->Close();
+}
+
 Status MakeJobDirectory(Env& env, const std::string& path) {
   Status made;
   for (int i = 0; i < kMakeDirectoryTries; ++i) {

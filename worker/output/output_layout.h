@@ -67,6 +67,15 @@ Status CheckFinishNames(const wire::JobConfig& config, const wire::FinishWork& w
 // Creates the layout's `job`, or a directory in it. Retries, because a failed attempt may remove an
 // empty directory at the same time.
 Status MakeJobDirectory(Env& env, const std::string& path);
+// Removes the layout's `job` and `hidden` as far as they are empty. Call it after a failure: the
+// caller may have created them again after the job was over.
+void RemoveEmptyJobDirectory(Env& env, const OutputLayout& layout);
+// Creates a file, and fsyncs it but not its directory.
+Status WriteAndSync(Env& env, const std::string& path, std::string_view text);
+
+// Whether the output is put together in new/, and then moved into OUT. Attempts and the finish task
+// must agree on it.
+bool SwapsOutput(const wire::JobConfig& config);
 
 // How many of the directories _stage1, … in OUT hold the outputs of this chain's earlier stages.
 // The job leaves them alone.

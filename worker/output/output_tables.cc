@@ -138,6 +138,7 @@ void AddKeptColumns(const wire::JobConfig& config, Json& table) {
 
 // `files`: in the order of the receipt.
 void CorrectSizes(const std::vector<wire::OutputFile>& files, Json& receipt) {
+  // A receipt repeats the sizes under their old names as long as readers may expect those.
   const bool has_deprecated_fields = receipt.contains("output");
   uint64_t size_bytes = 0;
   for (size_t i = 0; i < files.size(); ++i) {

@@ -23,7 +23,7 @@ class FileWriter final : public PartWriter {
       : PartWriter(config, attempt),
         env_(env),
         nonce_(attempt.task.job.nonce),
-        swaps_(config.overwrite || wire::HasPartitions(config)),
+        swaps_(SwapsOutput(config)),
         always_defers_(wire::MayRewriteParts(config) || wire::HasPartitions(config) ||
                        !config.kept_name.empty()),
         kept_author_(config.kept_name.empty() ? "" : KeptAuthor(attempt)),
@@ -46,8 +46,7 @@ class FileWriter final : public PartWriter {
       ignored = env_.RemoveDirectory(JoinPath(layout_.job, kNewDirectory));
       ignored = env_.RemoveDirectory(JoinPath(layout_.job, kOldDirectory));
     }
-    ignored = env_.RemoveDirectory(layout_.job);
-    ignored = env_.RemoveDirectory(layout_.hidden);
+    RemoveEmptyJobDirectory(env_, layout_);
   }
 
   Status Init() {
@@ -92,12 +91,8 @@ class FileWriter final : public PartWriter {
     // The files must survive a power loss where they are.
     for (const std::string& parent : {layout_.job, layout_.hidden, layout_.out})
       MR_RETURN_IF_ERROR(env_.SyncDirectory(parent));
-    std::vector<wire::OutputFile> deferred;
-    for (const AnnouncedFile& each : closed_) deferred.push_back(each.file);
-    for (const auto& file : files_) deferred.push_back(file->info());
-    for (wire::OutputFile& file : deferred) file.attempt = AttemptName(attempt_);
     published_ = true;
-    return deferred;
+    return DeferredFiles(AttemptName(attempt_));
   }
 
  private:
@@ -113,14 +108,11 @@ class FileWriter final : public PartWriter {
   }
 
   Status WriteAnnouncement(const std::vector<AnnouncedFile>& files) {
-    MR_ASSIGN_OR_RETURN(const auto file, env_.CreateNew(JoinPath(directory_, kAnnouncedFile)));
     std::string text = FormatAnnouncement(files);
     if (!closed_.empty()) text += FormatAnnouncedDescription(closed_[0].file, closed_description_);
     for (const auto& part : files_)
       text += FormatAnnouncedDescription(part->info(), part->description());
-    MR_RETURN_IF_ERROR(file->Append(text));
-    MR_RETURN_IF_ERROR(file->Sync());
-    return file->Close();
+    return WriteAndSync(env_, JoinPath(directory_, kAnnouncedFile), text);
   }
 
   Status BeginPublishing() {

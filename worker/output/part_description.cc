@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/content.h"
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
@@ -21,8 +22,7 @@ PartDescription DescriptionOf(const Json& table, bool is_fixed) {
 
 // Headers that differ only in their spelling name the same columns.
 std::string PlainHeader(std::string_view head) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  std::string header(head.substr(head.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0));
+  std::string header(head.substr(head.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
   std::erase_if(header, [](char c) { return c == '"' || c == '\r' || c == '\n'; });
   return header;
 }

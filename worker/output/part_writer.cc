@@ -104,6 +104,16 @@ Status PartWriter::FinishClosing() {
   });
 }
 
+std::vector<wire::OutputFile> PartWriter::DeferredFiles(const std::string& author) const {
+  DCHECK(finished_ && closing_.empty()) << "sizes and checksums are not final";
+  std::vector<wire::OutputFile> deferred;
+  deferred.reserve(closed_.size() + files_.size());
+  for (const AnnouncedFile& each : closed_) deferred.push_back(each.file);
+  for (const auto& file : files_) deferred.push_back(file->info());
+  for (wire::OutputFile& file : deferred) file.attempt = author;
+  return deferred;
+}
+
 Result<PartFile*> PartWriter::AddFile(std::string_view output, wire::PartFormat format,
                                       size_t buffer_bytes, std::string_view partition) {
   DCHECK(attempt_.task.phase != Phase::kFinish) << ToString(attempt_.task) << " writes no records";

@@ -45,6 +45,8 @@ class PartWriter : public OutputWriter {
   virtual Result<AnnouncedFile> FinishFile(PartFile& file) = 0;
   // Moves all files from closing_ to closed_.
   Status FinishClosing();
+  // All files, for a finish task that finds them under the name `author`. Only after Finish().
+  std::vector<wire::OutputFile> DeferredFiles(const std::string& author) const;
 
   const AttemptId attempt_;
   std::vector<std::unique_ptr<PartFile>> files_;    // the main one first

@@ -176,7 +176,7 @@ class DirectoryWriter final : public PartitionWriter {
     for (int64_t row = 0; row < keys.length; ++row) {
       key.clear();
       key_bytes_->Encode(keys, row, key);
-      if (key != previous) {
+      if (row == 0 || key != previous) {
         const auto [found, is_new] = by_key_.try_emplace(key, partitions_.size());
         if (is_new) MR_RETURN_IF_ERROR(AddPartition(keys, row));
         number = found->second;
@@ -287,6 +287,7 @@ class DirectoryWriter final : public PartitionWriter {
   }
 
   Status WriteHeld(size_t number) {
+    DCHECK_GE(number, open_max_) << "its rows were written as they arrived";
     Partition& partition = partitions_[number];
     MR_RETURN_IF_ERROR(Open(partition));
     Status written;  // its errors are not those of the scratch file

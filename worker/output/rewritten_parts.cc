@@ -21,13 +21,6 @@ namespace {
 
 constexpr size_t kRewritingThreads = 8;  // they mostly wait for fsync
 
-Status WriteAndSync(Env& env, const std::string& path, std::string_view text) {
-  MR_ASSIGN_OR_RETURN(const auto file, env.CreateNew(path));
-  MR_RETURN_IF_ERROR(file->Append(text));
-  MR_RETURN_IF_ERROR(file->Sync());
-  return file->Close();
-}
-
 Status RewriteAndOffer(Env& env, const OutputLayout& layout, const wire::FinishWork& work,
                        OutputTables& tables, const std::string& directory) {
   MR_RETURN_IF_ERROR(MakeJobDirectory(env, directory));
@@ -63,10 +56,8 @@ Result<std::string> ChooseRewrittenParts(Env& env, const OutputLayout& layout,
     const std::string directory = JoinPath(layout.job, StrCat("finish@", RandomSeed()));
     if (const Status offered = RewriteAndOffer(env, layout, work, tables, directory); !offered) {
       if (env.Exists(choice)) return Fail(offered.error());  // it may name this directory
-      // This run may have created the job's directory again after the job was over.
-      [[maybe_unused]] Status ignored = env.RemoveTree(directory);
-      ignored = env.RemoveDirectory(layout.job);
-      ignored = env.RemoveDirectory(layout.hidden);
+      [[maybe_unused]] const Status removed = env.RemoveTree(directory);
+      RemoveEmptyJobDirectory(env, layout);
       return Fail(offered.error());
     }
   }

@@ -51,14 +51,8 @@ class StoreWriter final : public PartWriter {
 
   Result<std::vector<wire::OutputFile>> Publish() override {
     CHECK(finished_) << "Publish before Finish";
-    std::vector<wire::OutputFile> announced;
-    for (const AnnouncedFile& each : closed_) announced.emplace_back(each.file).attempt = author_;
-    for (const auto& file : files_) {
-      announced.push_back(file->info());
-      announced.back().attempt = author_;
-    }
     published_ = true;
-    return announced;
+    return DeferredFiles(author_);
   }
 
  private:

@@ -174,6 +174,7 @@ void SegmentSender::Take(size_t source, const MergedSegment& segment) {
                   StrCat(run_->file->path(), " has ", segment.bytes,
                          " bytes in that partition, fewer than before"));
   }
+  static_assert(kMaxFetchSources <= UINT16_MAX, "an answer names its source in 16 bits");
   is_taken_[source] = true;
   pending_.push_back({static_cast<uint16_t>(source), segment.bytes, segment.offset + resume_at,
                       segment.offset + segment.bytes});

@@ -221,13 +221,8 @@ Status PlaceSampledFiles(const std::string& plugin, const wire::JobConfig& confi
   const std::string files = JoinPath(scratch, ".files");
   MR_ASSIGN_OR_RETURN(const bool has_files, UnpackJobFiles(PosixEnv(), plugin, files));
   if (!has_files) return {};
-  const auto set = [](const std::string& name, const std::string& value) {
-    ::setenv(name.c_str(), value.c_str(), 1);
-  };
-  for (const auto& [name, value] : config.environment) set(name, value);
-  for (const auto& [name, value] : config.params) set(EnvironmentName("MR_PARAM_", name), value);
-  for (const auto& [name, path] : config.side_files) set(EnvironmentName("MR_SIDE_", name), path);
-  set("MR_FILES", files);
+  ExportJobVariables(config);
+  ::setenv("MR_FILES", files.c_str(), 1);
   if (::chdir(scratch.c_str()) != 0) return FailErrno(errno, StrCat("cannot enter ", scratch));
   return LinkJobFiles(PosixEnv(), files);
 }

@@ -108,6 +108,13 @@ void AddExplanation(Env& env, const AttemptContext& context, uint64_t memory_lim
   ExplainThrow(context.thrown_at, program, assignment.config.plugin_name, failure);
 }
 
+// Most variables are the same for all attempts, and setting one takes long: the C library compares
+// all others, and never frees the old value.
+void SetTaskVariable(const std::string& name, const std::string& value) {
+  const char* const now = std::getenv(name.c_str());
+  if (now == nullptr || value != now) ::setenv(name.c_str(), value.c_str(), 1);
+}
+
 // Whether the attempt was stopped because its gate has let the last record or group through.
 bool HasEnded(const RecordGate* gate, const Attempted<wire::AttemptResult>& result) {
   return gate != nullptr && gate->ended() && !result &&
@@ -147,6 +154,14 @@ std::string EnvironmentName(std::string_view prefix, std::string_view name) {
     out += std::isalnum(byte) && byte < 0x80 ? static_cast<char>(std::toupper(byte)) : '_';
   }
   return out;
+}
+
+void ExportJobVariables(const wire::JobConfig& config) {
+  for (const auto& [name, value] : config.environment) SetTaskVariable(name, value);
+  for (const auto& [name, value] : config.params)
+    SetTaskVariable(EnvironmentName("MR_PARAM_", name), value);
+  for (const auto& [name, path] : config.side_files)
+    SetTaskVariable(EnvironmentName("MR_SIDE_", name), path);
 }
 
 void WriteLogLine(const Clock& clock, int level, std::string_view message) {
@@ -247,52 +262,44 @@ Status AttemptRunner::PlaceJobFiles(const wire::JobConfig& config, JobId job) {
 
 void AttemptRunner::ExportEnvironment(const wire::Assignment& assignment,
                                       const std::string& scratch_dir) {
-  // Most variables are the same for all attempts, and setting one takes long: the C library
-  // compares all others, and never frees the old value.
-  const auto set = [](const std::string& name, const std::string& value) {
-    const char* const now = std::getenv(name.c_str());
-    if (now == nullptr || value != now) ::setenv(name.c_str(), value.c_str(), 1);
-  };
   const TaskId& task = assignment.attempt.task;
   const wire::JobConfig& config = assignment.config;
   ::umask(config.umask & 0777);  // what user code writes is as private as its user wants
-  for (const auto& [name, value] : config.environment) set(name, value);
-  for (const auto& [name, value] : config.params) set(EnvironmentName("MR_PARAM_", name), value);
-  for (const auto& [name, path] : config.side_files) set(EnvironmentName("MR_SIDE_", name), path);
-  set("MR_JOB", ToString(task.job));
-  set("MR_TASK", ToString(task));
-  set("MR_ATTEMPT", ToString(assignment.attempt));
-  set("MR_PHASE", std::string(PhaseName(task.phase)));
-  set("MR_MAP_TASKS", std::to_string(assignment.map_count));
-  set("MR_TASK_SLOTS", std::to_string(config.slots_per_task));
-  set("MR_CPUS", std::to_string(hello_.cpus > 0 ? hello_.cpus : config.slots_per_task));
-  set("MR_GPUS", StrCat(wire::AsGpus(config.gpu_milli)));
+  ExportJobVariables(config);
+  SetTaskVariable("MR_JOB", ToString(task.job));
+  SetTaskVariable("MR_TASK", ToString(task));
+  SetTaskVariable("MR_ATTEMPT", ToString(assignment.attempt));
+  SetTaskVariable("MR_PHASE", std::string(PhaseName(task.phase)));
+  SetTaskVariable("MR_MAP_TASKS", std::to_string(assignment.map_count));
+  SetTaskVariable("MR_TASK_SLOTS", std::to_string(config.slots_per_task));
+  SetTaskVariable("MR_CPUS", std::to_string(hello_.cpus > 0 ? hello_.cpus : config.slots_per_task));
+  SetTaskVariable("MR_GPUS", StrCat(wire::AsGpus(config.gpu_milli)));
   // Only a job that asks for no GPUs may choose its devices with --env.
   if (hello_.gpus && (config.gpu_milli > 0 || !config.environment.contains(kVisibleGpusVariable)))
-    set(kVisibleGpusVariable, *hello_.gpus);
-  set("MR_TASK_SKIPS", std::to_string(config.skip_bad_records));
-  set("MR_WORKER", hello_.worker_name);
-  set("MR_SCRATCH", scratch_dir);
+    SetTaskVariable(kVisibleGpusVariable, *hello_.gpus);
+  SetTaskVariable("MR_TASK_SKIPS", std::to_string(config.skip_bad_records));
+  SetTaskVariable("MR_WORKER", hello_.worker_name);
+  SetTaskVariable("MR_SCRATCH", scratch_dir);
   const bool sandboxed = hello_.sandbox.level != wire::SandboxLevel::kOff;
-  if (sandboxed && !config.environment.contains("TMPDIR")) set("TMPDIR", scratch_dir);
-  if (!config.job_dir.empty()) set("MR_JOB_DIR", config.job_dir);
+  if (sandboxed && !config.environment.contains("TMPDIR")) SetTaskVariable("TMPDIR", scratch_dir);
+  if (!config.job_dir.empty()) SetTaskVariable("MR_JOB_DIR", config.job_dir);
   const auto* reduce = std::get_if<wire::ReduceWork>(&assignment.work);
   if (reduce != nullptr)
-    set("MR_PARTITION", std::to_string(reduce->partition));
+    SetTaskVariable("MR_PARTITION", std::to_string(reduce->partition));
   else
     ::unsetenv("MR_PARTITION");
   constexpr size_t kVariableBytesMax = 100'000;  // Linux allows 128 KiB
   if (reduce != nullptr && !config.input_schema.empty() &&
       config.input_schema.size() <= kVariableBytesMax)
-    set("MR_INPUT_SCHEMA", config.input_schema);
+    SetTaskVariable("MR_INPUT_SCHEMA", config.input_schema);
   else
     ::unsetenv("MR_INPUT_SCHEMA");
   const auto* map = std::get_if<wire::MapWork>(&assignment.work);
   if (map != nullptr && map->splits.size() == 1) {  // else they would not hold for all records
     const wire::Split& first = map->splits.front();
-    set("MR_INPUT_FILE", first.file.path);
-    set("MR_INPUT_OFFSET", std::to_string(first.begin));
-    set("MR_INPUT_SIZE", std::to_string(first.end - first.begin));
+    SetTaskVariable("MR_INPUT_FILE", first.file.path);
+    SetTaskVariable("MR_INPUT_OFFSET", std::to_string(first.begin));
+    SetTaskVariable("MR_INPUT_SIZE", std::to_string(first.end - first.begin));
   } else {
     for (const char* name : {"MR_INPUT_FILE", "MR_INPUT_OFFSET", "MR_INPUT_SIZE"}) ::unsetenv(name);
   }

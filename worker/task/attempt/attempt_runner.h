@@ -99,6 +99,8 @@ class AttemptRunner {
 // Returns the name of an environment variable: `prefix`, such as MR_PARAM_, then `name` in
 // capitals, with '_' for all bytes that are not letters or digits.
 std::string EnvironmentName(std::string_view prefix, std::string_view name);
+// Sets the variables for the job's --env, parameters and side files.
+void ExportJobVariables(const wire::JobConfig& config);
 // Writes one line to stderr, which is the attempt's log: "09:14:02.118 I message". `level`:
 // MR_LOG_*.
 void WriteLogLine(const Clock& clock, int level, std::string_view message);

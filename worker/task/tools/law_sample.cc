@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/content.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/wire/tables.h"
@@ -43,7 +44,7 @@ class SampledText {
   void Fill(uint64_t bytes) {
     if (bytes == 0) return;
     if (is_first_)
-      text_ = "\xef\xbb\xbf";
+      text_ = kUtf8Mark;
     else if (bytes == end_.size())
       text_ += end_;
     else if (end_ == "\n")

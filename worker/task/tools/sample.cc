@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <bit>
 #include <cmath>
 #include <cstring>
 #include <list>
@@ -11,6 +12,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/location.h"
+#include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "worker/input/file_input.h"
 #include "worker/input/side_reader.h"
@@ -35,6 +37,7 @@ class KeySample {
 
   // `weight`: a power of two.
   void Add(std::string_view key, uint64_t weight) {
+    DCHECK(std::has_single_bit(weight)) << weight;
     total_weight_ += weight;
     while (key_weight_ < weight) Halve();
     if (random_.Below(key_weight_) >= weight) return;

@@ -49,7 +49,7 @@ class ConditionCheck {
       return {};
     const table::Column found = reader->FindColumns().value_or(table::Column());
     if (found.children.empty()) return {};
-    const Status fits = reader->Select({.declared = &none_});
+    const Status fits = SelectNoColumns(*reader);
     if (!fits && fits.error().code == ErrorCode::kInvalidArgument) return fits;
     const table::Column all = reader->WithPartitionColumns(found);
     if (!first_) first_ = SeenFile{file.path, all};
@@ -92,7 +92,7 @@ class ConditionCheck {
     one.config.where = {condition};
     const bool is_parquet = format == table::FileFormat::kParquet;
     const auto reader = OpenOrNull(one, 0, is_parquet ? UINT64_MAX : kComparedTextBytes);
-    if (reader == nullptr || !reader->Select({.declared = &none_})) return true;
+    if (reader == nullptr || !SelectNoColumns(*reader)) return true;
     for (RecordReader::Batch batch; is_parquet || batch.first_offset < kComparedTextBytes;) {
       const Result<bool> more = reader->Next(batch);
       if (!more || !*more) return !more.has_value();
@@ -123,7 +123,6 @@ class ConditionCheck {
 
   const TableFiles& tables_;
   const std::vector<where::Condition> conditions_;
-  const table::Column none_ = table::Column::Of("", "+s", false);
   std::vector<where::Condition> missing_;  // whose columns no file has had so far
   std::optional<SeenFile> first_;
   bool has_seen_all_names_ = true;  // a row of JSON beyond the sample may have further members

@@ -85,7 +85,6 @@ struct TextSample {
 // `reader` was opened for `bytes_max` bytes of `file`.
 Result<TextSample> SampleText(TableReader& reader, const wire::InputFile& file,
                               uint64_t bytes_max) {
-  const Column none = Column::Of("", "+s", false);
   MR_RETURN_IF_ERROR(reader.Select({.declared = &none}));
   TextSample sample;
   RecordReader::Batch batch;
@@ -369,8 +368,7 @@ Result<MeasuredRows> MeasureFile(const TableFiles& tables, size_t index, uint64_
     return measured;
   }
   if (!table::HasTextRows(reader->format())) return MeasuredRows();
-  const Column none = Column::Of("", "+s", false);
-  MR_RETURN_IF_ERROR(reader->Select({.declared = &none}));
+  MR_RETURN_IF_ERROR(SelectNoColumns(*reader));
   MeasuredRows measured{0, std::min(bytes_max, file.size_bytes)};
   for (RecordReader::Batch batch;;) {
     MR_ASSIGN_OR_RETURN(const bool more, reader->Next(batch));
@@ -436,9 +434,8 @@ Result<DescribedTable> DescribeTableFile(const TableFiles& tables, size_t index)
 }
 
 Result<uint64_t> CountSelectedRows(const TableFiles& tables, size_t index) {
-  const Column none = Column::Of("", "+s", false);
   MR_ASSIGN_OR_RETURN(const std::unique_ptr<TableReader> reader, tables.Open(index));
-  MR_RETURN_IF_ERROR(reader->Select({.declared = &none}));
+  MR_RETURN_IF_ERROR(SelectNoColumns(*reader));
   uint64_t rows = 0;
   for (RecordReader::Batch batch;; rows += batch.why_bad.empty() ? batch.records->size() : 0) {
     MR_ASSIGN_OR_RETURN(const bool more, reader->Next(batch));
@@ -510,6 +507,11 @@ Result<std::unique_ptr<TableReader>> TableFiles::Open(size_t index, uint64_t byt
     file.etag = stat.etag;
   }
   return TableReader::Open(env, {file, 0, std::min(bytes, file.size_bytes)}, config);
+}
+
+Status SelectNoColumns(TableReader& reader) {
+  static const table::Column kNone = table::Column::Of("", "+s", false);
+  return reader.Select({.declared = &kNone});
 }
 
 Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared) {

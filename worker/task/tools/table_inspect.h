@@ -23,6 +23,9 @@ struct TableFiles {
   std::vector<wire::InputFile> files;
 };
 
+// For a caller that needs only the places of the rows, or their text.
+Status SelectNoColumns(TableReader& reader);
+
 // Compares the files with config.column, or else with `declared`: "input_columns" of
 // DescribeJson(). Returns {"warnings": [...], "parquet_bytes", "reads_partitions"}. Errors:
 // kInvalidArgument for the first file that does not fit; those of TableReader.

@@ -198,11 +198,6 @@ class BatchesAsJson final : public JsonRows {
   TextRowCursor cursor_;
 };
 
-Status SelectNoColumns(TableReader& reader) {
-  static const table::Column kNone = table::Column::Of("", "+s", false);
-  return reader.Select({.declared = &kNone});
-}
-
 // The JSON before the value of each member.
 std::vector<std::string> MemberPrefixes(const std::vector<std::string>& names) {
   std::vector<std::string> prefixes;
