@@ -134,6 +134,19 @@ struct CheckedTable {
   bool reads_partition = false;
 };
 
+// A job with --columns declares no types, so it needs another remedy than that of MatchColumns().
+// `found`: the columns of a file that does not fit.
+Status CheckColumnIsText(const std::string& name, const Column& found, const std::string& path) {
+  const Result<Column> picked = table::PickNamedColumns(found, {&name, 1}, path);
+  if (!picked) return {};
+  const Column& column = picked->children.front();
+  if (column.kind == table::Kind::kNull || table::TypesMatch(Column::Of(name, "u", true), column))
+    return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat(path, " has column '", name, "' of type ", Printable(table::TypeText(column)),
+                     ", but the job reads it as text; --columns needs a column of text"));
+}
+
 // `reader` was opened for a short sample.
 Result<CheckedTable> CheckTextFile(const TableFiles& tables, size_t index, TableReader& reader,
                                    const Column& declared) {
@@ -155,6 +168,11 @@ Result<CheckedTable> CheckTextFile(const TableFiles& tables, size_t index, Table
   if (!is_csv && sample.bad_rows == sample.sizes.size()) {
     if (sample.bad_rows <= tables.config.skip_bad_records) return CheckedTable();
     return RefuseAsNoTable(file.path, sample);
+  }
+  if (!missing && !is_csv && !tables.config.column.empty()) {
+    const Column found = table::InferColumns(sample.Rows(), nullptr);
+    if (const Status is_text = CheckColumnIsText(tables.config.column, found, file.path); !is_text)
+      missing = Fail(is_text.error());
   }
   // As in a file that holds only the error message of a server.
   if (!missing && !is_csv && sample.is_all && sample.sizes.size() <= tables.config.skip_bad_records)
@@ -184,23 +202,21 @@ Result<CheckedTable> CheckTableFile(const TableFiles& tables, size_t index,
   for (size_t i = 0; i < given.size(); ++i) {
     if (given[i] == nullptr) own.children.push_back(declared.children[i]);
   }
-  MR_ASSIGN_OR_RETURN(CheckedTable checked,
-                      table::HasTextRows(reader->format())
-                          ? CheckTextFile(tables, index, *reader, own)
-                          : CheckStoredFile(tables.files[index].path, *reader, own));
-  checked.reads_partition = own.children.size() < given.size();
+  const std::string& path = tables.files[index].path;
+  const bool has_text = table::HasTextRows(reader->format());
+  Result<CheckedTable> checked =
+      has_text ? CheckTextFile(tables, index, *reader, own) : CheckStoredFile(path, *reader, own);
+  if (checked) {
+    checked->reads_partition = own.children.size() < given.size();
+  } else if (!has_text && !tables.config.column.empty()) {
+    MR_RETURN_IF_ERROR(
+        CheckColumnIsText(tables.config.column, reader->FindColumns().value_or(Column()), path));
+  }
   return checked;
 }
 
 Result<Json> CheckDeclaredColumns(const TableFiles& tables, const Column& declared) {
-  const auto check = [&](size_t index) {
-    Result<CheckedTable> checked = CheckTableFile(tables, index, declared);
-    if (tables.config.column.empty() || (checked && !checked->misfit)) return checked;
-    std::string& text = checked ? checked->misfit->text : checked.error().text;
-    if (const size_t remedy = text.rfind("; declare it as"); remedy != std::string::npos)
-      text.replace(remedy, std::string::npos, "; --columns needs a column of text");
-    return checked;
-  };
+  const auto check = [&](size_t index) { return CheckTableFile(tables, index, declared); };
   MR_ASSIGN_OR_RETURN(const std::vector<CheckedTable> all,
                       InspectEach<CheckedTable>(tables, check));
   uint64_t parquet_bytes = 0;

@@ -130,15 +130,16 @@ class TextRowCursor {
   }
   Status FindMembers(const std::vector<std::string>& names,
                      std::vector<std::string_view>& values) const {
-    const Status found = table::FindJsonMembers(JsonLine(), names, values);
+    const std::string_view line = JsonLine();
+    const Status found = table::FindJsonMembers(line, names, values);
     if (found) return {};
-    // The usual remedy for other text is an option of jobs.
-    const std::string& why = found.error().text;
-    const size_t remedy = why.rfind("; --skip-header");
-    if (remedy == std::string::npos) return Refuse(why);
-    return Refuse(why.substr(0, remedy) +
-                  "; --columns needs Parquet, JSON lines, or CSV with a header row "
-                  "(--input-format csv)");
+    // The parser has remedies for broken JSON and UTF-16. That for other text is an option of jobs.
+    const std::string_view text = Trim(line);
+    if (text.starts_with('{') || text.starts_with('[') || text.find('\0') != text.npos)
+      return Refuse(found.error().text);
+    return Refuse(StrCat("the line is not a JSON object: '", Printable(text, 40),
+                         "'; --columns needs Parquet, JSON lines, or CSV with a header row "
+                         "(--input-format csv)"));
   }
   // The value of the row in a column of text, as JSON; without quotes if `kind` allows.
   std::string CsvValue(size_t column, table::Kind kind) const {
