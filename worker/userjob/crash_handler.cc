@@ -1,13 +1,17 @@
 #include "worker/userjob/crash_handler.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 #include <ucontext.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
+#include <charconv>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
@@ -27,6 +31,7 @@ constexpr size_t kStackBytes = 128u << 10;
 constexpr unsigned kHandlerSecondsMax = 3;
 
 BlackBox* g_box = nullptr;
+std::atomic<bool> g_has_interpreter = false;
 // A child forked by user code inherits this handler and shares the black box, but must not write to
 // it.
 int g_owner_pid = 0;
@@ -121,6 +126,24 @@ void RecordExcerpt(BlackBox& box) {
   box.excerpt_size = static_cast<uint32_t>(CopyIfReadable(where.record_data, box.excerpt, wanted));
 }
 
+// Python's faulthandler prints the stack at SIGABRT, also while an extension module computes. The
+// interpreter dies with this process, so wait for it, but not as long as the worker waits for us.
+void AbortInterpreter() {
+  constexpr int kPauses = 50, kPauseMs = 5;
+  const int list = ::open("/proc/thread-self/children", O_RDONLY | O_CLOEXEC);
+  if (list < 0) return;
+  char text[16] = {};
+  const ssize_t size = ::read(list, text, sizeof text);
+  ::close(list);
+  pid_t child = 0;
+  std::from_chars(text, text + std::max<ssize_t>(size, 0), child);
+  // waitpid() also proves that the number is that of a child: /proc may be of another namespace.
+  const auto runs = [child] { return child > 0 && ::waitpid(child, nullptr, WNOHANG) == 0; };
+  if (!runs()) return;
+  ::kill(child, SIGABRT);
+  for (int i = 0; i < kPauses && runs(); ++i) ::poll(nullptr, 0, kPauseMs);
+}
+
 void OnSignal(int signal_number, siginfo_t* info, void* context) {
   for (size_t i = 0; i < kSignals.size(); ++i) {
     // Restore the earlier action first, so that a fault in this handler ends the process instead of
@@ -142,6 +165,8 @@ void OnSignal(int signal_number, siginfo_t* info, void* context) {
       box.used_up_stack_bytes = g_stack.end - g_stack.begin;
     RecordExcerpt(box);
     RecordStack(box, ProgramCounter(context));
+    if (signal_number == SIGQUIT && g_has_interpreter && box.where.phase != MR_PHASE_NONE)
+      AbortInterpreter();
   }
   ::raise(signal_number);  // blocked until the handler returns; then the earlier action runs
 }
@@ -168,6 +193,8 @@ void OnExit(int status, void*) {
 }
 
 }  // namespace
+
+void AskInterpreterForStackOnQuit() { g_has_interpreter = true; }
 
 void InstallCrashHandler(BlackBox& box) {
   g_box = &box;

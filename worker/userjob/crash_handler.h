@@ -20,5 +20,8 @@ inline int StackSignal() { return SIGRTMAX - 1; }
 // known. `box` must live as long as the process. Call it once, from the main thread, which runs all
 // attempts.
 void InstallCrashHandler(BlackBox& box);
+// From now on, SIGQUIT in user code also makes the Python interpreter that the main thread has
+// started write its stack to the log, and end.
+void AskInterpreterForStackOnQuit();
 
 }  // namespace mr::worker

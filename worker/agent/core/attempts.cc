@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/abi/mr_abi.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/process/limits.h"
@@ -377,6 +378,9 @@ void Attempts::On(const TaskDied& event) {
       DeathReport death = event.death;
       death.memory_limit_bytes = slot.memory_limit_bytes;
       death.memory_asked_bytes = slot.config->memory_limit_bytes;
+      // The task process has only waited for the interpreter, whose own stack is in the log.
+      if (slot.kill_reason && death.phase != MR_PHASE_NONE && HasInterpreter(*slot.config))
+        death.stack.clear();
       outcome.failure = FailureOfDeath(death, slot.kill_reason);
       AddGroupText(*slot.config, *outcome.failure);
     }
@@ -437,7 +441,7 @@ void Attempts::CheckTasks() {
     const int64_t limit_ms = slot.config->task_timeout_ms;
     if (limit_ms > 0 && now_.mono - slot.progressed_at >= milliseconds(limit_ms)) {
       const char* const advice =
-          slot.config->plugin_name == "python.so"
+          HasInterpreter(*slot.config)
               ? ". If a model or a batch takes so long, raise this limit, or call self.status() "
                 "while it works"
               : "";

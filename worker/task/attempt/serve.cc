@@ -11,12 +11,14 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
+#include "worker/diagnosis/death.h"
 #include "worker/process/key_board.h"
 #include "worker/process/limits.h"
 #include "worker/process/log_mark.h"
 #include "worker/task/attempt/attempt_runner.h"
 #include "worker/task/attempt/copier.h"
 #include "worker/task/attempt/job_user.h"
+#include "worker/userjob/crash_handler.h"
 
 namespace mr::worker {
 namespace {
@@ -151,6 +153,7 @@ Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& 
                          " (from 0), but there are only ", scratch_count));
     keys = KeyBoard(link.TakeDescriptor());
     if (run->same_config) run->assignment.config = std::move(config);
+    if (HasInterpreter(run->assignment.config)) AskInterpreterForStackOnQuit();
     wire::AttemptOutcome outcome = ready ? runner.Run(run->assignment, run->scratch)
                                          : Refuse(run->assignment, worker, ready.error().text);
     config = std::move(run->assignment.config);

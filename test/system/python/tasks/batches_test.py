@@ -169,6 +169,12 @@ class Batches(JobTest):
         self.write("lines", "a\n")
         self.assertIn("self.status()", self.fails("lines", "--task-timeout", "1s"))
 
+    def test_the_time_out_shows_the_python_stack(self):
+        self.job('def map_batch(self, batch): __import__("time").sleep(100)')
+        report = self.fails("in", "--task-timeout", "5s")
+        self.assertRegex(report, r'job\.py", line \d+ in map_batch')
+        self.assertEqual(self.line(report, "stack"), "", report)
+
     def test_the_class_asks_for_gpus(self):
         def plan(body, *options):
             self.job(body)
