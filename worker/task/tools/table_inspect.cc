@@ -85,7 +85,7 @@ struct TextSample {
 // `reader` was opened for `bytes_max` bytes of `file`.
 Result<TextSample> SampleText(TableReader& reader, const wire::InputFile& file,
                               uint64_t bytes_max) {
-  MR_RETURN_IF_ERROR(reader.Select({.declared = &none}));
+  MR_RETURN_IF_ERROR(SelectNoColumns(reader));
   TextSample sample;
   RecordReader::Batch batch;
   while (sample.text.size() < bytes_max) {
@@ -140,8 +140,7 @@ Status CheckColumnIsText(const std::string& name, const Column& found, const std
   const Result<Column> picked = table::PickNamedColumns(found, {&name, 1}, path);
   if (!picked) return {};
   const Column& column = picked->children.front();
-  if (column.kind == table::Kind::kNull || table::TypesMatch(Column::Of(name, "u", true), column))
-    return {};
+  if (column.kind == table::Kind::kNull || column.kind == table::Kind::kText) return {};
   return Fail(ErrorCode::kInvalidArgument,
               StrCat(path, " has column '", name, "' of type ", Printable(table::TypeText(column)),
                      ", but the job reads it as text; --columns needs a column of text"));
