@@ -141,9 +141,7 @@ Result<std::vector<const wire::PartitionValue*>> TableReader::FindGiven(
     const table::Column& declared) {
   std::vector<const wire::PartitionValue*> given(declared.children.size());
   if (partition_.empty()) return given;
-  std::vector<std::string> names;
-  names.reserve(given.size());
-  for (const table::Column& column : declared.children) names.push_back(column.name);
+  const std::vector<std::string> names = table::NamesOfChildren(declared);
   MR_ASSIGN_OR_RETURN(const std::optional<table::Column> found, FindNames());
   MR_ASSIGN_OR_RETURN(const std::vector<table::ColumnPath> paths,
                       table::LocateColumns(found.value_or(table::Column()), names, path_));

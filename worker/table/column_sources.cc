@@ -7,6 +7,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/convert.h"
 
@@ -71,13 +72,6 @@ class StructMembers {
   std::unordered_map<std::string, std::vector<size_t>> similar_;  // by their folded name
   bool has_similar_ = false;
 };
-
-std::vector<std::string> NamesOfChildren(const Column& parent) {
-  std::vector<std::string> all;
-  all.reserve(parent.children.size());
-  for (const Column& child : parent.children) all.push_back(child.name);
-  return all;
-}
 
 // Gives the members of `declared`, at any depth, the names that they have in `found`.
 void RespellMembers(Column& declared, const Column& found, bool is_map_entry,
@@ -149,6 +143,25 @@ const Column& ColumnAtPath(const Column& table, const ColumnPath& path) {
   return *column;
 }
 
+Column ExtractColumn(const Column& table, const ColumnPath& path, std::string name) {
+  DCHECK(!path.empty());
+  Column column = ColumnAtPath(table, path);
+  column.name = std::move(name);
+  const Column* outer = &table;
+  for (const size_t index : path) {
+    outer = &outer->children[index];
+    column.nullable |= outer->nullable;
+  }
+  return column;
+}
+
+std::vector<std::string> NamesOfChildren(const Column& parent) {
+  std::vector<std::string> all;
+  all.reserve(parent.children.size());
+  for (const Column& child : parent.children) all.push_back(child.name);
+  return all;
+}
+
 Result<std::vector<ColumnPath>> LocateColumns(const Column& found,
                                               std::span<const std::string> names,
                                               std::string_view file) {
@@ -170,16 +183,8 @@ Result<Column> PickNamedColumns(const Column& found, std::span<const std::string
   MR_ASSIGN_OR_RETURN(const std::vector<ColumnPath> paths, LocateColumns(found, names, file));
   Column picked = Column::Of("", "+s", false);
   for (size_t i = 0; i < names.size(); ++i) {
-    if (paths[i].empty()) {
-      const Column missing = Column::Of("", "+s", false, {Column::Of(names[i], "u", false)});
-      return Fail(MatchColumns(missing, found, file).error());
-    }
-    Column& column = picked.children.emplace_back(ColumnAtPath(found, paths[i]));
-    column.name = names[i];
-    for (ColumnPath outer = paths[i]; outer.size() > 1;) {
-      outer.pop_back();
-      column.nullable |= ColumnAtPath(found, outer).nullable;
-    }
+    if (paths[i].empty()) return RefuseMissingColumn(found, names[i], file);
+    picked.children.push_back(ExtractColumn(found, paths[i], names[i]));
   }
   return picked;
 }

@@ -23,6 +23,10 @@ inline std::string_view SoughtName(std::string_view name) {
 // The indexes of the children that lead to a column. Empty if there is no such column.
 using ColumnPath = std::vector<size_t>;
 const Column& ColumnAtPath(const Column& table, const ColumnPath& path);
+// That column as one of a table, with this name. It is nullable if a struct around it is.
+Column ExtractColumn(const Column& table, const ColumnPath& path, std::string name);
+
+std::vector<std::string> NamesOfChildren(const Column& parent);
 
 // The path in `found` for each name. `file` is for messages. Errors: kInvalidArgument if two
 // columns could have a name.
@@ -31,8 +35,7 @@ Result<std::vector<ColumnPath>> LocateColumns(const Column& found,
                                               std::string_view file);
 
 // A table with the columns of `found` that have these names. They get exactly these names, also if
-// they are members of structs. Errors: those of LocateColumns(); that of MatchColumns() for a
-// column that is missing.
+// they are members of structs. Errors: those of LocateColumns(); that of RefuseMissingColumn().
 Result<Column> PickNamedColumns(const Column& found, std::span<const std::string> names,
                                 std::string_view file);
 

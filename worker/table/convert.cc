@@ -34,28 +34,71 @@ struct ConversionStep {
   BorrowedArray result;
 };
 
-std::string ColumnListText(const Column& parent, std::string_view parent_path,
-                           std::string_view wanted) {
+// `wanted` is the path of a member that `parent` lacks.
+tl::unexpected<Error> RefuseMissingMember(const Column& parent, std::string_view parent_path,
+                                          std::string_view wanted, std::string_view file,
+                                          std::string_view advice) {
   constexpr size_t kListBytesMax = 600;
-  if (parent.children.empty()) return "none";
   std::vector<std::string> paths;
   paths.reserve(parent.children.size());
   for (size_t i = 0; i < parent.children.size(); ++i)
     paths.push_back(ChildPath(parent, parent_path, i));
-  std::string text = paths[0];
+  std::string list = paths.empty() ? "none" : paths[0];
   size_t shown = 1;
-  for (; shown < paths.size() && text.size() < kListBytesMax; ++shown)
-    text += StrCat(", ", paths[shown]);
-  if (shown == paths.size()) return text;
-  text += StrCat(" and ", FormatCount(paths.size() - shown), " more");
-  std::string_view similar = Nearest(wanted, paths);
-  for (const std::string& path : paths)
-    if (Lowercase(path) == Lowercase(wanted)) similar = path;
-  return similar.empty() ? text : StrCat(text, "; did you mean '", similar, "'?");
+  for (; shown < paths.size() && list.size() < kListBytesMax; ++shown)
+    list += StrCat(", ", paths[shown]);
+  std::string_view similar;
+  if (shown < paths.size()) {
+    list += StrCat(" and ", FormatCount(paths.size() - shown), " more");
+    similar = Nearest(wanted, paths);
+    for (const std::string& path : paths)
+      if (Lowercase(path) == Lowercase(wanted)) similar = path;
+  }
+  std::string text = StrCat(file, " has no column '", wanted, "'; it has ", list);
+  if (!similar.empty()) text += StrCat("; did you mean '", similar, "'?");
+  if (!advice.empty()) text += StrCat(similar.empty() ? ". " : " ", advice);
+  return Fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
 bool HasDictionary(const Column& column) {
   return column.kind == Kind::kDictionary || std::ranges::any_of(column.children, HasDictionary);
+}
+
+// Whether a column of the type `found` can be read as `declared`, without regard to children.
+bool TypesMatch(const Column& declared, const Column& found) {
+  // Parquet stores a duration as an integer, and released programs read it as one.
+  const bool is_integer = IsInteger(found) || found.kind == Kind::kDuration;
+  switch (declared.kind) {
+    case Kind::kInt:
+    case Kind::kUint:
+      return is_integer || found.kind == Kind::kFloat || found.kind == Kind::kDecimal;
+    case Kind::kFloat:
+      if (is_integer || found.kind == Kind::kDecimal) return declared.width == 8;
+      return found.kind == Kind::kFloat && found.width <= declared.width;
+    case Kind::kDecimal:
+      return found.kind == Kind::kDecimal || IsInteger(found);
+    case Kind::kText:
+      return found.kind == Kind::kText ||
+             (declared.takes_integers &&
+              (IsInteger(found) || (found.width == 16 && found.extension == kUuidExtension)));
+    case Kind::kBinary:  // released programs read an ENUM in this way
+      return found.kind == Kind::kBinary ||
+             (found.kind == Kind::kText && found.extension == kEnumExtension);
+    case Kind::kFixed:
+      return found.kind == Kind::kFixed && found.width == declared.width;
+    case Kind::kTimestamp:
+      return found.kind == Kind::kTimestamp &&
+             (HasTimeZone(found) == HasTimeZone(declared) || ReadsAnyTimestamp(declared));
+    case Kind::kList:
+      return found.kind == Kind::kList && (declared.list_size < 0 || found.list_size < 0 ||
+                                           declared.list_size == found.list_size);
+    case Kind::kDictionary:
+      return false;
+    case Kind::kOther:
+      return found.format == declared.format;
+    default:
+      return found.kind == declared.kind;
+  }
 }
 
 // Pairs the declared columns with those of a file.
@@ -107,8 +150,7 @@ class ConversionPlanner {
         MR_RETURN_IF_ERROR(PlanNulls(child));
         missing_.push_back(child.path);
       } else {
-        return Refuse(StrCat(" has no column '", child.path, "'; it has ",
-                             ColumnListText(found, step.path, child.path)));
+        return RefuseMissingMember(found, step.path, child.path, file_, "");
       }
     }
     return {};
@@ -349,42 +391,6 @@ void AddConversionWarnings(const ConversionStep& step, std::vector<std::string>&
 
 }  // namespace
 
-bool TypesMatch(const Column& declared, const Column& found) {
-  // Parquet stores a duration as an integer, and released programs read it as one.
-  const bool is_integer = IsInteger(found) || found.kind == Kind::kDuration;
-  switch (declared.kind) {
-    case Kind::kInt:
-    case Kind::kUint:
-      return is_integer || found.kind == Kind::kFloat || found.kind == Kind::kDecimal;
-    case Kind::kFloat:
-      if (is_integer || found.kind == Kind::kDecimal) return declared.width == 8;
-      return found.kind == Kind::kFloat && found.width <= declared.width;
-    case Kind::kDecimal:
-      return found.kind == Kind::kDecimal || IsInteger(found);
-    case Kind::kText:
-      return found.kind == Kind::kText ||
-             (declared.takes_integers &&
-              (IsInteger(found) || (found.width == 16 && found.extension == kUuidExtension)));
-    case Kind::kBinary:  // released programs read an ENUM in this way
-      return found.kind == Kind::kBinary ||
-             (found.kind == Kind::kText && found.extension == kEnumExtension);
-    case Kind::kFixed:
-      return found.kind == Kind::kFixed && found.width == declared.width;
-    case Kind::kTimestamp:
-      return found.kind == Kind::kTimestamp &&
-             (HasTimeZone(found) == HasTimeZone(declared) || ReadsAnyTimestamp(declared));
-    case Kind::kList:
-      return found.kind == Kind::kList && (declared.list_size < 0 || found.list_size < 0 ||
-                                           declared.list_size == found.list_size);
-    case Kind::kDictionary:
-      return false;
-    case Kind::kOther:
-      return found.format == declared.format;
-    default:
-      return found.kind == declared.kind;
-  }
-}
-
 Result<std::vector<std::string>> MatchColumns(const Column& declared, const Column& found,
                                               std::string_view path) {
   ConversionPlanner planner(path);
@@ -392,6 +398,11 @@ Result<std::vector<std::string>> MatchColumns(const Column& declared, const Colu
   root.declared = &declared;
   MR_RETURN_IF_ERROR(planner.Plan(root, found));
   return planner.missing();
+}
+
+tl::unexpected<Error> RefuseMissingColumn(const Column& found, std::string_view name,
+                                          std::string_view path, std::string_view advice) {
+  return RefuseMissingMember(found, "", Printable(name, 100), path, advice);
 }
 
 std::vector<std::string> ConversionWarnings(const Column& declared, const Column& found) {

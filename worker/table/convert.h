@@ -11,14 +11,15 @@
 
 namespace mr::table {
 
-// Whether a column of the type `found` can be read as `declared`, without regard to children.
-bool TypesMatch(const Column& declared, const Column& found);
-
 // Checks that a file with the columns `found` can be read as `declared`. Returns the paths of the
 // nullable declared columns that the file lacks, such as "user" or "repo.name". Errors:
 // kInvalidArgument, beginning with `path`: "a.parquet has no column 'hots'; it has host, bytes".
 Result<std::vector<std::string>> MatchColumns(const Column& declared, const Column& found,
                                               std::string_view path);
+
+// The error of MatchColumns() for a column that `found` lacks. `advice` is a further sentence.
+tl::unexpected<Error> RefuseMissingColumn(const Column& found, std::string_view name,
+                                          std::string_view path, std::string_view advice = {});
 
 // A sentence for each column whose values the declared type changes, such as mr::Timestamp for
 // times without a zone. They do not name the file, so equal ones can be merged.

@@ -190,12 +190,10 @@ class SchemaDecision {
 
   tl::unexpected<Error> RefuseMissing(const Column& found, const std::string& name,
                                       std::string_view path) const {
-    Error error = PickNamedColumns(found, {&name, 1}, path).error();
-    if (sample_.files.size() > 1) {
-      error.text += StrCat(error.text.ends_with('?') ? "" : ".", " If only some files have it, ",
-                           HowToDeclare(name, "TYPE | None"));
-    }
-    return Fail(std::move(error));
+    if (sample_.files.size() <= 1) return RefuseMissingColumn(found, name, path);
+    return RefuseMissingColumn(
+        found, name, path,
+        StrCat("If only some files have it, ", HowToDeclare(name, "TYPE | None")));
   }
 
   // Returns the path in `found` for each of columns_, which may grow. `is_strict`: the file must
@@ -233,14 +231,8 @@ class SchemaDecision {
                   const std::string& path, bool is_json) {
     for (size_t i = 0; i < paths.size(); ++i) {
       if (paths[i].empty()) continue;
-      const Column* inner = &found;
-      bool is_nullable = false;
-      for (const size_t index : paths[i])
-        is_nullable |= (inner = &inner->children[index])->nullable;
       SeenColumn& seen = columns_[i];
-      Column column = *inner;
-      column.name = seen.name;
-      column.nullable = is_nullable;
+      Column column = ExtractColumn(found, paths[i], seen.name);
       if (is_json && !TakesJsonType(seen, column)) continue;
       seen.files += is_json ? 0 : 1;
       seen.is_in_json |= is_json;

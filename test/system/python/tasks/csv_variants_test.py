@@ -79,6 +79,11 @@ class Variants(SchemaTest):
         self.assertEqual(self.values("in.csv")[2], "'Total' 19")
         self.assertIn("in.csv line 4: the last row begins with 'Total'", self.report)
 
+    def test_a_second_spelling_of_a_name_is_a_missing_column(self):
+        self.write("in.csv", table("9"))
+        self.show('["price", "PRICE"]')
+        self.assertIn("in.csv has no column 'PRICE'; it has name, price", self.refusal("in.csv"))
+
     def test_other_rows_that_are_no_data(self):
         self.show('["price"]')
         self.write("in.csv", table("EUR", "9", "10"))
