@@ -1,8 +1,7 @@
 mr_room(mr_worker_parquet
   SOURCES module_loader.cc parquet_file.cc
   DEPS mr_common_io mr_common_wire mr_worker_table
-  PRIVATE Boost::headers ${CMAKE_DL_LIBS})
-mr_compile_alone(mr_worker_parquet module_loader.cc COMPILE_DEFINITIONS BOOST_DLL_USE_STD_FS)
+  PRIVATE ${CMAKE_DL_LIBS})
 
 if(TARGET mr_arrow)
   # One unit, because Arrow's headers take most of the compile time.

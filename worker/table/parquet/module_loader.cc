@@ -3,8 +3,6 @@
 #include <dlfcn.h>
 #include <unistd.h>
 
-#include <boost/dll/shared_library.hpp>
-#include <exception>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,28 +42,23 @@ Result<ParquetModule> OpenParquetModule(const std::string& path) {
   constexpr std::string_view kRemedy =
       ". Install the package millrace-parquet in the version of mrtask; in a clone of the sources, "
       "run scripts/setup and build again";
-  namespace mode = boost::dll::load_mode;
-  try {
-    const ArrowEnvironment environment;
-    // RTLD_NODELETE, which Boost has no name for: the module outlives `library`.
-    const boost::dll::shared_library library(
-        path, mode::rtld_lazy | mode::rtld_local | static_cast<mode::type>(RTLD_NODELETE));
-    const ParquetModule module{&library.get<const mr_parquet_reading>(MR_PARQUET_READING),
-                               &library.get<const mr_parquet_writing>(MR_PARQUET_WRITING)};
-    if (module.reading->version == MR_PARQUET_VERSION) return module;
-    return Fail(ErrorCode::kUnsupported,
-                StrCat("the Parquet module ", path, " is of another version of Millrace", kRemedy));
-  } catch (const std::exception& error) {
-    // Boost puts the message of dlerror() between its own name and an unrelated errno text.
-    constexpr std::string_view kMarker = "dlerror system message: ";
-    std::string_view why = error.what();
-    if (const size_t at = why.find(kMarker); at != std::string_view::npos) {
-      why.remove_prefix(at + kMarker.size());
-      why = why.substr(0, why.rfind("): "));
-    }
-    return Fail(ErrorCode::kUnsupported,
-                StrCat("the Parquet module ", path, " cannot be loaded: ", why, kRemedy));
+  const auto refuse = [&](std::string_view why) {
+    return Fail(ErrorCode::kUnsupported, StrCat("the Parquet module ", path, " ", why, kRemedy));
+  };
+  const ArrowEnvironment environment;
+  void* const library = ::dlopen(path.c_str(), RTLD_LAZY | RTLD_LOCAL);  // it is never closed
+  const auto find = [library](const char* name) {
+    return library != nullptr ? ::dlsym(library, name) : nullptr;
+  };
+  const ParquetModule module{static_cast<const mr_parquet_reading*>(find(MR_PARQUET_READING)),
+                             static_cast<const mr_parquet_writing*>(find(MR_PARQUET_WRITING))};
+  if (module.reading == nullptr || module.writing == nullptr) {
+    const char* const reason = ::dlerror();
+    return refuse(StrCat("cannot be loaded: ", reason != nullptr ? reason : "it lacks a symbol"));
   }
+  if (module.reading->version != MR_PARQUET_VERSION)
+    return refuse("is of another version of Millrace");
+  return module;
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ Error ErrorOfParquetProblem(const mr_parquet_problem& problem, std::string_view 
   text += StrCat(": ", Printable(why, 400));
   switch (problem.cause) {
     case MR_PARQUET_DAMAGED:
-      // Only the advice depends on Arrow's words.
+      // Arrow's exceptions have no code. Only the advice depends on their wording.
       if (why.find("InitHeader") != std::string::npos) {
         return {ErrorCode::kDataLoss,
                 StrCat(text,

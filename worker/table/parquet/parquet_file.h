@@ -19,8 +19,8 @@ inline constexpr int64_t kBatchRowsMax = 4096;
 inline constexpr uint64_t kBatchBytesMax = 4u << 20;  // unless a single row is larger
 
 struct RowGroup {
-  uint64_t first_byte =
-      0;                   // inside the file; the split with this byte reads an undivided row group
+  // Inside the file. The split with this byte reads the row group, unless that is divided.
+  uint64_t first_byte = 0;
   uint64_t first_row = 0;  // from 0
   uint64_t rows = 0;
   uint64_t stored_bytes = 0;
