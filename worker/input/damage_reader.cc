@@ -71,8 +71,7 @@ class DamageReader final : public RecordReader {
 
   Status CheckUnchanged(const wire::InputFile& file) const override {
     if (may_grow_file_ || !opened_) return {};
-    MR_ASSIGN_OR_RETURN(const FileStat now, opened_->Stat());
-    return worker::CheckUnchanged(file, now, "while it was read");
+    return CheckStillUnchanged(*opened_, file);
   }
 
  private:

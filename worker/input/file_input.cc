@@ -88,8 +88,7 @@ int FileInput::ReadAt(uint64_t offset, std::span<char> to, size_t* got) {
 Status FileInput::Check(const wire::InputFile& file) const {
   if (error_) return Fail(*error_);
   if (NeedsDecoder(file)) return {};  // checked when it was copied
-  MR_ASSIGN_OR_RETURN(const FileStat now, file_->Stat());
-  return CheckUnchanged(file, now, "while it was read");
+  return CheckStillUnchanged(*file_, file);
 }
 
 }  // namespace mr::worker

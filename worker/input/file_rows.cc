@@ -60,8 +60,7 @@ class FileRows final : public TableReader {
 
   Status CheckUnchanged(const wire::InputFile& file) const override {
     if (file_ == nullptr) return {};
-    MR_ASSIGN_OR_RETURN(const FileStat now, file_->Stat());
-    return worker::CheckUnchanged(file, now, "while it was read");
+    return CheckStillUnchanged(*file_, file);
   }
 
  private:
@@ -112,12 +111,9 @@ class FileRows final : public TableReader {
   }
 
   Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
-    places_.clear();
-    batch = {&places_, 0, split_.end - split_.begin};
+    batch = {PlacesOfRows(is_pending_ ? 1 : 0), 0, split_.end - split_.begin};
     if (!std::exchange(is_pending_, false)) return false;
     MR_ASSIGN_OR_RETURN(const size_t size, ReadContent());
-    // As in Parquet, the record of a row is one byte without meaning.
-    places_.push_back({padded_path_.data(), 1});
     children_ = {path_value_.Set(padded_path_.data(), path_.size()),
                  content_value_.Set(content_.get(), size)};
     batch.first_row = 1;
@@ -159,7 +155,6 @@ class FileRows final : public TableReader {
   SingleValue content_value_;
   std::array<ArrowArray*, 2> children_{};
   const void* no_validity_ = nullptr;
-  std::vector<mr_bytes> places_;
 };
 
 }  // namespace

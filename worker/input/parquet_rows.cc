@@ -13,7 +13,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/store/listed_input.h"
-#include "worker/input/input_buffer.h"
+#include "worker/input/forwarding_file.h"
 #include "worker/input/lake_file.h"
 #include "worker/input/row_division.h"
 #include "worker/input/same_input.h"
@@ -35,40 +35,33 @@ struct LastFooter {
 thread_local LastFooter last_footer;
 
 // Until EndOpening(), reads through last_footer.
-class FooterCachingFile final : public ReadableFile {
+class FooterCachingFile final : public ForwardingFile {
  public:
-  FooterCachingFile(std::unique_ptr<ReadableFile> file, const FileStat& stat, uint64_t bytes_max)
-      : file_(std::move(file)), bytes_max_(bytes_max) {
-    if (PlaceOf(path()) == Scheme::kFile) return;  // the kernel caches it
+  FooterCachingFile(std::unique_ptr<ReadableFile> file, const std::string& name,
+                    const FileStat& stat, uint64_t bytes_max)
+      : ForwardingFile(std::move(file), name), bytes_max_(bytes_max) {
+    if (PlaceOf(name) == Scheme::kFile) return;  // the kernel caches it
     std::string version = StrCat(stat.size_bytes, " ", stat.mtime_ns, " ", stat.etag);
-    if (last_footer.path != path() || last_footer.version != version)
-      last_footer = {path(), std::move(version), {}, 0};
+    if (last_footer.path != name || last_footer.version != version)
+      last_footer = {name, std::move(version), {}, 0};
     footer_ = &last_footer;
   }
 
   void EndOpening() { footer_ = nullptr; }
 
   Result<size_t> ReadAt(uint64_t offset, std::span<char> buffer) const override {
-    if (footer_ == nullptr) return file_->ReadAt(offset, buffer);
+    if (footer_ == nullptr) return ForwardingFile::ReadAt(offset, buffer);
     const std::pair key(offset, buffer.size());
     if (const auto found = footer_->reads.find(key); found != footer_->reads.end())
       return found->second.copy(buffer.data(), buffer.size());
-    MR_ASSIGN_OR_RETURN(const size_t got, file_->ReadAt(offset, buffer));
+    MR_ASSIGN_OR_RETURN(const size_t got, ForwardingFile::ReadAt(offset, buffer));
     if (footer_->bytes + got > bytes_max_) return got;
     footer_->reads.emplace(key, std::string(buffer.data(), got));
     footer_->bytes += got;
     return got;
   }
-  Result<FileStat> Stat() const override { return file_->Stat(); }
-  const std::string& path() const override { return file_->path(); }
-  int descriptor() const override { return file_->descriptor(); }
-  void AdviseSequential() const override { file_->AdviseSequential(); }
-  void AdviseWillNeed(uint64_t offset, uint64_t bytes) const override {
-    file_->AdviseWillNeed(offset, bytes);
-  }
 
  private:
-  const std::unique_ptr<ReadableFile> file_;
   const uint64_t bytes_max_;
   LastFooter* footer_ = nullptr;
 };
@@ -146,8 +139,7 @@ class ParquetRows final : public TableReader {
   }
 
   Status CheckUnchanged(const wire::InputFile& file) const override {
-    MR_ASSIGN_OR_RETURN(const FileStat now, file_->Stat());
-    return worker::CheckUnchanged(file, now, "while it was read");
+    return CheckStillUnchanged(*file_, file);
   }
 
  private:
@@ -222,6 +214,7 @@ class ParquetRows final : public TableReader {
   // One request to a store may cover adjacent row groups, but none that is left out. Returns the
   // end in groups_ of the run that begins at `first`.
   size_t EnterRun(size_t first) {
+    DCHECK_LT(first, groups_.size());
     size_t end = first + 1;
     while (end < groups_.size() && groups_[end] == groups_[end - 1] + 1) ++end;
     reader_->WillReadUpTo(groups_[end - 1] + 1);
@@ -230,15 +223,9 @@ class ParquetRows final : public TableReader {
 
   Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
     const Result<const ArrowArray*> stored = NextStored();
-    if (!stored) {
-      // A file that is being overwritten looks damaged.
-      const Status same = CheckUnchanged(input_);
-      const bool has_changed = !same && same.error().code == ErrorCode::kInvalidArgument;
-      return Fail(has_changed ? same.error() : stored.error());
-    }
+    if (!stored) return ExplainReadError(input_, stored.error());
     const auto count = static_cast<size_t>(*stored == nullptr ? 0 : (*stored)->length);
-    ResizePlaces(count);
-    batch = {&places_, next_row_, split_bytes_};
+    batch = {PlacesOfRows(count), next_row_, split_bytes_};
     if (*stored == nullptr) return false;
     batch.first_row = next_row_ + 1;
     batch.stored = **stored;
@@ -268,14 +255,6 @@ class ParquetRows final : public TableReader {
     }
   }
 
-  // Each row has a record of one byte, so that its offset is its number.
-  void ResizePlaces(size_t count) {
-    static constexpr std::array<char, table::kBatchRowsMax + kSlackBytes> kBytes{};
-    CHECK_LE(count, static_cast<size_t>(table::kBatchRowsMax));
-    places_.resize(std::min(count, places_.size()));
-    while (places_.size() < count) places_.push_back({&kBytes[places_.size()], 1});
-  }
-
   const wire::InputFile input_;
   const uint64_t split_bytes_;
   const std::unique_ptr<ReadableFile> file_;
@@ -292,7 +271,6 @@ class ParquetRows final : public TableReader {
   uint64_t rows_total_ = 0;
   uint64_t rows_done_ = 0;
   uint64_t next_row_ = 0;  // in the file, from 0
-  std::vector<mr_bytes> places_;
 };
 
 }  // namespace
@@ -306,7 +284,8 @@ Result<std::unique_ptr<TableReader>> OpenParquetRows(Env& env, const wire::Split
                                                      table::MemoryShare memory) {
   MR_ASSIGN_OR_RETURN(auto opened, OpenAsListed(env, split.file));
   MR_ASSIGN_OR_RETURN(const FileStat stat, opened->Stat());
-  auto file = std::make_unique<FooterCachingFile>(std::move(opened), stat, memory.bytes() / 16);
+  auto file = std::make_unique<FooterCachingFile>(std::move(opened), split.file.path, stat,
+                                                  memory.bytes() / 16);
   std::array<char, 4> head{};
   MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, head));
   const std::string_view magic(head.data(), got);

@@ -71,6 +71,11 @@ Status CheckUnchanged(const wire::InputFile& file, const FileStat& found, std::s
                  : ""));
 }
 
+Status CheckStillUnchanged(const ReadableFile& opened, const wire::InputFile& file) {
+  MR_ASSIGN_OR_RETURN(const FileStat now, opened.Stat());
+  return CheckUnchanged(file, now, "while it was read");
+}
+
 Result<uint64_t> CheckSameInput(const wire::InputFile& file, const ReadableFile& opened,
                                 const FileStat& found, bool may_grow) {
   if (file.mtime_ns == 0 && file.etag.empty()) return found.size_bytes;

@@ -11,6 +11,8 @@ namespace mr::worker {
 // Checks that the file still has the size and time that were submitted. Does nothing if
 // file.mtime_ns is 0. `when`: "while it was read". Errors: kInvalidArgument.
 Status CheckUnchanged(const wire::InputFile& file, const FileStat& found, std::string_view when);
+// The same for the state that an open file has now. Call it after reading. Errors: also kIo.
+Status CheckStillUnchanged(const ReadableFile& opened, const wire::InputFile& file);
 
 // The same for a file that is about to be read, and that its ends have the bytes that mrsubmit saw.
 // `may_grow`: data may have been appended since. Returns how many bytes to read. Errors: also those

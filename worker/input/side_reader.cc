@@ -11,6 +11,7 @@
 #include "common/base/strings.h"
 #include "common/output/listed_env.h"
 #include "common/output/side_table.h"
+#include "worker/input/forwarding_file.h"
 #include "worker/input/input_prefetch.h"
 #include "worker/input/table_reader.h"
 #include "worker/run/process_budget.h"
@@ -19,6 +20,24 @@
 
 namespace mr::worker {
 namespace {
+
+// Opens the worker's copy of a side file under the name that the user knows, for messages.
+class SideCopyEnv final : public ReadOnlyEnv {
+ public:
+  SideCopyEnv(Env& env, std::string copy) : ReadOnlyEnv(env), copy_(std::move(copy)) {}
+
+  Result<std::unique_ptr<ReadableFile>> OpenForRead(const std::string& path) override {
+    MR_ASSIGN_OR_RETURN(auto file, base().OpenForRead(copy_));
+    return std::make_unique<ForwardingFile>(std::move(file), path);
+  }
+  Result<std::unique_ptr<ReadableFile>> OpenKnown(const std::string& path,
+                                                  const FileStat& /*known*/) override {
+    return OpenForRead(path);
+  }
+
+ private:
+  const std::string copy_;
+};
 
 class SideTableReader {
  public:
@@ -57,19 +76,23 @@ class SideTableReader {
       if (!file) all_found = Fail(file.error());
     }
     InputPrefetch inputs(context_.env, splits, config_, config_.task_memory_bytes);
+    SideCopyEnv copy(context_.env, source);
+    const bool is_copy = source != given;
     for (uint32_t i = 0; i < splits.size(); ++i) {
-      inputs.Enter(i, [&](const wire::Split& split) {
-        [[maybe_unused]] const auto unused = OpenFile(inputs, split, declared);
+      inputs.Enter(i, [&](const wire::Split& later) {
+        [[maybe_unused]] const auto unused = OpenFile(inputs, later, declared);
       });
-      const wire::InputFile& file = splits[i].file;
-      const std::string& name = given == source ? file.path : given;
+      wire::Split split = splits[i];
+      if (is_copy) split.file.path = given;
       mr_side_rows rows{};
       rows.size = sizeof rows;
       rows.part = first + i;
-      rows.file_name = {name.data(), name.size()};
-      MR_ASSIGN_OR_RETURN(const auto reader, OpenFile(inputs, splits[i], declared));
+      rows.file_name = {split.file.path.data(), split.file.path.size()};
+      MR_ASSIGN_OR_RETURN(const auto reader, is_copy ? OpenFile(copy, split, declared)
+                                                     : OpenFile(inputs, split, declared));
       rows.schema = schema != nullptr ? schema : &reader->schema();
-      MR_ASSIGN_OR_RETURN(const int answer, ReadFile(*reader, file, rows));
+      MR_ASSIGN_OR_RETURN(const int answer,
+                          ReadFile(*reader, is_copy ? copy : context_.env, split.file, rows));
       if (answer != MR_OK) return answer;
     }
     MR_RETURN_IF_ERROR(all_found);
@@ -89,12 +112,14 @@ class SideTableReader {
     return reader;
   }
 
-  Result<int> ReadFile(TableReader& reader, const wire::InputFile& file, mr_side_rows rows) {
+  // `env` opens the file again, to count the lines before a bad row.
+  Result<int> ReadFile(TableReader& reader, Env& env, const wire::InputFile& file,
+                       mr_side_rows rows) {
     for (RecordReader::Batch batch;; rows.first_no += batch.records->size()) {
       MR_ASSIGN_OR_RETURN(const bool more, reader.Next(batch));
       context_.black_box.Beat();
       if (!more) break;
-      if (!batch.why_bad.empty()) return BadRowError(file, batch);
+      if (!batch.why_bad.empty()) return BadRowError(env, file, batch);
       if (batch.records->empty()) continue;
       const ArrowArray columns = SliceOfRows(batch.rows, 0, batch.records->size());
       rows.batch = &columns;
@@ -106,10 +131,11 @@ class SideTableReader {
     return MR_OK;
   }
 
-  tl::unexpected<Error> BadRowError(const wire::InputFile& file, const RecordReader::Batch& batch) {
+  static tl::unexpected<Error> BadRowError(Env& env, const wire::InputFile& file,
+                                           const RecordReader::Batch& batch) {
     const bool has_rows = batch.first_row > 0;
     const uint64_t number =
-        has_rows ? batch.first_row : LineNumberAt(context_.env, file, batch.first_offset);
+        has_rows ? batch.first_row : LineNumberAt(env, file, batch.first_offset);
     return Fail(ErrorCode::kInvalidArgument, StrCat(file.path, has_rows ? " row " : " line ",
                                                     FormatCount(number), ", ", batch.why_bad));
   }
@@ -172,13 +198,10 @@ Attempted<int> ReadSideTable(AttemptContext& context, const mr_job_def& job, std
   // No exception may pass through the plugin, which may be written in C.
   try {
     const StageScope reading(context.stages, wire::Stage::kRead);
-    Result<int> answer =
+    const Result<int> answer =
         SideTableReader(context, callback, decided).Read(path, source, schema, part);
     if (answer) return *answer;
-    Error& error = answer.error();
-    if (const size_t at = error.text.find(source); at != std::string::npos)
-      error.text.replace(at, source.size(), path);
-    return SideReadFailure(name, error);
+    return SideReadFailure(name, answer.error());
   } catch (const std::bad_alloc&) {
     return SideTableFailure(wire::FailureCause::kMemory, name, "cannot be read");
   }

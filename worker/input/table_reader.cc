@@ -1,6 +1,7 @@
 #include "worker/input/table_reader.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -187,7 +188,23 @@ void TableReader::AddGivenColumns() {
   rows.n_children = std::ssize(with_given_);
 }
 
+const std::vector<mr_bytes>* TableReader::PlacesOfRows(size_t count) {
+  static constexpr std::array<char, table::kBatchRowsMax + kSlackBytes> kBytes{};
+  CHECK_LE(count, static_cast<size_t>(table::kBatchRowsMax));
+  places_.resize(std::min(count, places_.size()));
+  while (places_.size() < count) places_.push_back({&kBytes[places_.size()], 1});
+  return &places_;
+}
+
+tl::unexpected<Error> TableReader::ExplainReadError(const wire::InputFile& file,
+                                                    const Error& error) const {
+  const Status same = CheckUnchanged(file);
+  const bool has_changed = !same && same.error().code == ErrorCode::kInvalidArgument;
+  return Fail(has_changed ? same.error() : error);
+}
+
 void TableReader::KeepRecords(std::span<const uint32_t> indexes, Batch& batch) {
+  DCHECK_LE(indexes.size(), batch.records->size());
   if (indexes.size() == batch.records->size()) return;
   unselected_.rows += batch.records->size() - indexes.size();
   kept_.clear();
@@ -239,6 +256,7 @@ Result<table::Column> TableReader::ColumnsOfJob() {
 // Replaces columns_, `required` and job_schema_ by what they are in the terms of the file.
 Status TableReader::FindSources(const table::Column& found, table::Column& required) {
   MR_ASSIGN_OR_RETURN(table::ColumnSources sources, table::FindSources(columns_, found, path_));
+  DCHECK_EQ(sources.paths.size(), required.children.size());
   columns_ = std::move(sources.read);
   table::Column needed = columns_;
   for (size_t i = 0; i < sources.paths.size(); ++i) {

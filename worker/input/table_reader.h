@@ -111,6 +111,13 @@ class TableReader : public RecordReader {
   // As Next(), but the batch includes the bad rows, which `bad` lists.
   virtual Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) = 0;
 
+  // For ReadRows(), if rows are not text: a record of one byte for each row, so that the offset of
+  // a row is its number. Valid until the next call.
+  const std::vector<mr_bytes>* PlacesOfRows(size_t count);
+  // For an error of reading `file`. A file that is being overwritten looks damaged, so a change
+  // takes precedence.
+  tl::unexpected<Error> ExplainReadError(const wire::InputFile& file, const Error& error) const;
+
   // For ReadRows(): keeps only these records of the batch, which has no `rows` yet. The list is
   // ascending, and must outlive the batch.
   void KeepRecords(std::span<const uint32_t> indexes, Batch& batch);
@@ -143,6 +150,7 @@ class TableReader : public RecordReader {
   bool reads_partition_ = true;  // false if the job is known to have no use for it
   std::string partition_json_;
   std::vector<ArrowArray*> with_given_;  // the columns of whole_
+  std::vector<mr_bytes> places_;
   std::vector<mr_bytes> kept_;
   std::string job_schema_text_;
   table::ColumnRequest request_;  // only without job_schema_text_

@@ -1,7 +1,6 @@
 // Reads the records of a web archive as rows. The split that begins at 0 has all of them, because
 // a record can be found only from the one before it.
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -96,20 +95,11 @@ class WarcRows final : public TableReader {
   }
 
   Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
-    // As in Parquet, each row has a record of one byte, so that its offset is its number.
-    static constexpr std::array<char, table::kBatchRowsMax + kSlackBytes> kBytes{};
     std::vector<table::BadRow> unreadable;
     const Result<const ArrowArray*> stored = parser_->Next(table::kBatchRowsMax, unreadable);
-    if (!stored) {
-      // A file that is being overwritten looks damaged.
-      const Status same = CheckUnchanged(split_.file);
-      const bool has_changed = !same && same.error().code == ErrorCode::kInvalidArgument;
-      return Fail(has_changed ? same.error() : stored.error());
-    }
+    if (!stored) return ExplainReadError(split_.file, stored.error());
     const auto count = static_cast<size_t>(*stored == nullptr ? 0 : (*stored)->length);
-    places_.clear();
-    for (size_t i = 0; i < count; ++i) places_.push_back({&kBytes[i], 1});
-    batch = {&places_, parser_->first_record(), split_.end - split_.begin};
+    batch = {PlacesOfRows(count), parser_->first_record(), split_.end - split_.begin};
     if (*stored == nullptr) return false;
     batch.input_bytes = std::min(batch.input_bytes, buffer_->source().raw_bytes());
     batch.first_row = parser_->first_record() + 1;
@@ -132,7 +122,6 @@ class WarcRows final : public TableReader {
   std::unique_ptr<table::BatchConverter> converter_;
   std::unique_ptr<table::RowSelection> selection_;  // null if all rows pass
   std::unique_ptr<table::ExportedSchema> stored_schema_;
-  std::vector<mr_bytes> places_;
 };
 
 }  // namespace
