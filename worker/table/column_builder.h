@@ -59,7 +59,8 @@ class ColumnBuilder {
   // It is not kept.
   explicit ColumnBuilder(const Column& column);
 
-  int64_t length() const { return length_; }  // of complete values
+  int64_t length() const { return length_; }             // of complete values
+  size_t value_bytes() const { return values_.size(); }  // without offsets and children
   ColumnBuilder& child(size_t index) { return children_[index]; }
 
   // Any kind. A column that is not nullable gets zero or an empty value, which can stand in for a

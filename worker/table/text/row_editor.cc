@@ -1,10 +1,8 @@
 #include "worker/table/text/row_editor.h"
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <mr/row_edits.hpp>
-#include <optional>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -12,6 +10,7 @@
 
 #include "common/base/strings.h"
 #include "worker/table/arrays.h"
+#include "worker/table/column_builder.h"
 #include "worker/table/column_sources.h"
 #include "worker/table/json_rows.h"
 #include "worker/table/text/text_columns.h"
@@ -31,62 +30,6 @@ Status TryEditing(const Work& work) {
     return Fail(ErrorCode::kInvalidArgument, error.what());
   }
 }
-
-// A flat column of one of the formats that a filter may set.
-class EditedColumn {
- public:
-  explicit EditedColumn(char format) : format_(format) {}
-
-  // `value` has the form of mr_sink.set().
-  void Add(std::optional<std::string_view> value) {
-    AddBit(validity_, value.has_value());
-    if (format_ == 'b') {
-      AddBit(values_, value && value->front() != 0);
-    } else if (format_ == 'u') {
-      values_ += value.value_or("");
-      offsets_.push_back(static_cast<int32_t>(values_.size()));
-    } else {
-      values_ += value.value_or(std::string_view("\0\0\0\0\0\0\0\0", 8));
-    }
-    ++length_;
-  }
-
-  // Adds the value at `position` (worker/table/arrays.h) of an array of the same format.
-  void Copy(const ArrowArray& array, int64_t position) {
-    if (IsNullAt(array, position)) return Add(std::nullopt);
-    if (format_ == 'u') return Add(BytesAt(array, position));
-    const char* const values = static_cast<const char*>(array.buffers[1]);
-    if (format_ != 'b') return Add(std::string_view(values + 8 * position, 8));
-    const char bit = LoadBit(values, position) ? 1 : 0;
-    Add(std::string_view(&bit, 1));
-  }
-
-  bool is_too_large() const { return values_.size() > INT32_MAX; }
-
-  ArrowArray* Export() {
-    buffers_ = {validity_.data(), values_.data(), values_.data()};
-    if (format_ == 'u') buffers_[1] = offsets_.data();
-    array_.length = length_;
-    array_.null_count = -1;
-    array_.n_buffers = format_ == 'u' ? 3 : 2;
-    array_.buffers = buffers_.data();
-    array_.release = ReleaseBorrowedArray;
-    return &array_;
-  }
-
- private:
-  void AddBit(std::string& bits, bool bit) const {
-    if (length_ % 8 == 0) bits += '\0';
-    bits.back() = static_cast<char>(bits.back() | (bit ? 1 : 0) << length_ % 8);
-  }
-
-  const char format_;
-  int64_t length_ = 0;
-  std::string validity_, values_;
-  std::vector<int32_t> offsets_{0};
-  std::array<const void*, 3> buffers_{};
-  ArrowArray array_{};
-};
 
 class KeptRowEditor final : public RowEditor {
  public:
@@ -202,26 +145,34 @@ class KeptRowEditor final : public RowEditor {
       }
     }
     const ArrowArray* const stored = path.empty() ? nullptr : parent->children[path.back()];
-    EditedColumn& edited = edited_.emplace_back(target.format.front());
-    for (int64_t i = 0; i < first; ++i) edited.Add(std::nullopt);
+    const Column type = Column::Of(target.name, target.format, true);
+    ColumnBuilder& edited = edited_.emplace_back(type);
+    for (int64_t i = 0; i < first; ++i) edited.AppendNull();
     for (int64_t row = 0; row < rows; ++row) {
       if (cells_.state(row, column) == State::kValue) {
-        const std::string_view value = cells_.value(row, column);
-        edited.Add(target.format == "u" ? AsUtf8(value) : value);
+        AppendCell(type.kind, cells_.value(row, column), edited);
       } else if (stored != nullptr && !is_set(row)) {
-        edited.Copy(*stored, stored->offset + first + row);
+        edited.AppendCopy(type, *stored, stored->offset + first + row);
       } else if (stored == nullptr || ColumnAtPath(columns_, path).nullable) {
-        edited.Add(std::nullopt);
+        edited.AppendNull();
       } else {
         return RefuseColumn(target, "the value is null, which the input's schema does not allow");
       }
     }
-    if (edited.is_too_large()) return RefuseColumn(target, "a batch has over 2 GiB of text");
+    if (edited.value_bytes() > INT32_MAX)
+      return RefuseColumn(target, "a batch has over 2 GiB of text");
     (stored != nullptr ? parent->children[path.back()] : root.children.emplace_back()) =
-        edited.Export();
+        const_cast<ArrowArray*>(&edited.View());
     root.array.children = root.children.data();
     root.array.n_children = std::ssize(root.children);
     return {};
+  }
+
+  // `value` has the form of mr_sink.set(), which Cells has checked.
+  void AppendCell(Kind kind, std::string_view value, ColumnBuilder& out) {
+    if (kind == Kind::kText) return out.AppendBytes(AsUtf8(value));
+    if (kind == Kind::kBool) return out.Append(value.front() != 0);
+    out.Append(LoadValue<uint64_t>(value.data(), 0));  // the bits of an int64 or a double
   }
 
   std::string_view AsUtf8(std::string_view text) {
@@ -242,7 +193,7 @@ class KeptRowEditor final : public RowEditor {
   std::vector<ArrowSchema*> schema_children_;
   ArrowSchema schema_{};
   std::deque<Struct> structs_;
-  std::deque<EditedColumn> edited_;
+  std::deque<ColumnBuilder> edited_;
   std::string repaired_;
   uint64_t replaced_ = 0;
 };
