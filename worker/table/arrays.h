@@ -110,6 +110,13 @@ inline float HalfToFloat(uint16_t half) {
   return (half & 0x8000) != 0 ? -magnitude : magnitude;
 }
 
+// Floats of 2, 4 or 8 bytes.
+inline double LoadReal(const void* values, uint32_t width, int64_t position) {
+  return width == 8   ? LoadValue<double>(values, position)
+         : width == 4 ? LoadValue<float>(values, position)
+                      : HalfToFloat(LoadValue<uint16_t>(values, position));
+}
+
 // The largest unscaled value of a decimal with this precision, which is at most 38.
 inline Int128 LargestDecimal(int precision) {
   static constexpr auto kLargest = [] {

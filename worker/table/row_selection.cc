@@ -70,23 +70,13 @@ std::optional<RoundedKey> KeyOfLiteral(const where::Literal& literal, const Colu
   }
 }
 
-std::optional<std::string> BytesOfUuid(std::string text) {
-  constexpr size_t kDigits = 32;
-  std::erase(text, '-');
-  if (text.size() != kDigits) return std::nullopt;
-  std::string bytes;
-  for (size_t at = 0; at < kDigits; at += 2) {
-    const std::optional<uint8_t> byte = ParseAs<uint8_t>(text.substr(at, 2), 16);
-    if (!byte) return std::nullopt;
-    bytes += static_cast<char>(*byte);
-  }
-  return bytes;
-}
-
 // Whether some value from `lowest` to `highest` satisfies the comparison with the sorted `values`.
 template <class Value, class Key>
 bool RangeMayHold(Comparison comparison, const std::vector<Value>& values, Key lowest,
                   Key highest) {
+  // AddValue() leaves out a value only if no row can equal it.
+  DCHECK(!values.empty() || comparison == Comparison::kEqual ||
+         comparison == Comparison::kNotEqual);
   switch (comparison) {
     case Comparison::kEqual: {
       const auto next = std::lower_bound(values.begin(), values.end(), lowest);
@@ -166,10 +156,7 @@ bool ColumnCondition::AddValue(const where::Literal& literal) {
 Int128 ColumnCondition::KeyAt(const void* values, int64_t position) const {
   if (column_.kind == Kind::kBool) return LoadBit(values, position) ? 1 : 0;
   if (column_.kind != Kind::kFloat) return LoadUnscaled(column_, values, position).value_or(0);
-  return where::KeyOfDouble(column_.width == 8 ? LoadValue<double>(values, position)
-                            : column_.width == 4
-                                ? LoadValue<float>(values, position)
-                                : HalfToFloat(LoadValue<uint16_t>(values, position)));
+  return where::KeyOfDouble(LoadReal(values, column_.width, position));
 }
 
 bool ColumnCondition::MayHold(const ColumnStatistics& statistics) const {

@@ -273,6 +273,21 @@ const Column* Column::Find(std::string_view child) const {
   return found == children.end() ? nullptr : &*found;
 }
 
+std::optional<std::string> BytesOfUuid(std::string_view text) {
+  constexpr size_t kUuidBytes = 16;
+  std::string bytes(text);
+  std::erase(bytes, '-');
+  if (bytes.size() != 2 * kUuidBytes) return std::nullopt;
+  // Each byte overwrites a digit that has been read.
+  for (size_t i = 0; i < kUuidBytes; ++i) {
+    uint8_t byte = 0;
+    if (!ParseWhole(std::string_view(bytes).substr(2 * i, 2), byte, 16)) return std::nullopt;
+    bytes[i] = static_cast<char>(byte);
+  }
+  bytes.resize(kUuidBytes);
+  return bytes;
+}
+
 // The metadata of an ArrowSchema is the number of pairs, and then each key and value behind its
 // size. All numbers have 32 bits.
 std::string_view MetadataOf(const ArrowSchema& schema, std::string_view wanted) {

@@ -68,6 +68,9 @@ struct Column {
   std::string extension_metadata;
 };
 
+inline bool IsInteger(const Column& column) {
+  return column.kind == Kind::kInt || column.kind == Kind::kUint;
+}
 // Of a kTimestamp. Without a zone, its values are those of a local clock, and no instants.
 inline bool HasTimeZone(const Column& column) { return column.format.size() > 4; }
 // Of a kTimestamp, a kTime or a kDuration.
@@ -75,6 +78,9 @@ inline int64_t TicksPerSecond(const Column& column) {
   const char unit = column.format[2];
   return unit == 's' ? 1 : unit == 'm' ? 1000 : unit == 'u' ? 1'000'000 : 1'000'000'000;
 }
+
+// The value that a column of kUuidExtension has for 32 hexadecimal digits, with any hyphens.
+std::optional<std::string> BytesOfUuid(std::string_view text);
 
 // Empty if the column's metadata lacks this key.
 std::string_view MetadataOf(const ArrowSchema& schema, std::string_view wanted);

@@ -68,10 +68,6 @@ std::optional<std::vector<Column>> ChildrenFromJson(const Json& entries, int dep
   return columns;
 }
 
-bool IsIntegerColumn(const Column& column) {
-  return column.kind == Kind::kInt || column.kind == Kind::kUint;
-}
-
 // These functions return an empty format if no type holds the values of both columns.
 std::string UnitedIntegerFormat(const Column& a, const Column& b, bool is_inferred) {
   if (a.kind == b.kind) return a.width < b.width ? b.format : a.format;
@@ -108,7 +104,7 @@ std::string UnitedFormat(const Column& a, const Column& b, bool is_inferred) {
   };
   if (a.format == b.format)
     return a.kind != Kind::kOther || a.children == b.children ? a.format : "";
-  if (IsIntegerColumn(a) && IsIntegerColumn(b)) return UnitedIntegerFormat(a, b, is_inferred);
+  if (IsInteger(a) && IsInteger(b)) return UnitedIntegerFormat(a, b, is_inferred);
   if (both_are({Kind::kFloat})) return a.width < b.width ? b.format : a.format;
   if (both_are({Kind::kFloat, Kind::kInt, Kind::kUint})) return "g";
   if (both_are({Kind::kDecimal, Kind::kInt, Kind::kUint}))

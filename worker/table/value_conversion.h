@@ -34,10 +34,6 @@ struct ValueConversion {
   ExactCast exact = nullptr;  // with `check`: only for the values outside the range
 };
 
-inline bool IsInteger(const Column& column) {
-  return column.kind == Kind::kInt || column.kind == Kind::kUint;
-}
-
 // mr::Timestamp is released with the promise to read any timestamp: it takes local times for UTC,
 // and rounds nanoseconds down. ConversionWarnings() tells the user.
 inline bool ReadsAnyTimestamp(const Column& declared) {
@@ -131,10 +127,7 @@ inline bool ChangeUnitExactly(const Column& found, const ArrowArray& array, int6
 
 inline bool FloatToIntegerExactly(const Column& found, const ArrowArray& array, int64_t at,
                                   const Column& declared, char* to) {
-  const void* const values = array.buffers[1];
-  const double value = found.width == 8   ? LoadValue<double>(values, at)
-                       : found.width == 4 ? LoadValue<float>(values, at)
-                                          : HalfToFloat(LoadValue<uint16_t>(values, at));
+  const double value = LoadReal(array.buffers[1], found.width, at);
   return std::abs(value) <= 0x1p64 && value == std::trunc(value) &&
          StoreUnscaled(static_cast<Int128>(value), declared, to);
 }

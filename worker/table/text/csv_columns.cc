@@ -106,7 +106,7 @@ class CsvColumns final : public TextColumns {
 
   Status Open(const CsvLayout& layout, std::string_view path) {
     MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, ReadCsvHead(layout, path, row_));
-    required_fields_ = RequiredCsvFields(names);
+    required_fields_ = reading::RequiredFields(names);
     spelling_ = layout.spelling;
     std::vector<Column> found;
     for (const std::string& name : names) {
@@ -220,8 +220,13 @@ Result<std::vector<std::string>> ReadCsvHead(const CsvLayout& layout, std::strin
   }
 }
 
-size_t RequiredCsvFields(const std::vector<std::string>& names) {
-  return reading::RequiredFields(names);
+bool TryParseRow(std::string_view line, CsvRow& row) {
+  try {
+    row.parse(line);
+    return true;
+  } catch (const mr::BadRecord&) {
+    return false;
+  }
 }
 
 Result<std::unique_ptr<TextColumns>> TextColumns::ForCsv(const Column& declared,

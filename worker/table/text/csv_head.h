@@ -14,7 +14,7 @@ namespace mr::table {
 Result<std::vector<std::string>> ReadCsvHead(const CsvLayout& layout, std::string_view path,
                                              CsvRow& row);
 
-// The number of fields that each row must have: a head may end with a separator that rows lack.
-size_t RequiredCsvFields(const std::vector<std::string>& names);
+// Returns false if the line is malformed. The reader of the job reports such rows.
+bool TryParseRow(std::string_view line, CsvRow& row);
 
 }  // namespace mr::table

@@ -4,6 +4,7 @@
 #include <mr/column_names.hpp>
 #include <mr/csv_row.hpp>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/text/csv_head.h"
 #include "worker/table/text/text_values.h"
@@ -81,6 +82,7 @@ uint64_t CsvColumnSample::Count(Kinds kinds) const {
 }
 
 FieldKind CsvColumnSample::FirstOf(Kinds kinds) const {
+  DCHECK_GT(Count(kinds), 0u);
   return *std::ranges::find_if(kinds, [this](FieldKind kind) { return Count({kind}) > 0; });
 }
 
@@ -201,12 +203,7 @@ void SampleCsvFields(std::span<const mr_bytes> lines, const CsvLayout& layout, s
   std::string scratch;
   for (size_t number = 0; number < lines.size(); ++number) {
     const std::string_view line = mr::detail::ToView(lines[number]);
-    try {
-      row.parse(line);
-    } catch (const mr::BadRecord&) {
-      continue;
-    }
-    if (row.size() < columns.size()) continue;
+    if (!TryParseRow(line, row) || row.size() < columns.size()) continue;
     for (size_t i = 0; i < columns.size(); ++i) {
       if (columns[i] == nullptr) continue;
       const std::string_view field = row[i];

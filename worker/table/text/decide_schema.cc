@@ -320,12 +320,9 @@ class SchemaDecision {
   void WarnOfTotals(size_t index, const std::vector<CsvColumnSample*>& fields) {
     const SampledFile& file = sample_.files[index];
     CsvRow row;
-    if (!ReadCsvHead(file.layout, file.path, row)) return;
-    try {
-      row.parse(mr::detail::ToView(file.lines.back()));
-    } catch (const mr::BadRecord&) {
+    if (!ReadCsvHead(file.layout, file.path, row) ||
+        !TryParseRow(mr::detail::ToView(file.lines.back()), row))
       return;
-    }
     const std::optional<size_t> label = FindTotalsLabel(row);
     if (!label || *label >= fields.size() || fields[*label] == nullptr) return;
     result_.warnings.push_back(StrCat(sample_.place({index, file.lines.size() - 1}),

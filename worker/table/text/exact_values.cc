@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <mr/read_time.hpp>
 #include <optional>
 #include <utility>
@@ -64,16 +63,9 @@ std::optional<int64_t> TicksOfText(const Column& column, std::string_view text) 
 }
 
 bool AppendUuidText(std::string_view text, ColumnBuilder& out) {
-  std::string digits(text);
-  std::erase(digits, '-');
-  std::array<uint8_t, 16> bytes{};
-  if (digits.size() != 2 * bytes.size()) return false;
-  for (size_t i = 0; i < bytes.size(); ++i) {
-    const char* const pair = digits.data() + 2 * i;
-    if (std::from_chars(pair, pair + 2, bytes[i], 16).ptr != pair + 2) return false;
-  }
-  out.Append(bytes);
-  return true;
+  const std::optional<std::string> bytes = BytesOfUuid(text);
+  if (bytes) out.AppendBytes(*bytes);
+  return bytes.has_value();
 }
 
 // P1M2DT3.5S

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <mr/csv_row.hpp>
+#include <mr/csv_fields.hpp>
 #include <mr/json_column.hpp>
 #include <optional>
 #include <utility>
@@ -390,12 +390,7 @@ std::optional<std::string> FindUnreadableField(const Column& column, size_t fiel
                                                const CsvLayout& layout, CsvRow& row) {
   std::optional<std::string> first;
   for (const mr_bytes& line : lines) {
-    try {
-      row.parse(mr::detail::ToView(line));
-    } catch (const mr::BadRecord&) {
-      continue;
-    }
-    if (field >= row.size() || row[field].empty() ||
+    if (!TryParseRow(mr::detail::ToView(line), row) || field >= row.size() || row[field].empty() ||
         IsNullField(row.line(), row[field], layout.spelling))
       continue;
     if (IsValueOf(column, row[field], layout.spelling)) return std::nullopt;
@@ -435,7 +430,7 @@ Result<Column> ColumnsOfCsvHead(const CsvLayout& layout, std::string_view path) 
   CsvRow row;
   MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, ReadCsvHead(layout, path, row));
   Column table = Column::Of("", "+s", false);
-  const size_t count = RequiredCsvFields(names);
+  const size_t count = reading::RequiredFields(names);
   for (size_t i = 0; i < count; ++i) table.children.push_back(Column::Of(names[i], "u", true));
   return table;
 }

@@ -15,11 +15,6 @@
 namespace mr::table {
 namespace {
 
-template <ValueAppender kAppend>
-struct GuessedAppender {
-  static constexpr ValueAppender kResult = kAppend;
-};
-
 // A column whose fields need a check.
 struct GuessedColumn {
   size_t index = 0;
@@ -71,7 +66,7 @@ class InferredCsv final : public TextColumns {
  private:
   const ArrowArray& Convert(GuessedColumn& each, const ArrowArray& fields) {
     const Column& column = each.column;
-    const ValueAppender append = ForValueAppender<GuessedAppender>(column);
+    const ValueAppender append = AppenderOf(column);
     const bool is_time = column.kind == Kind::kDate || column.kind == Kind::kTimestamp;
     const CsvSpelling& spelling = is_time ? spelling_ : number_spelling_;
     each.values.Clear();
@@ -129,11 +124,7 @@ class InferredCsv final : public TextColumns {
   // A job that reads the label can leave the row out itself.
   void LookForTotals(std::string_view line) {
     why_no_data_.clear();
-    try {
-      last_row_.parse(line);
-    } catch (const mr::BadRecord&) {
-      return;
-    }
+    if (!TryParseRow(line, last_row_)) return;
     const std::optional<size_t> label = FindTotalsLabel(last_row_);
     if (!label || *label >= names_.size() || table_.Find(names_[*label]) != nullptr) return;
     why_no_data_ =

@@ -57,11 +57,6 @@ JsonForm JsonFormFor(const Column& column) {
   }
 }
 
-template <ValueAppender kAppend>
-struct JsonAppenderWith {
-  static constexpr ValueAppender kResult = kAppend;
-};
-
 // For a column that is a double only by a guess.
 bool AppendUnroundedDouble(const Column& column, std::string_view text, ColumnBuilder& out) {
   return !IsTooPrecise(text) &&
@@ -92,8 +87,7 @@ struct JsonTarget {
       children.emplace_back(declared.children[i], builder.child(i), ChildPath(declared, path, i));
       child_names.push_back(declared.children[i].name);
     }
-    if (children.empty() && declared.kind != Kind::kStruct)
-      append = ForValueAppender<JsonAppenderWith>(declared);
+    if (children.empty() && declared.kind != Kind::kStruct) append = AppenderOf(declared);
     const auto is_long = [](const Column& child) {
       return child.name.size() > kHashedNameBytesMax;
     };

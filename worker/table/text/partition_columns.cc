@@ -15,11 +15,6 @@
 namespace mr::table {
 namespace {
 
-template <ValueAppender kAppend>
-struct PartitionAppender {
-  static constexpr ValueAppender kResult = kAppend;
-};
-
 bool DirectoryCanGive(const Column& column) {
   return column.kind != Kind::kStruct && column.kind != Kind::kNull && column.children.empty() &&
          CheckReadableFromText(Column::Of("", "+s", false, {column})).has_value();
@@ -45,8 +40,7 @@ bool AppendPartitionValue(const Column& column, const wire::PartitionValue& give
   }
   constexpr size_t kReadPastEndBytes = 16;
   const std::string padded = *given.value + std::string(kReadPastEndBytes, '\0');
-  return ForValueAppender<PartitionAppender>(column)(column, {padded.data(), given.value->size()},
-                                                     out);
+  return AppenderOf(column)(column, {padded.data(), given.value->size()}, out);
 }
 
 }  // namespace

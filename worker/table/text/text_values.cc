@@ -17,6 +17,11 @@ using reading::Fit;
   return reading::ReadTimeOfDay(reading::Cursor(text.substr(kDateBytes)), moment);
 }
 
+template <ValueAppender kAppend>
+struct AppenderItself {
+  static constexpr ValueAppender kResult = kAppend;
+};
+
 }  // namespace
 
 namespace text_internal {
@@ -59,6 +64,8 @@ bool ReadLocalTimestampText(std::string_view text, int64_t& micros) {
   return ReadUsualMoment(text, moment) &&
          reading::MicrosOf(moment, reading::Clock::kLocal, micros) == Fit::kFits;
 }
+
+ValueAppender AppenderOf(const Column& column) { return ForValueAppender<AppenderItself>(column); }
 
 bool AppendBase64Text(const Column& column, std::string_view text, ColumnBuilder& out) {
   size_t size = 0;

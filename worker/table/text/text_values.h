@@ -221,8 +221,11 @@ template <class T, bool (*kRead)(std::string_view, T&)>
 
 bool AppendBase64Text(const Column& column, std::string_view text, ColumnBuilder& out);
 
-// Returns Use<APPENDER>::kResult for the ValueAppender of a declarable column that is not nested.
-// As a template argument, the appender can be inlined into a loop.
+// For a declarable column that is not nested.
+ValueAppender AppenderOf(const Column& column);
+
+// Returns Use<AppenderOf(column)>::kResult. As a template argument, the appender can be inlined
+// into a loop.
 template <template <ValueAppender> class Use>
 auto ForValueAppender(const Column& column) {
   namespace internal = text_internal;
