@@ -19,7 +19,7 @@ MAX_BATCH_BYTES = 300_000
 
 COMMENT_OR_LITERAL = re.compile(
     r"""//.*|/\*(?s:.*?)\*/|R"(\w*)\((?s:.*?)\)\1"|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""")
-NAMESPACE = re.compile(r"^namespace ([\w:]+) \{", re.MULTILINE)
+NAMESPACE_OR_BRACE = re.compile(r"^namespace ([\w:]+) \{|[{}]", re.MULTILINE)
 # A type that is defined, or else the first name that is followed by a bracket, "=" or ";".
 DECLARATION = re.compile(
     r"^(?:(?:struct|class|union|enum|enum class) (?:\[\[\w+\]\] )?(?P<type>\w+)(?: final)? [{:]"
@@ -53,9 +53,21 @@ def names_in(path: Path) -> set[str]:
 
 def sections(path: Path) -> Iterator[tuple[list[str], str]]:
     """Yields the code of each namespace, after the scopes in which it looks up names."""
-    parts = ["", *NAMESPACE.split(code_of(path))]
-    for namespace, code in zip(parts[::2], parts[1::2], strict=True):
-        yield list(itertools.accumulate(namespace.split("::"), "{}::{}".format)), code
+    code = code_of(path)
+    opened: list[str | None] = []  # For each open brace, the namespace that it begins.
+    start = 0
+
+    def scopes() -> list[str]:
+        names = "::".join(filter(None, opened)).split("::")
+        return list(itertools.accumulate(names, "{}::{}".format))
+
+    for match in NAMESPACE_OR_BRACE.finditer(code):
+        closes = match[0] == "}"
+        if match[1] or (closes and opened and opened[-1]):
+            yield scopes(), code[start:match.start()]
+            start = match.end()
+        opened = opened[:-1] if closes else [*opened, match[1]]
+    yield scopes(), code[start:]
 
 
 @functools.cache
