@@ -74,9 +74,6 @@ std::optional<RoundedKey> KeyOfLiteral(const where::Literal& literal, const Colu
 template <class Value, class Key>
 bool RangeMayHold(Comparison comparison, const std::vector<Value>& values, Key lowest,
                   Key highest) {
-  // AddValue() leaves out a value only if no row can equal it.
-  DCHECK(!values.empty() || comparison == Comparison::kEqual ||
-         comparison == Comparison::kNotEqual);
   switch (comparison) {
     case Comparison::kEqual: {
       const auto next = std::lower_bound(values.begin(), values.end(), lowest);
@@ -129,6 +126,8 @@ Result<ColumnCondition> ColumnCondition::Create(const where::Condition& conditio
         condition, StrCat("the column has the type ", Printable(TypeText(result.column_)), " in ",
                           file, ", which cannot be compared with '", Printable(literal.text), "'"));
   }
+  // RangeMayHold() needs a value for an order. Only an equality leaves out one that no row can have.
+  DCHECK(!condition.orders() || !result.bytes_.empty() || !result.keys_.empty());
   std::ranges::sort(result.bytes_);
   std::sort(result.keys_.begin(), result.keys_.end());
   return result;
