@@ -15,6 +15,8 @@ namespace {
 // With this many words and codes and nothing else, a column is text whatever follows.
 constexpr uint64_t kCertainTextFields = 200;
 constexpr size_t kWholePartsMax = 1000;
+// After this many numbers, a single field such as "Total(3)" or "12a" may be a stray one.
+constexpr uint64_t kNumbersBeforeStrayMin = 2;
 
 constexpr std::initializer_list<FieldKind> kNumberKinds = {
     FieldKind::kReal, FieldKind::kNatural,      FieldKind::kNegative,  FieldKind::kUnsigned,
@@ -48,6 +50,7 @@ void CsvColumnSample::Add(std::string_view field, std::string_view standard, Sam
   if (total_ >= kCertainTextFields && HasOnly({kWord, kZeroLed, kCode})) return;
   const FieldKind kind = KindOfField(field, standard);
   const auto index = static_cast<size_t>(kind);
+  if (kind == kCode && counts_[index] == 0) fields_before_code_ = total_;
   ++total_;
   if (counts_[index]++ == 0) examples_[index] = {std::string(field), place};
   if (std::ranges::count(kNumberKinds, kind) > 0) {
@@ -168,7 +171,9 @@ CsvVerdict CsvColumnSample::JudgeText(const Context& context) const {
   const uint64_t missing = Count({kMarker, kFloatWord});
 
   if (numbers + Count({kDecorated}) > words + codes) {
-    if (codes > 0 && Count({kReal}) == 0) return {"u"};
+    // Codes may look like integers, as house numbers do. But one late field deserves a warning.
+    const bool is_stray = numbers + 1 == total_ && fields_before_code_ >= kNumbersBeforeStrayMin;
+    if (codes > 0 && Count({kReal}) == 0 && !is_stray) return {"u"};
     const FieldKind odd = FirstOf({kCode, kZeroLed, kWord, kMeasure, kDecorated, kMarker, kBool,
                                    kOtherDate, kDate, kLocalTime, kZonedTime});
     // A word that occurs once in a file is a unit, a title or a slip. Others may be names, as X and

@@ -84,6 +84,7 @@ class CsvColumnSample {
 
   bool has_null_ = false;
   uint64_t total_ = 0;
+  uint64_t fields_before_code_ = 0;  // the first of FieldKind::kCode; 0 if there is none
   std::array<uint64_t, kFieldKinds> counts_{};
   std::array<Example, kFieldKinds> examples_;
   Example inexact_;    // an integer that a double would change

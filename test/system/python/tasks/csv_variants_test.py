@@ -79,6 +79,14 @@ class Variants(SchemaTest):
         self.assertEqual(self.values("in.csv")[2], "'Total' 19")
         self.assertIn("in.csv line 4: the last row begins with 'Total'", self.report)
 
+    def test_one_late_field_does_not_silently_make_a_column_text(self):
+        self.show('"all"')
+        for label in "Total", "Total(3)":
+            with self.subTest(label):
+                self.write("in.csv", f"id,name,price\n1,a,100\n2,b,20\n3,c,3\n{label},,123\n")
+                self.assertEqual(self.values("in.csv")[0], "'1' 'a' 100")
+                self.assertIn(f"line 5, column 'id': '{label}' is not a number", self.report)
+
     def test_a_second_spelling_of_a_name_is_a_missing_column(self):
         self.write("in.csv", table("9"))
         self.show('["price", "PRICE"]')
