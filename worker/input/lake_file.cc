@@ -109,7 +109,7 @@ class LakeFileReader final : public table::ParquetReader {
       if (const wire::PartitionValue* const value = GivenValue(i)) {
         MR_ASSIGN_OR_RETURN(auto given, table::PartitionColumn::Create(column, *value, path_));
         if (!given->why_bad().empty()) return RefuseValue(given->why_bad());
-        given_.emplace_back(selected_.children.size(), std::move(given));
+        given_.push_back({selected_.children.size(), std::move(given)});
       } else {
         read.children.push_back(sources_.children[i]);
       }
@@ -136,13 +136,7 @@ class LakeFileReader final : public table::ParquetReader {
     std::vector<table::BadRow> bad;
     batch_ = converter_->Convert(*stored, bad);
     if (!bad.empty()) return RefuseValue(bad.front().why);
-    children_.assign(batch_.children, batch_.children + batch_.n_children);
-    for (const auto& [index, given] : given_) {
-      children_.insert(children_.begin() + static_cast<ptrdiff_t>(index),
-                       given->Repeat(batch_.offset + batch_.length));
-    }
-    batch_.children = children_.data();
-    batch_.n_children = std::ssize(children_);
+    table::InsertGivenColumns(given_, batch_, children_);
     return &batch_;
   }
 
@@ -168,8 +162,7 @@ class LakeFileReader final : public table::ParquetReader {
   table::Column selected_;
   std::unique_ptr<table::ExportedSchema> selected_schema_;
   std::unique_ptr<table::BatchConverter> converter_;
-  // Each with its index in selected_.
-  std::vector<std::pair<size_t, std::unique_ptr<table::PartitionColumn>>> given_;
+  std::vector<table::GivenColumn> given_;
   std::vector<ArrowArray*> children_;
   ArrowArray batch_{};
 };

@@ -176,16 +176,12 @@ Status TableReader::TakeGivenColumns() {
 
 void TableReader::AddGivenColumns() {
   ArrowArray& rows = whole_.rows;
-  with_given_.assign(rows.children, rows.children + rows.n_children);
-  for (const GivenColumn& given : given_) {
-    with_given_.insert(with_given_.begin() + static_cast<ptrdiff_t>(given.index),
-                       given.values->Repeat(rows.offset + rows.length));
+  table::InsertGivenColumns(given_, rows, with_given_);
+  for (const table::GivenColumn& given : given_) {
     if (given.values->why_bad().empty()) continue;
     bad_.clear();
     for (uint32_t row = 0; row < rows.length; ++row) bad_.push_back({row, given.values->why_bad()});
   }
-  rows.children = with_given_.data();
-  rows.n_children = std::ssize(with_given_);
 }
 
 const std::vector<mr_bytes>* TableReader::PlacesOfRows(size_t count) {

@@ -125,16 +125,11 @@ class TableReader : public RecordReader {
   void KeepSelected(table::RowSelection& selection, Batch& batch,
                     std::vector<table::BadRow>& unreadable);
 
-  struct GivenColumn {
-    size_t index = 0;  // among the job's columns
-    std::unique_ptr<table::PartitionColumn> values;
-  };
-
   const std::string path_;
   std::vector<where::Condition> conditions_;
   std::vector<wire::PartitionValue> partition_;
   // For Prepare(). Only for JSON lines, columns() includes them.
-  std::vector<GivenColumn> given_;
+  std::vector<table::GivenColumn> given_;
   Unselected unselected_;
   table::SourceFile source_file_;
   // For Prepare(), if the columns are those of JobConfig::input_schema. Its table is columns().

@@ -111,7 +111,8 @@ class TextRows final : public TableReader {
                         table::LineSelection::Create(conditions_, partition_, csv_layout(), path_));
     if (!is_csv()) {
       parser_ = job_schema_ ? TextColumns::ForJson(*job_schema_) : TextColumns::ForJson(columns());
-      for (const GivenColumn& given : given_) parser_->SetDefault(given.index, *given.values);
+      for (const table::GivenColumn& given : given_)
+        parser_->SetDefault(given.index, *given.values);
       return {};
     }
     if (required != columns()) MR_RETURN_IF_ERROR(TextColumns::ForCsv(required, lines_.csv, path_));

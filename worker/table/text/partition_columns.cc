@@ -76,6 +76,17 @@ ArrowArray* PartitionColumn::Repeat(int64_t count) {
   return &repeated_;
 }
 
+void InsertGivenColumns(std::span<const GivenColumn> given, ArrowArray& batch,
+                        std::vector<ArrowArray*>& children) {
+  children.assign(batch.children, batch.children + batch.n_children);
+  for (const GivenColumn& column : given) {
+    children.insert(children.begin() + static_cast<ptrdiff_t>(column.index),
+                    column.values->Repeat(batch.offset + batch.length));
+  }
+  batch.children = children.data();
+  batch.n_children = std::ssize(children);
+}
+
 Result<Column> PartitionTypesFromText(std::string_view text) {
   MR_ASSIGN_OR_RETURN(Column types, SchemaFromText(text.empty() ? "[]" : text));
   for (Column& column : types.children) {

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/wire/partition_path.h"
 #include "worker/table/column_builder.h"
@@ -36,6 +37,14 @@ class PartitionColumn {
   ColumnBuilder rows_;
   ArrowArray repeated_{};  // in rows_
 };
+
+struct GivenColumn {
+  size_t index = 0;  // among all columns of the batches
+  std::unique_ptr<PartitionColumn> values;
+};
+// Inserts the columns, whose indexes ascend. `children` holds the new list of the batch.
+void InsertGivenColumns(std::span<const GivenColumn> given, ArrowArray& batch,
+                        std::vector<ArrowArray*>& children);
 
 // Reads JobConfig::partition_types. The columns are nullable, and PartitionColumn takes them all.
 // Errors: those of SchemaFromText().
