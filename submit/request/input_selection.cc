@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -22,6 +23,8 @@ Status DropOverriddenConditions(const wire::JobConfig& config, SelectedInputs& s
   std::map<std::string, std::vector<wire::InputFile>> by_tag;
   for (const wire::InputFile& file : selected.files) by_tag[file.tag].push_back(file);
   for (auto& [tag, files] : by_tag) {
+    // The check compares the first partitioned file with its directories. It should be one that
+    // the job reads.
     std::stable_partition(files.begin(), files.end(), [&](const wire::InputFile& file) {
       return !where::RulesOut(conditions, file.partition);
     });
@@ -37,6 +40,7 @@ Status DropOverriddenConditions(const wire::JobConfig& config, SelectedInputs& s
   return {};
 }
 
+// The first partitioned file of a tag stays if no other does, to show the columns.
 void DropRuledOutFiles(const std::vector<where::Condition>& conditions, SelectedInputs& selected) {
   std::set<std::string> partitioned_tags;
   std::map<std::string, bool> is_ruled_out;  // by partition
@@ -96,6 +100,61 @@ std::map<std::string, Json> RecordedPartitionColumns(Env& env,
   return recorded;
 }
 
+// A directory is compared as a number if the condition has one. That would be a guess for a column
+// that was written as text, so the answer must then be the same for text. A receipt shows that a
+// column is text, and so does a leading zero in any of its values.
+Status CheckComparesAlikeAsText(Env& env, const where::Condition& condition,
+                                const std::set<std::string_view>& partitions,
+                                const std::vector<wire::InputFile>& files) {
+  where::Condition as_text = condition;
+  std::string number;  // the first one of the condition
+  for (where::Literal& literal : as_text.values) {
+    if (literal.is_quoted || literal.reading.form != where::Reading::kNumber) continue;
+    literal.is_quoted = true;
+    if (number.empty()) number = literal.text;
+  }
+  if (number.empty()) return {};
+  std::optional<wire::PartitionValue> differing;
+  bool is_text = false;
+  for (const std::string_view partition : partitions) {
+    const std::vector<wire::PartitionValue> values = wire::ParsePartitionPath(partition);
+    const wire::PartitionValue* const given = where::FindPartitionValue(values, condition.column);
+    if (given == nullptr || !given->value) continue;
+    const std::string& value = *given->value;
+    is_text |= value.size() > 1 && value[0] == '0' && value[1] >= '0' && value[1] <= '9';
+    // The reader of a file reports a value that cannot be compared.
+    const Result<bool> holds = where::HoldsForPartition(condition, values);
+    if (!differing && holds && holds != where::HoldsForPartition(as_text, values))
+      differing = *given;
+  }
+  if (!differing) return {};
+  if (!is_text) {
+    const std::map<std::string, Json> recorded = RecordedPartitionColumns(env, files);
+    const auto column = recorded.find(Lowercase(differing->name));
+    if (column == recorded.end()) return {};
+    const Json format = column->second.value("format", Json());
+    if (format != "u" && format != "U") return {};
+  }
+  return where::RefuseCondition(
+      condition,
+      StrCat("the column is text, and the directory ",
+             Printable(wire::PartitionDirectory(*differing)),
+             " compares differently as text and as a number. Spell the value as the directories "
+             "do, with any leading zeros, or put quotes inside the condition to compare text: ",
+             Printable(where::Quoted(number), 80)));
+}
+
+// The partitions that only the names of directories describe. A lake table's schema has the types
+// of its own.
+std::set<std::string_view> UntypedPartitions(const std::vector<wire::InputFile>& files,
+                                             const SkippedInputs& skipped) {
+  std::set<std::string_view> partitions(skipped.partitions.begin(), skipped.partitions.end());
+  for (const wire::InputFile& file : files) {
+    if (file.table.empty()) partitions.insert(file.partition);
+  }
+  return partitions;
+}
+
 }  // namespace
 
 void SkippedInputs::Add(const SkippedInputs& other) {
@@ -118,7 +177,8 @@ std::string TellSkippedInputs(const SkippedInputs& skipped) {
   return Join(parts, ", ");
 }
 
-Result<SelectedInputs> SelectInputs(const wire::JobConfig& config, const InputLister& list) {
+Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
+                                    const InputLister& list) {
   MR_ASSIGN_OR_RETURN(std::vector<where::Condition> conditions,
                       where::ParseConditions(config.where));
   SelectedInputs selected;
@@ -139,6 +199,9 @@ Result<SelectedInputs> SelectInputs(const wire::JobConfig& config, const InputLi
   selected.skipped.directories = filter.skipped().size();
   for (const auto& [path, partition] : filter.skipped())
     selected.skipped.partitions.push_back(partition);
+  const std::set<std::string_view> partitions = UntypedPartitions(selected.files, selected.skipped);
+  for (const where::Condition& condition : conditions)
+    MR_RETURN_IF_ERROR(CheckComparesAlikeAsText(env, condition, partitions, selected.files));
   DropRuledOutFiles(conditions, selected);
   return selected;
 }
@@ -146,12 +209,8 @@ Result<SelectedInputs> SelectInputs(const wire::JobConfig& config, const InputLi
 void DecidePartitionTypes(Env& env, const std::vector<wire::InputFile>& files,
                           const SkippedInputs& skipped, wire::JobConfig& config) {
   if (!config.partition_types.empty()) return;
-  std::set<std::string_view> partitions(skipped.partitions.begin(), skipped.partitions.end());
-  for (const wire::InputFile& file : files) {
-    if (file.table.empty()) partitions.insert(file.partition);  // a table's schema has the types
-  }
   std::map<std::string, std::string_view> formats;  // empty: only nulls so far
-  for (const std::string_view partition : partitions) {
+  for (const std::string_view partition : UntypedPartitions(files, skipped)) {
     for (const wire::PartitionValue& given : wire::ParsePartitionPath(partition)) {
       if (!IsValidUtf8(given.name)) continue;
       std::string_view& format = formats[Lowercase(given.name)];

@@ -40,8 +40,10 @@ using InputLister = std::function<Result<std::vector<wire::InputFile>>(
     DirectoryFilter* filter, std::vector<std::string>& warnings)>;
 
 // The files that may have rows for config.where. If no partitioned file of a tag can, one stays to
-// show the columns. Errors: those of `list`, which may be called twice, and of CheckConditions().
-Result<SelectedInputs> SelectInputs(const wire::JobConfig& config, const InputLister& list);
+// show the columns. Errors: those of `list`, which may be called twice, and of CheckConditions();
+// kInvalidArgument if a number would select other directories of a text column than its text.
+Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
+                                    const InputLister& list);
 
 // Sets JobConfig::partition_types, unless it is set. A type that a receipt has recorded comes
 // first. Otherwise a column is text, unless all its values are integers, dates or times in their

@@ -106,6 +106,27 @@ class Types(Case):
             self.assertEqual(rows_of(result), [row])
             self.assertEqual(rows_of(make(Copies, result, form + "-copy")), [row])
 
+    def test_where_does_not_take_text_for_numbers(self):
+        def cat(table, condition):
+            command = ["mrsubmit", "cat", table, "--columns", "n", "--where", condition]
+            return subprocess.run(command, capture_output=True, text=True, check=False)
+
+        def selected(table, condition):
+            done = cat(table, condition)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return [json.loads(line)["n"] for line in done.stdout.splitlines()]
+
+        for table, codes in (("text", ("7", "10")), ("padded", ("07", "10")), ("numbers", (7, 10))):
+            rows = repr([{"n": n, "zip": code} for n, code in enumerate(codes)])
+            tasks_yield(Rows, rows, output=table, output_format="jsonl", partition_by="zip")
+        os.remove("padded/_SUCCESS")
+        for table in ("text", "padded"):
+            self.assertIn("differently as text and as a number", cat(table, "zip>8").stderr)
+            self.assertEqual(selected(table, "zip=10"), [1])
+        self.assertEqual(selected("text", "zip>'5'"), [0])
+        self.assertEqual(selected("padded", "zip>08"), [1])
+        self.assertEqual(selected("numbers", "zip>8"), [1])
+
     def test_with_a_reduce_and_a_schema(self):
         Path("in.txt").write_text("a\nb\na\n")
         result = make(Counts, "in.txt", reducers=4, partition_by="word")
