@@ -157,30 +157,28 @@ void Cluster::Tell(wire::RequestBody body) {
     const Result<wire::ResponseBody> answer = client_->Call(std::move(body), kPatience);
 }
 
-Error Cluster::Unreachable() const {
-  const std::string where = net::EndpointsText(client_->endpoints());
+Cluster::Silence Cluster::ExplainSilence() const {
+  const std::string who = StrCat("coordinator ", net::EndpointsText(client_->endpoints()));
   const double seconds = static_cast<double>(ToMs(timeout_)) / 1000.0;
   if (client_->leaderless()) {
-    return Error{ErrorCode::kTimeout,
-                 StrCat("coordinator ", where,
-                        " has no leader: members answer, but none has been leader for ", seconds,
-                        " s. A majority of the members must run and reach each other: check their "
-                        "logs, or wait longer with --connect-timeout.   [",
-                        kCodeUnreachable, "]")};
+    return {
+        StrCat(who, " has no leader: members answer, but none has been leader for ", seconds, " s"),
+        "A majority of the members must run and reach each other: check their logs, or wait "
+        "longer with --connect-timeout."};
   }
-  if (const std::string problem = net::NameProblem(client_->endpoints(), kLookupPatience);
-      !problem.empty()) {
-    return Error{ErrorCode::kTimeout,
-                 StrCat("coordinator ", where, " did not answer within ", seconds, " s: ", problem,
-                        ". Name another with -c.   [", kCodeUnreachable, "]")};
-  }
-  return Error{ErrorCode::kTimeout,
-               StrCat("coordinator ", where, " did not answer within ", seconds,
-                      " s. Is mrcoordinator running there? Name another with -c, wait longer with "
-                      "--connect-timeout, or run without one: --local. ",
-                      has_key_file_ ? "If it is running, does its key file allow your key?   ["
-                                    : "If it runs with --auth curve, add --key-file.   [",
-                      kCodeUnreachable, "]")};
+  const std::string silent = StrCat(who, " did not answer within ", seconds, " s");
+  const std::string problem = net::NameProblem(client_->endpoints(), kLookupPatience);
+  if (!problem.empty()) return {StrCat(silent, ": ", problem), "Name another with -c."};
+  return {silent, StrCat("Is mrcoordinator running there? Name another with -c, wait longer with "
+                         "--connect-timeout, or run without one: --local. ",
+                         has_key_file_ ? "If it is running, does its key file allow your key?"
+                                       : "If it runs with --auth curve, add --key-file.")};
+}
+
+Error Cluster::Unreachable() const {
+  const Silence silence = ExplainSilence();
+  return {ErrorCode::kTimeout,
+          WithCode(StrCat(silence.problem, ". ", silence.advice), kCodeUnreachable)};
 }
 
 void Cluster::TellSilence() const {

@@ -49,6 +49,13 @@ class Cluster {
     return answer;
   }
 
+  // The parts of the message of a kTimeout from Ask().
+  struct Silence {
+    std::string problem;  // without a full stop
+    std::string advice;
+  };
+  Silence ExplainSilence() const;
+
   // Sends a request that the command can do without. Waits only briefly, and prints nothing.
   void Tell(wire::RequestBody body);
 

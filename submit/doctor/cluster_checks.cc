@@ -26,30 +26,30 @@ std::string MillisecondText(Duration time) {
 
 std::string SecondsText(int64_t ms) { return StrCat(static_cast<double>(ms / 10) / 100, " s"); }
 
-// The first sentence of an error says what is wrong. The others say what to do in other commands.
-std::string FirstSentence(const std::string& text) { return text.substr(0, text.find(". ")); }
-
 // ---- asking
 
 Finding AskCoordinator(const Settings& settings, ClusterState& state) {
   const bool chosen = settings.Has("coordinator");
-  const auto failed = [&](const Error& error) -> Finding {
+  const auto failed = [&](const std::string& problem) -> Finding {
     // Not every user has a cluster.
     if (!chosen) {
       return {"", Health::kWarning, "none is configured, and none runs on this machine",
               "-c ENDPOINT to check one, or --local for this machine only"};
     }
-    return {"", Health::kFailed, FirstSentence(error.text),
-            "start mrcoordinator there, or name another with -c"};
+    return {"", Health::kFailed, problem, "start mrcoordinator there, or name another with -c"};
   };
   const auto cluster = Cluster::Connect(settings);
-  if (!cluster) return failed(cluster.error());
+  if (!cluster) return failed(cluster.error().text);
   std::array<Duration, 5> times;
   for (Duration& time : times) {
     const SystemClock clock;
     const Now begin = clock.Read();
     auto answer = (*cluster)->Ask<wire::ClusterResponse>(wire::GetClusterRequest{});
-    if (!answer) return failed(answer.error());
+    if (!answer) {
+      // The advice for a timeout is meant for other commands.
+      const bool is_silent = answer.error().code == ErrorCode::kTimeout;
+      return failed(is_silent ? (*cluster)->ExplainSilence().problem : answer.error().text);
+    }
     const Now end = clock.Read();
     time = end.mono - begin.mono;
     state.cluster = std::move(*answer);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/content.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/parquet_module.h"
 #include "common/io/paths.h"
@@ -160,10 +161,6 @@ Result<TableCheck> CheckRequestedSideTable(Env& env, const std::string& name,
 
 Error SideTableRefusal(const std::string& name, const Error& error) {
   std::string text = StrCat("side table ", name, ": ", error.text);
-  // That option describes only the inputs.
-  constexpr std::string_view kOption = "add --input-format csv";
-  if (const size_t at = text.find(kOption); at != std::string::npos)
-    text.replace(at, kOption.size(), "give it a name that ends with .csv or .tsv");
   if (!CodeIn(text).empty()) return {error.code, std::move(text)};
   return Refuse(IsAboutTable(error) ? kCodeTable : kCodeSideFile, error.code, std::move(text))
       .value();
@@ -385,12 +382,10 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
   return Refuse(kCodeTable, error.code, std::move(text));
 }
 
-Error WithTextColumns(const wire::JobSpec& spec, Error refusal) {
-  const auto file = std::ranges::find_if(spec.inputs, [&](const wire::InputFile& input) {
-    return refusal.text.starts_with(StrCat("input ", input.path, " looks like"));
-  });
-  if (file == spec.inputs.end()) return refusal;
-  wire::JobSpec one{spec.config, {*file}};
+Error WithTextColumns(const wire::JobSpec& spec, const RefusedInput& refused, Error refusal) {
+  if (refused.looks_like != "Parquet" || wire::ReadsTables(spec.config)) return refusal;
+  DCHECK_LT(refused.index, spec.inputs.size());
+  wire::JobSpec one{spec.config, {spec.inputs[refused.index]}};
   one.config.input_format = wire::InputFormat::kRows;
   one.config.where.clear();
   one.inputs.front().compression = wire::Compression::kNone;
@@ -401,14 +396,14 @@ Error WithTextColumns(const wire::JobSpec& spec, Error refusal) {
     if (column.value("type", "") == "text") names.push_back(column.value("name", ""));
   }
   constexpr size_t kListBytesMax = 600;
-  constexpr std::string_view kOption = "--columns NAME";
-  const size_t option = refusal.text.rfind(kOption);
-  if (option == std::string::npos) return refusal;
-  refusal.text.insert(
-      option + kOption.size(),
-      StrCat(" (it has ", names.empty() ? "none" : Printable(Join(names, ", "), kListBytesMax),
-             ")"));
-  return refusal;
+  return Refuse(kCodeInputContent, refusal.code,
+                StrCat("input ", one.inputs.front().path,
+                       " looks like Parquet, which cannot be read as lines. Choose a text column "
+                       "with --columns NAME (it has ",
+                       names.empty() ? "none" : Printable(Join(names, ", "), kListBytesMax),
+                       "), or declare the job's columns with mr::Rows; --input-compression none "
+                       "reads the bytes as they are"))
+      .value();
 }
 
 std::string WhyColumnsDiffer(const std::string& written, const std::string& declared) {

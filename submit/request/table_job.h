@@ -8,6 +8,7 @@
 #include "common/base/result.h"
 #include "common/io/env.h"
 #include "common/wire/job.h"
+#include "submit/request/inputs/input_content.h"
 #include "submit/request/job_request.h"
 #include "submit/request/plugin/plugin_info.h"
 #include "submit/request/table_tool.h"
@@ -61,9 +62,10 @@ Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
 Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job,
                                  wire::JobSpec& spec);
 
-// `refusal` says that a job for lines cannot read one of its inputs, which is in Parquet. Adds the
-// names of that file's text columns, if they can be found out.
-Error WithTextColumns(const wire::JobSpec& spec, Error refusal);
+// `refused` and `refusal` come from JudgeInputs(). If a job for lines was refused a Parquet file,
+// returns a refusal that names the file's text columns. Otherwise, or if they cannot be found out,
+// returns `refusal`.
+Error WithTextColumns(const wire::JobSpec& spec, const RefusedInput& refused, Error refusal);
 
 // Why rows with the columns `written` cannot be read as `declared`: "has no column 'hots'; it has
 // host, bytes". Both are as in PluginJob. Empty if they fit, or if one of them is unknown.

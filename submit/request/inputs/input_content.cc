@@ -110,11 +110,8 @@ std::string WarnOfRawFile(const wire::InputFile& file, const Ends& ends) {
   for (const auto& [name, compression] : kCompressions) {
     if (compression != found || found == wire::Compression::kNone) continue;
     return StrCat("input file ", Printable(file.path, 4096),
-                  " is compressed, and the job gets its "
-                  "bytes as they are. --input-compression ",
-                  name,
-                  " decompresses it; "
-                  "--input-compression none ends this warning");
+                  " is compressed, and the job gets its bytes as they are. --input-compression ",
+                  name, " decompresses it; --input-compression none ends this warning");
   }
   return "";
 }
@@ -240,7 +237,7 @@ std::string_view GivenCompression(Env& env, const wire::JobSpec& spec) {
   return kAuto;
 }
 
-Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::string* looks_like,
+Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, RefusedInput* refused,
                    std::vector<std::string>* warnings, const InputProgress& progress) {
   if (wire::IsCheckJob(spec.config)) {  // its tasks judge the files
     spec.config.needs_parquet = std::ranges::any_of(
@@ -269,9 +266,10 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, std::s
     return verdict.readable = judge.Judge(spec.inputs[index], verdict);
   };
   Status judged = LookAtInputs(env, spec.inputs, inspected, inspect, progress);
-  for (InputVerdict& verdict : verdicts) {
+  for (size_t i = 0; i < verdicts.size(); ++i) {
+    InputVerdict& verdict = verdicts[i];
     if (!verdict.readable) {
-      if (looks_like != nullptr) *looks_like = std::move(verdict.looks_like);
+      if (refused != nullptr) *refused = {inspected[i], std::move(verdict.looks_like)};
       break;
     }
     needs_parquet |= verdict.needs_parquet;

@@ -1,6 +1,7 @@
 // Decides how to decompress each input of a job: by its first bytes, checked against its name.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,12 @@ Result<InputCompression> ParseInputCompression(std::string_view text);
 // Returns auto if that reads them the same way, or if an input has changed since.
 std::string_view GivenCompression(Env& env, const wire::JobSpec& spec);
 
+struct RefusedInput {
+  size_t index = 0;  // in JobSpec::inputs
+  // The apparent content in a form for programs: "Parquet", "text". Empty unless it is the reason.
+  std::string looks_like = {};
+};
+
 // Sets the compression of each input of `spec`. It inspects files larger than one split and the
 // first 300 others. The rest keep kAuto, and the worker that opens such a file inspects it,
 // because on a network disk each inspection is a round trip. If the input format is not text, the
@@ -28,9 +35,9 @@ std::string_view GivenCompression(Env& env, const wire::JobSpec& spec);
 // something else than what the job takes it for.
 // A job that reads tables also takes Parquet files, and then gets JobConfig::needs_parquet.
 // Errors: kInvalidArgument for the first file that the job cannot read, saying what to do.
-// `looks_like` then gets the apparent content in a form for programs: "Parquet", "text".
+// `refused` then describes that file.
 Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec,
-                   std::string* looks_like = nullptr, std::vector<std::string>* warnings = nullptr,
+                   RefusedInput* refused = nullptr, std::vector<std::string>* warnings = nullptr,
                    const InputProgress& progress = {});
 
 // For each compression of the inputs: how many files have it, and whether they can be split.

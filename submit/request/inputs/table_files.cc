@@ -58,9 +58,10 @@ std::string TellCompanions(const std::vector<std::string>& paths) {
 }
 
 // The name of `table` says that it has rows, and that of `odd` does not. `why`: see WhyNoTable().
+// `how_to_read`: the sentence that says how to have `odd` read all the same.
 Status CheckOddFile(const std::vector<InputPattern>& patterns, const wire::InputFile& odd,
                     std::string_view why, const wire::InputFile& table,
-                    std::vector<std::string>& warnings) {
+                    std::string_view how_to_read, std::vector<std::string>& warnings) {
   if (why.empty()) return {};
   const auto names_it = [&](const InputPattern& each) { return DataPath(each.text) == odd.path; };
   if (std::ranges::any_of(patterns, names_it)) {
@@ -73,11 +74,10 @@ Status CheckOddFile(const std::vector<InputPattern>& patterns, const wire::Input
   while (!table.path.starts_with(JoinPath(directory, "")) && directory != ParentPath(directory))
     directory = ParentPath(directory);
   const std::string pattern = JoinPath(directory, StrCat("**/*", RowSuffixOf(table.path)));
-  return Refuse(kCodeTable, ErrorCode::kInvalidArgument,
-                StrCat(odd.path, " lies among tables, but ", why,
-                       ". To leave it out, give a pattern such as ", ShellWord(pattern),
-                       ". If it has rows, name it as an input of its own; for CSV, add "
-                       "--input-format csv"));
+  return Refuse(
+      kCodeTable, ErrorCode::kInvalidArgument,
+      StrCat(odd.path, " lies among tables, but ", why,
+             ". To leave it out, give a pattern such as ", ShellWord(pattern), ". ", how_to_read));
 }
 
 tl::unexpected<Error> RefuseLakeTable(const LakeTable& table) {
@@ -123,7 +123,8 @@ struct SortedFiles {
 };
 
 Status CheckOddFiles(Env& env, const std::vector<InputPattern>& patterns, RowReading reading,
-                     const SortedFiles& sorted, std::vector<std::string>& warnings) {
+                     const SortedFiles& sorted, std::string_view how_to_read,
+                     std::vector<std::string>& warnings) {
   if (sorted.odd.empty()) return {};
   std::vector<std::string_view> whys(std::min(sorted.odd.size(), kOddFilesLookedInto));
   const auto look = [&](size_t i, size_t) {
@@ -136,8 +137,8 @@ Status CheckOddFiles(Env& env, const std::vector<InputPattern>& patterns, RowRea
       RunInParallel(whys.size(), RequestThreads(env, sorted.odd.front()->path, whys.size()), look));
   for (size_t i = 0; i < whys.size(); ++i) {
     const wire::InputFile& file = *sorted.odd[i];
-    MR_RETURN_IF_ERROR(
-        CheckOddFile(patterns, file, whys[i], *sorted.first_tables.at(file.tag), warnings));
+    MR_RETURN_IF_ERROR(CheckOddFile(patterns, file, whys[i], *sorted.first_tables.at(file.tag),
+                                    how_to_read, warnings));
   }
   return {};
 }
@@ -300,7 +301,9 @@ Result<std::set<std::string>> FindFilesWithoutRows(Env& env,
   const SortedFiles sorted(env, files);
   std::set<std::string> left_out(sorted.companions.begin(), sorted.companions.end());
   if (!left_out.empty()) warnings.push_back(TellCompanions(sorted.companions));
-  MR_RETURN_IF_ERROR(CheckOddFiles(env, patterns, reading, sorted, warnings));
+  constexpr std::string_view kHowToRead =
+      "If it has rows, name it as an input of its own; for CSV, add --input-format csv";
+  MR_RETURN_IF_ERROR(CheckOddFiles(env, patterns, reading, sorted, kHowToRead, warnings));
   std::vector<const wire::InputFile*> strays = sorted.leftovers;
   for (const wire::InputFile* const file : sorted.odd) {
     if (IsEmptyAmongParquet(*file, sorted)) strays.push_back(file);
@@ -358,7 +361,9 @@ Result<std::vector<std::string>> CheckSideDirectory(Env& env, const std::string&
                Printable(*partitions.begin(), 4096), ". Rename such directories"));
   }
   if (!sorted.companions.empty()) warnings.push_back(TellCompanions(sorted.companions));
-  MR_RETURN_IF_ERROR(CheckOddFiles(env, {}, RowReading::kTables, sorted, warnings));
+  constexpr std::string_view kHowToRead =
+      "If it is CSV, give it a name that ends with .csv or .tsv";
+  MR_RETURN_IF_ERROR(CheckOddFiles(env, {}, RowReading::kTables, sorted, kHowToRead, warnings));
   leftovers.reserve(sorted.leftovers.size());
   for (const wire::InputFile* const file : sorted.leftovers) leftovers.push_back(file->path);
   WarnOfTables(env, sorted, leftovers, warnings);

@@ -87,6 +87,9 @@ case_documentation_is_no_table() {
   expect 0 mr run --local=1 "$plugins/side_tables.so:ByName" orders.jsonl -f items=items -r 1 -o -
   same <(cut -f 2 out.txt) <(echo 1)
   says 'side table items: not read as rows.*README.md'
+  put items/b.txt id,name 2,n0002
+  expect 6 mr run --local=1 "$plugins/side_tables.so:ByName" orders.jsonl -f items=items -r 1 -o -
+  says 'side table items: .*b\.txt lies among tables.*give it a name that ends with \.csv'
 }
 
 word() { put "$1" "{\"text\":\"$2\"}"; }

@@ -58,9 +58,9 @@ TEST(JudgeInputs, LooksLike_IsForPrograms) {
   const auto looks_like = [&](const std::string& path) {
     wire::JobSpec spec;
     spec.inputs = {AutoFile(path)};
-    std::string what;
+    RefusedInput what;
     EXPECT_FALSE(JudgeInputs(PosixEnv(), std::nullopt, spec, &what).has_value());
-    return what;
+    return what.looks_like;
   };
   EXPECT_EQ(looks_like(tree.Write("d.7z", "7z\xbc\xaf\x27\x1c")), "a 7-Zip archive");
   EXPECT_EQ(looks_like(tree.Write("x.gz", "text")), "text");

@@ -58,12 +58,13 @@ TEST_F(ManyObjects, ErrorAndWarnings_AreThoseOfTheFirstFiles) {
   for (int i = 300; i < kCount; ++i) store_.Write(KeyAt(i), std::string("PAR1\x01\0\0\0PAR1", 12));
   for (int round = 0; round < 10; ++round) {
     wire::JobSpec spec = Spec();
-    std::string looks_like;
+    RefusedInput refused;
     std::vector<std::string> warnings;
-    const Status judged = JudgeInputs(*env_, std::nullopt, spec, &looks_like, &warnings);
+    const Status judged = JudgeInputs(*env_, std::nullopt, spec, &refused, &warnings);
     ASSERT_FALSE(judged);
     EXPECT_THAT(judged.error().text, testing::HasSubstr(KeyAt(300)));
-    EXPECT_EQ(looks_like, "Parquet");
+    EXPECT_EQ(refused.index, 300u);
+    EXPECT_EQ(refused.looks_like, "Parquet");
     EXPECT_THAT(warnings,
                 testing::ElementsAre(testing::HasSubstr(KeyAt(7)), testing::HasSubstr(KeyAt(8))));
   }
