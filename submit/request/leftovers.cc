@@ -49,6 +49,11 @@ Status RemovePublished(Env& env, const Leftover& leftover) {
   return {};
 }
 
+uint64_t BytesOfLeftover(Env& env, const std::string& path) {
+  ObjectStore* const store = env.StoreOf(path).value_or(nullptr);
+  return store != nullptr ? BytesBelowPrefix(*store, path) : BytesBelow(env, path);
+}
+
 Leftover LeftoverOfClaim(Env& env, const std::string& output_dir, const Claimant& holder) {
   Leftover leftover;
   leftover.path = JoinPath(JoinPath(output_dir, kHiddenDirectory), kClaimDirectory);
@@ -128,9 +133,7 @@ Result<std::vector<Leftover>> FindLeftovers(Env& env, const std::string& output_
     leftover.path = JoinPath(hidden, name);
     leftover.output_dir = output_dir;
     leftover.job = *job;
-    ObjectStore* const store = env.StoreOf(output_dir).value_or(nullptr);
-    leftover.bytes =
-        store != nullptr ? BytesBelowPrefix(*store, leftover.path) : BytesBelow(env, leftover.path);
+    leftover.bytes = BytesOfLeftover(env, leftover.path);
     leftover.holds_old_content = HoldsOldContent(env, leftover.path);
     MR_ASSIGN_OR_RETURN(leftover.published, PublishedBy(env, output_dir, leftover.path, *job));
     if (claim && claim->job.nonce == job->nonce) leftover.is_running = claim->is_running;
@@ -152,7 +155,7 @@ std::vector<Leftover> FindCopyFolders(Env& env, const std::string& directory) {
     if (!leftover.copies || !env.ListDirectory(leftover.path)) continue;
     leftover.output_dir = directory;
     leftover.job = leftover.copies->job;
-    leftover.bytes = BytesBelow(env, leftover.path);
+    leftover.bytes = BytesOfLeftover(env, leftover.path);
     found.push_back(std::move(leftover));
   }
   return found;
@@ -170,8 +173,7 @@ Result<std::vector<Leftover>> FindKeptLeftovers(Env& env, const std::string& out
     leftover.is_claim = false;
     leftover.path = KeptDirectory(output_dir, name);
     leftover.output_dir = output_dir;
-    leftover.bytes =
-        store != nullptr ? BytesBelowPrefix(*store, leftover.path) : BytesBelow(env, leftover.path);
+    leftover.bytes = BytesOfLeftover(env, leftover.path);
     leftover.kept_tasks = CountKeptTasks(env, output_dir, name);
     // Some stores go on listing a directory that has become empty.
     if (store == nullptr || leftover.bytes > 0) found.push_back(std::move(leftover));

@@ -35,10 +35,6 @@ bool HasLines(wire::InputFormat format) {
   return format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks;
 }
 
-bool IsIntegerFormat(std::string_view format) {
-  return format.size() == 1 && std::string_view("cCsSiIlL").find(format) != std::string_view::npos;
-}
-
 // The rules of TypesMatch() in worker/table/convert.h, for the types that plugins can declare.
 bool DeclaredFormatsMatch(std::string_view written, std::string_view declared) {
   if (IsIntegerFormat(written) || written.starts_with("d:"))
@@ -140,7 +136,7 @@ Result<TableCheck> CheckSideTable(Env& env, const std::string& path, const std::
   MR_RETURN_IF_ERROR(CheckHasParquet(table.config));
   if (columns.empty()) DecidePartitionTypes(env, table.inputs, {}, table.config);
   MR_ASSIGN_OR_RETURN(TableCheck check, CheckTables(table, columns));
-  config.needs_parquet |= table.config.needs_parquet || check.has_parquet;
+  config.needs_parquet |= table.config.needs_parquet || check.parquet_bytes > 0;
   if (check.reads_partitions) NeedPartitionColumns(config);
   return check;
 }
@@ -155,7 +151,6 @@ Result<TableCheck> CheckRequestedSideTable(Env& env, const std::string& name,
   MR_ASSIGN_OR_RETURN(TableCheck check, CheckSideTable(env, path, "", request, config));
   check.warnings.insert(check.warnings.end(), warnings.begin(), warnings.end());
   AddSideSchema(name, check.input_schema, config);
-  config.needs_minor = std::max(config.needs_minor, 2u);
   return check;
 }
 
@@ -303,8 +298,6 @@ Result<TableCheck> CheckInputColumns(const PluginJob& job, wire::JobSpec& spec) 
     MR_ASSIGN_OR_RETURN(TableCheck check, InfersColumns(job) ? DecideInputColumns(job, spec)
                                                              : CheckTables(spec, chosen("")));
     spec.config.input_schema = check.input_schema;
-    if (HasColumnsByTag(spec.config))
-      spec.config.needs_minor = std::max(spec.config.needs_minor, 2u);
     if (!check.has_guesses || !spec.config.labels.contains(kBatchLabel)) return check;
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("job ", job.name,

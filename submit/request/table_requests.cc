@@ -16,7 +16,7 @@ namespace {
 
 // Python finds no value of one kind equal to a value of another, except for whole numbers.
 std::string_view KindOfKey(std::string_view format) {
-  if (format.size() == 1 && std::string_view("cCsSiIlL").find(format) != format.npos) return "l";
+  if (IsIntegerFormat(format)) return "l";
   if (format == "e" || format == "f") return "g";
   if (format == "U") return "u";
   if (format == "Z" || format.starts_with("w:")) return "z";

@@ -126,6 +126,10 @@ bool IsParquetFile(Env& env, const std::string& path) {
   return JudgeContent(head, tail).name == "Parquet";
 }
 
+bool IsIntegerFormat(std::string_view format) {
+  return format.size() == 1 && std::string_view("cCsSiIlL").find(format) != std::string_view::npos;
+}
+
 Result<wire::JobConfig> TableSettings(const Settings& settings) {
   wire::JobConfig config;
   MR_ASSIGN_OR_RETURN(config.stores, StoresOf(settings));
@@ -166,7 +170,6 @@ Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& col
   check.reads_partitions = report.value("reads_partitions", false);
   for (const Json& warning : report["warnings"]) check.warnings.push_back(warning);
   check.parquet_bytes += report["parquet_bytes"].get<uint64_t>();
-  check.has_parquet = check.parquet_bytes > 0;
   return check;
 }
 

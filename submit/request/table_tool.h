@@ -19,6 +19,9 @@ namespace mr::submit {
 // Whether the file is Parquet by its content, or should be by its name. False if it is unreadable.
 bool IsParquetFile(Env& env, const std::string& path);
 
+// `format`: of a column, in the Arrow C Data Interface.
+bool IsIntegerFormat(std::string_view format);
+
 // For commands that read tables without a job: the stores, --where and the options for CSV.
 // Errors: kUsage.
 Result<wire::JobConfig> TableSettings(const Settings& settings);
@@ -30,14 +33,12 @@ struct TableCheck {
   // Takes in the check of some of the inputs. `which` precedes its warnings.
   void Add(const TableCheck& part, const std::string& which) {
     for (const std::string& warning : part.warnings) warnings.push_back(which + warning);
-    has_parquet |= part.has_parquet;
     parquet_bytes += part.parquet_bytes;
     reads_partitions |= part.reads_partitions;
     has_guesses |= part.has_guesses;
   }
 
   std::vector<std::string> warnings;
-  bool has_parquet = false;
   uint64_t parquet_bytes = 0;     // of the files that are not opened, names decide
   bool reads_partitions = false;  // a directory gives one of the declared columns
   // For a job that declares no columns.

@@ -43,11 +43,12 @@ bool Matches(Names pattern, Names names) {
                                    (!hidden && Matches(pattern, names.subspan(1)));
 }
 
+using WantsKey = std::function<bool(const std::string& key)>;
+
 // For a key that is not wanted: its first hidden partition after `prefix`, if nothing else is the
 // reason. Otherwise empty.
-template <class Wanted>
 std::string HiddenPartitionOf(const std::string& key, const std::string& prefix,
-                              const Wanted& wanted) {
+                              const WantsKey& wanted) {
   std::string shown, partition;
   size_t begin = prefix.rfind('/') + 1;  // npos + 1 is 0
   for (size_t end = key.find('/', begin); end != key.npos; end = key.find('/', begin = end + 1)) {
@@ -61,13 +62,11 @@ std::string HiddenPartitionOf(const std::string& key, const std::string& prefix,
   return !partition.empty() && wanted(shown) ? partition : "";
 }
 
-using OnListed = std::function<void(size_t)>;
-
 // Passes the objects that begin with `prefix` to `take`. If `filter` may skip some of many, it
 // takes only one level, and returns its directories: each of them then costs a request.
-template <class Take>
-Result<std::vector<std::string>> ListPages(ObjectStore& store, const std::string& prefix,
-                                           const DirectoryFilter* filter, const Take& take) {
+Result<std::vector<std::string>> ListPages(
+    ObjectStore& store, const std::string& prefix, const DirectoryFilter* filter,
+    const std::function<void(std::vector<ObjectInfo>&)>& take) {
   MR_ASSIGN_OR_RETURN(ObjectPage page, store.List(prefix, "", ""));
   const auto may_be_skipped = [&](const ObjectInfo& object) {
     const std::string_view below = std::string_view(object.key).substr(prefix.rfind('/') + 1);
@@ -87,13 +86,12 @@ Result<std::vector<std::string>> ListPages(ObjectStore& store, const std::string
   }
 }
 
-template <class Wanted>
-Result<std::vector<ObjectInfo>> ListAll(ObjectStore& store, const std::string& bucket,
-                                        const std::string& prefix, LakeTableFinder& lakes,
-                                        std::set<std::string>* hidden_partitions,
-                                        const OnListed& on_listed, DirectoryFilter* filter,
-                                        const Wanted& wanted) {
-  lakes.AddListedPrefix(bucket + prefix);
+Result<std::vector<ObjectInfo>> ListAll(const ObjectSearch& search, const std::string& prefix,
+                                        const WantsKey& wanted) {
+  ObjectStore& store = search.store;
+  const std::string& bucket = search.bucket;
+  DirectoryFilter* const filter = search.filter;
+  search.lakes.AddListedPrefix(bucket + prefix);
   const auto is_skipped = [&](const std::string& key) {
     return filter != nullptr && filter->SkipsAbove(bucket + key);
   };
@@ -102,15 +100,15 @@ Result<std::vector<ObjectInfo>> ListAll(ObjectStore& store, const std::string& b
   const auto take = [&](std::vector<ObjectInfo>& objects) {
     const MutexLock lock(mutex);
     for (ObjectInfo& object : objects) {
-      lakes.AddListed(bucket + object.key);
+      search.lakes.AddListed(bucket + object.key);
       if (wanted(object.key)) {
         if (!is_skipped(object.key)) found.push_back(std::move(object));
-      } else if (hidden_partitions != nullptr) {
+      } else {
         const std::string partition = HiddenPartitionOf(object.key, prefix, wanted);
-        if (!partition.empty()) hidden_partitions->insert(bucket + partition);
+        if (!partition.empty()) search.hidden_partitions.insert(bucket + partition);
       }
     }
-    if (on_listed) on_listed(objects.size());
+    search.on_listed(objects.size());
   };
   MR_ASSIGN_OR_RETURN(std::vector<std::string> level, ListPages(store, prefix, filter, take));
   if (level.empty()) return found;
@@ -129,39 +127,30 @@ Result<std::vector<ObjectInfo>> ListAll(ObjectStore& store, const std::string& b
   return found;
 }
 
-Result<std::vector<ObjectInfo>> FindByKey(ObjectStore& store, const std::string& bucket,
-                                          const std::string& key, LakeTableFinder& lakes,
-                                          std::set<std::string>* hidden_partitions,
-                                          const OnListed& on_listed, DirectoryFilter* filter) {
+Result<std::vector<ObjectInfo>> FindByKey(const ObjectSearch& search, const std::string& key) {
   if (!key.empty() && !key.ends_with('/')) {
-    Result<ObjectInfo> object = store.Head(key);
-    if (object && on_listed) on_listed(1);
+    Result<ObjectInfo> object = search.store.Head(key);
+    if (object) search.on_listed(1);
     if (object) return std::vector<ObjectInfo>{std::move(*object)};
     if (object.error().code != ErrorCode::kNotFound) return Fail(object.error());
   }
   const size_t wildcard = key.find_first_of("*?[");
   if (wildcard != std::string::npos) {
     const std::vector<std::string_view> pattern = Split(key, '/');
-    return ListAll(store, bucket, key.substr(0, std::min(wildcard, key.find('\\'))), lakes,
-                   hidden_partitions, on_listed, filter,
+    return ListAll(search, key.substr(0, std::min(wildcard, key.find('\\'))),
                    [&](const std::string& name) { return Matches(pattern, Split(name, '/')); });
   }
   const std::string prefix = key.empty() || key.ends_with('/') ? key : key + "/";
-  return ListAll(store, bucket, prefix, lakes, hidden_partitions, on_listed, filter,
-                 [&](const std::string& name) {
-                   return IsBelow(Split(std::string_view(name).substr(prefix.size()), '/'));
-                 });
+  return ListAll(search, prefix, [&](const std::string& name) {
+    return IsBelow(Split(std::string_view(name).substr(prefix.size()), '/'));
+  });
 }
 
 }  // namespace
 
-Result<std::vector<ObjectInfo>> FindObjects(ObjectStore& store, const std::string& bucket,
-                                            const std::string& key, LakeTableFinder& lakes,
-                                            std::set<std::string>* hidden_partitions,
-                                            const std::function<void(size_t)>& on_listed,
-                                            DirectoryFilter* filter) {
-  MR_ASSIGN_OR_RETURN(std::vector<ObjectInfo> found,
-                      FindByKey(store, bucket, key, lakes, hidden_partitions, on_listed, filter));
+Result<std::vector<ObjectInfo>> FindObjects(const ObjectSearch& search, const std::string& key) {
+  ObjectStore& store = search.store;
+  MR_ASSIGN_OR_RETURN(std::vector<ObjectInfo> found, FindByKey(search, key));
   std::vector<std::string> archived;
   for (const ObjectInfo& object : found) {
     if (!object.storage_class.empty()) archived.push_back(object.key);
@@ -232,7 +221,7 @@ Result<std::vector<ObjectInfo>> RemoteFinder::FindNow(const std::string& path,
   const auto on_listed = [this](size_t keys) {
     if (progress_) progress_(listed_ += keys, 0);
   };
-  return FindObjects(*store, bucket, location.path, lakes, &hidden_partitions, on_listed, filter);
+  return FindObjects({*store, bucket, lakes, hidden_partitions, on_listed, filter}, location.path);
 }
 
 }  // namespace mr::submit

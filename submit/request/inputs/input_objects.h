@@ -17,18 +17,21 @@
 
 namespace mr::submit {
 
+struct ObjectSearch {
+  ObjectStore& store;
+  std::string bucket;      // the URL that precedes the keys
+  LakeTableFinder& lakes;  // learns of each listing
+  // Gets the URLs of the directories that were skipped only because of IsHiddenPartition().
+  std::set<std::string>& hidden_partitions;
+  std::function<void(size_t keys)> on_listed;  // is called for each page
+  DirectoryFilter* filter = nullptr;           // see ExpandInputs()
+};
+
 // The objects that `key` names, sorted by key: the object itself; else all objects below "KEY/"; or
 // those that match it as a pattern. A pattern lists all keys that begin like it, up to its first
 // wildcard. An empty result means that nothing is there. Errors: kInvalidArgument for an object
-// that is archived, so that no one can read it; those of ObjectStore. `lakes` learns of each
-// listing. `bucket`: the URL that precedes the keys. `hidden_partitions` gets the URLs of the
-// directories that were skipped only because of IsHiddenPartition(). `on_listed` gets the number of
-// keys of each page. `filter`: see ExpandInputs().
-Result<std::vector<ObjectInfo>> FindObjects(ObjectStore& store, const std::string& bucket,
-                                            const std::string& key, LakeTableFinder& lakes,
-                                            std::set<std::string>* hidden_partitions = nullptr,
-                                            const std::function<void(size_t)>& on_listed = {},
-                                            DirectoryFilter* filter = nullptr);
+// that is archived, so that no one can read it; those of ObjectStore.
+Result<std::vector<ObjectInfo>> FindObjects(const ObjectSearch& search, const std::string& key);
 
 // Looks up the inputs that are in S3 or HDFS. Each takes a request, and a list may have thousands,
 // so it can look ahead.

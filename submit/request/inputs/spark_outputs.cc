@@ -6,10 +6,12 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/output/names.h"
+#include "common/output/request_threads.h"
 #include "submit/errors/error_codes.h"
 
 namespace mr::submit {
@@ -189,12 +191,9 @@ Result<SparkCommits> ReadSparkCommits(Env& env, const std::vector<wire::InputFil
                                       const LakeTableFinder& listed) {
   std::vector<SparkDirectory> directories = GroupSparkParts(files);
   if (directories.empty()) return SparkCommits();
-  constexpr size_t kLookThreadsMax = 24, kLocalLooksPerThread = 256;
   const size_t count = directories.size();
-  const size_t threads =
-      directories.back().path.starts_with('/') ? count / kLocalLooksPerThread : count;
   MR_RETURN_IF_ERROR(RunInParallel(
-      count, std::clamp<size_t>(threads, 1, kLookThreadsMax),
+      count, RequestThreads(env, directories.back().path, count),
       [&](size_t i, size_t) { return InspectSparkDirectory(env, listed, directories[i]); }));
   SparkCommits commits;
   for (const SparkDirectory& directory : directories) {
@@ -209,6 +208,7 @@ Result<SparkCommits> ReadSparkCommits(Env& env, const std::vector<wire::InputFil
 }
 
 std::string TellUncommitted(const SparkCommits& commits) {
+  DCHECK(!commits.uncommitted.empty());
   return StrCat(FormatCounted(commits.uncommitted.size(), "file"),
                 " that Spark has not committed, or has replaced, such as ",
                 Printable(*commits.uncommitted.begin(), 4096));

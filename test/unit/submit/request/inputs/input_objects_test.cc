@@ -24,7 +24,9 @@ class FindObjectsTest : public testing::Test {
   std::vector<std::string> Find(const std::string& key) {
     std::vector<std::string> keys;
     LakeTableFinder lakes;
-    const std::vector<ObjectInfo> objects = FindObjects(store_, "s3://box/", key, lakes).value();
+    std::set<std::string> hidden;
+    const ObjectSearch search{store_, "s3://box/", lakes, hidden, [](size_t) {}};
+    const std::vector<ObjectInfo> objects = FindObjects(search, key).value();
     for (const ObjectInfo& object : objects) keys.push_back(object.key);
     return keys;
   }
