@@ -67,6 +67,7 @@ std::vector<size_t> EvenCuts(std::span<const double> weights, uint32_t parts) {
     cuts.push_back(cut);
     rest -= taken;
   }
+  DCHECK_LT(cut, count);  // the last part is not empty either
   return cuts;
 }
 

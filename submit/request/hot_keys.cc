@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/content.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/wire/join_params.h"
@@ -137,6 +138,7 @@ SampleSize HotKeySampleSize(const wire::JobSpec& spec) {
 }
 
 std::string ChooseHotKeys(std::span<const WeightedKey> sample, uint32_t reducers) {
+  DCHECK_GT(reducers, 0u);
   double rows = 0;
   for (const WeightedKey& record : sample) rows += record.weight;
   const double mean_rows = rows / reducers;

@@ -66,7 +66,7 @@ void FollowKeptPlan(const KeptPlan& plan, wire::JobConfig& config) {
   }
   config.kept_name = plan.name;
   const std::vector<std::string_view> words = Split(plan.name, '-');
-  size_t next = 2;
+  size_t next = 2;  // after the digest and the random word
   // A wrong number costs only time, because each result is sealed with its splits.
   ForEachPlanSetting(config, [&]<class Number>(Number& value) {
     if (next < words.size())

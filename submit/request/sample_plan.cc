@@ -54,6 +54,7 @@ PlaceCost CostOfEntry(Entry entry) {
 }
 
 uint64_t ShareOfCount(uint64_t count, uint64_t part, uint64_t whole) {
+  DCHECK_GT(whole, 0u);
   return static_cast<uint64_t>((static_cast<unsigned __int128>(count) * part + whole - 1) /
                                whole);  // rounded up
 }
@@ -121,6 +122,7 @@ class SamplePlanner {
     const uint64_t bytes = file.size_bytes;
     if (entry == Entry::kRowGroup || entry == Entry::kBeginning)
       return AddProbe({std::move(file), 0, bytes}, stands_for, places);
+    DCHECK_GT(places, 0u);
     const uint64_t window = std::max(size_.place_bytes, CostOfEntry(entry).window_bytes);
     const uint64_t windows = std::min(places, (bytes - 1) / window + 1);
     // Equal distances give sorted files the best bounds.
@@ -251,6 +253,7 @@ std::vector<WeightedKey> WeighKeys(const wire::SampleOrder& order,
     const wire::ProbeKeys& found = report.groups[i];
     groups[i].records = static_cast<double>(found.records);
     std::string_view rest = found.keys;
+    // substr() keeps a wrong size in the report from reading beyond the keys.
     for (const uint32_t size : found.key_sizes)
       rest.remove_prefix(groups[i].keys.emplace_back(rest.substr(0, size)).size());
     count += found.key_sizes.size();

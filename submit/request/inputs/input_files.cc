@@ -334,6 +334,7 @@ class Expander {
   // An input is not absent just because all its directories are skipped.
   Status AddSelected(const InputPattern& pattern) {
     const size_t first = files_.size();
+    // Each round lists one more skipped directory, until the tag has a file that shows the columns.
     for (const uint64_t bytes = bytes_;; bytes_ = bytes) {
       Status added = AddPattern(pattern);
       if (filter_ == nullptr || !filter_->has_skipped_in_input() || (!added && !is_absent_))

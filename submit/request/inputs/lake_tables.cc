@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/location.h"
+#include "common/base/logging.h"
 #include "common/base/mutex.h"
 #include "common/base/strings.h"
 #include "common/io/sealed_file.h"
@@ -102,6 +103,7 @@ Status TakeListedObjects(Env& env, const std::string& directory,
                          std::vector<LakeSnapshot::File>& files) {
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(directory));
   if (store == nullptr) return {};
+  DCHECK(std::ranges::is_sorted(files, {}, &LakeSnapshot::File::path));
   const std::string url = JoinPath(directory, "");
   MR_ASSIGN_OR_RETURN(const Location location, ParseLocation(url));
   ObjectPage page;
@@ -120,6 +122,7 @@ Status TakeListedObjects(Env& env, const std::string& directory,
   return {};
 }
 
+// For the files that no listing has shown. Their `stat` is still empty.
 Status StatRemainingFiles(Env& env, std::vector<LakeSnapshot::File>& files) {
   std::vector<std::string> paths;
   for (const LakeSnapshot::File& file : files) {

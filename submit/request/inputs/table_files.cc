@@ -8,6 +8,7 @@
 
 #include "common/base/content.h"
 #include "common/base/location.h"
+#include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/codec/warc_file.h"
@@ -47,6 +48,7 @@ std::string_view WhyNoTable(Env& env, const wire::InputFile& file) {
 }
 
 std::string NameSomeFiles(const std::vector<std::string>& paths) {
+  DCHECK(!paths.empty());
   std::vector<std::string> names;
   names.reserve(paths.size());
   for (const std::string& path : paths) names.push_back(BaseName(path));
@@ -117,8 +119,11 @@ struct SortedFiles {
     std::erase_if(odd, is_alone);
   }
 
-  std::vector<std::string> companions;
-  std::vector<const wire::InputFile*> tables, leftovers, odd;
+  std::vector<std::string> companions;         // that describe a data set, such as README.md
+  std::vector<const wire::InputFile*> tables;  // whose names say that they have rows
+  // The next two have only files of tags that also have tables.
+  std::vector<const wire::InputFile*> leftovers;                    // see OriginalOfLeftover()
+  std::vector<const wire::InputFile*> odd;                          // whose names say nothing
   std::map<std::string_view, const wire::InputFile*> first_tables;  // by tag
 };
 
