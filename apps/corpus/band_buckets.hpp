@@ -61,7 +61,7 @@ class Scatter {
   static constexpr std::uint64_t kBlockMembersMax = 60;
 
   static std::string_view Block(const Member* members, std::size_t count) {
-    return {reinterpret_cast<const char*>(members), count * sizeof(Member)};
+    return BytesOf<Member>({members, count});
   }
 
   std::uint64_t bucket_count_;

@@ -4,6 +4,8 @@
 #include <bit>
 #include <cstdint>
 #include <cstring>
+#include <span>
+#include <string_view>
 
 #if defined(__aarch64__)
 #include <arm_neon.h>
@@ -20,6 +22,11 @@ template <class T>
   T value;
   std::memcpy(&value, from, sizeof value);
   return value;
+}
+
+template <class T>
+std::string_view BytesOf(std::span<const T> items) {
+  return {reinterpret_cast<const char*>(items.data()), items.size_bytes()};
 }
 
 // 0xff for each byte from `first` to `last`, and 0 for the others.

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "band_buckets.hpp"
+#include "byte_vector.hpp"
 #include "cuts.hpp"
 #include "dedup_rows.hpp"
 #include "listing_job.hpp"
@@ -32,11 +33,6 @@ namespace {
 using std::uint32_t;
 
 constexpr std::size_t kFrequentShown = 5;
-
-template <class T>
-View AsBytes(std::span<const T> records) {
-  return {reinterpret_cast<const char*>(records.data()), records.size_bytes()};
-}
 
 // ---- dedup-paragraphs: find
 
@@ -118,7 +114,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
   void finish(Emit& emit) {
     if (read_.documents == 0) return;
     scatter_->Flush(BlockEmitter{emit, file_});
-    emit({kDigestBucket, file_}, AsBytes<FileDigest>({&read_, 1}));
+    emit({kDigestBucket, file_}, BytesOf<FileDigest>({&read_, 1}));
     read_ = {};
   }
 
@@ -145,7 +141,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
   void finish(Out& out) {
     for (const Frequent& each : frequent_)
       out.row(
-          Found{*each.file, mr::Binary(AsBytes<Cut>({&each.first, 1})), each.copies, each.hash});
+          Found{*each.file, mr::Binary(BytesOf<Cut>({&each.first, 1})), each.copies, each.hash});
     WriteCuts(out);
   }
 
@@ -210,7 +206,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
     for (auto& [file, held] : cuts_) {
       const std::vector<Cut> cuts = std::exchange(held, {});
       for (std::size_t i = 0; i < cuts.size(); i += kCutsPerRow) {
-        const View row = AsBytes<Cut>({&cuts[i], std::min(kCutsPerRow, cuts.size() - i)});
+        const View row = BytesOf<Cut>({&cuts[i], std::min(kCutsPerRow, cuts.size() - i)});
         out.row(Found{file, mr::Binary(row)});
       }
     }
@@ -311,11 +307,6 @@ struct List : mr::MapOnly {
     cuts_->Sort();
   }
 
-  static std::string Sortable(uint64_t number) {
-    const std::string digits = std::to_string(number);
-    return std::string(20 - digits.size(), '0') + digits;
-  }
-
   static std::string Excerpt(View text) {
     constexpr std::size_t kBytesMax = 100;
     text = WithoutMargins(text);
@@ -366,7 +357,7 @@ struct Items : ListingJob<TestItem> {
     const std::string file = Escaped(task().input_name);
     TestItem row{file, task().record_offset(), item.id, {}};
     shingler_.ForEachWordBatch(
-        item.text, [&](std::span<const uint64_t> words) { row.words.bytes += AsBytes(words); });
+        item.text, [&](std::span<const uint64_t> words) { row.words.bytes += BytesOf(words); });
     if (row.words.size() / sizeof(uint64_t) >= std::max(*min_words, 1u)) {
       EmitRow(emit, row);
     } else {

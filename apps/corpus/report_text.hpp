@@ -1,4 +1,4 @@
-// How `dedup` writes names, numbers and places.
+// How the corpus tools write names, numbers and places.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,12 @@ inline std::string WithCommas(std::uint64_t number) {
   std::string text = std::to_string(number);
   for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
   return text;
+}
+
+// With leading zeros, so that the texts sort like the numbers.
+inline std::string Sortable(std::uint64_t number) {
+  const std::string digits = std::to_string(number);
+  return std::string(20 - digits.size(), '0') + digits;
 }
 
 // "41.8 %". Rounding never gives 0 for something, or 100 for less than all.

@@ -15,6 +15,7 @@
 #include <tuple>
 #include <vector>
 
+#include "byte_vector.hpp"
 #include "param_range.hpp"
 #include "report_text.hpp"
 #include "shuffle_order.hpp"
@@ -57,12 +58,7 @@ std::string SourceName(const mr::Task& task) {
 
 // These names sort like their sources and blocks.
 std::string BlockName(View source, uint64_t block) {
-  const std::string digits = std::to_string(block);
-  return std::string(source) + '\t' + std::string(20 - digits.size(), '0') + digits;
-}
-
-View BytesOf(const std::vector<uint64_t>& entries) {
-  return {reinterpret_cast<const char*>(entries.data()), entries.size() * sizeof(uint64_t)};
+  return std::string(source) + '\t' + Sortable(block);
 }
 
 void AppendEntries(View bytes, std::vector<uint64_t>& entries) {
@@ -133,7 +129,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
   }
 
   void finish(Emit& emit) {
-    if (!entries_.empty()) emit({source_, entries_[0] >> kCopyBits}, BytesOf(entries_));
+    if (!entries_.empty()) emit({source_, entries_[0] >> kCopyBits}, BytesOf<uint64_t>(entries_));
     entries_.clear();
   }
 
@@ -158,7 +154,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
         if (copies == 0 && *write == Set::kTrain)
           out.to("left_out").row(LeftOut{file, position, is_held_out ? "validation" : "weight"});
       }
-      piece.entries.bytes = BytesOf(entries_);
+      piece.entries.bytes = BytesOf<uint64_t>(entries_);
       out.row(piece);
     }
   }

@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "byte_vector.hpp"
 #include "minhash.hpp"
 
 namespace corpus {
@@ -38,11 +39,6 @@ static_assert(sizeof(SketchHeader) == 6);
 // Each reader hashes the stored shingles again. With more of them, that would take longer than
 // moving the bytes that they save.
 inline constexpr std::size_t kStoredShinglesMax = 64;
-
-template <class T>
-std::string_view BytesOf(std::span<const T> items) {
-  return {reinterpret_cast<const char*>(items.data()), items.size_bytes()};
-}
 
 class SketchWriter {
  public:
