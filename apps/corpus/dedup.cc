@@ -27,6 +27,7 @@
 #include "param_range.hpp"
 #include "report_text.hpp"
 #include "sketch.hpp"
+#include "summary.hpp"
 #include "text_counters.hpp"
 #include "text_hash.hpp"
 
@@ -391,65 +392,6 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
   std::unique_ptr<ExternalSort> removals_;
   uint64_t most_copies_ = 0;
   std::string most_copied_;
-};
-
-// ---- summary
-
-// The key is the file, and the kind, number and text of a tally.
-struct Summary : mr::Job<std::tuple<View, View, uint64_t, View>, mr::None, mr::First<1>> {
-  static constexpr const char* kHelp = "writes the summary that mrsubmit make prints";
-  using Input = mr::Rows<Tally>;
-
-  void map(const Tally& tally, Emit& emit) {
-    if (tally.kind == "digest") return;
-    emit({tally.file, tally.kind, tally.number, tally.text}, {});
-    if (tally.kind != "copies") return;
-    const View path = task().input_name;
-    emit({"", "directory", 0, path.substr(0, path.rfind('/'))}, {});
-  }
-
-  void reduce(View file, Values& tallies, Out&) {
-    uint64_t documents = 0, removed = 0, example_count = 0;
-    std::string examples;
-    for (; !tallies.done(); tallies.advance()) {
-      const auto [same_file, kind, number, text] = tallies.key();
-      if (kind == "documents") documents += number;
-      if (kind == "removed") removed += number;
-      if (kind == "example" && example_count++ < kExamples)
-        examples.append("\t").append(text) += '\n';
-      if (kind == "directory") list_ = text;
-      if (kind == "copies" && number > most_copies_) {
-        most_copies_ = number;
-        most_copied_ = text;
-      }
-    }
-    documents_ += documents;
-    removed_ += removed;
-    if (removed == 0) return;
-    const std::string share = std::string(file) + ": " + Percent(removed, documents) + " removed";
-    if (const double ratio = 1.0 * removed / static_cast<double>(documents); ratio > top_ratio_) {
-      top_ratio_ = ratio;
-      most_affected_ = share;
-    }
-    if (10 * removed > 9 * documents && ++emptied_files_ <= kWarningsMax)
-      warnings_ += "warning\t" + share + ", for example:\n" + examples;
-  }
-
-  void finish(Out& out) {
-    out.line(Headline(documents_, removed_));
-    if (removed_ == 0) return;
-    out.line("most copies\t", WithCommas(most_copies_), " of ", most_copied_);
-    out.line("most affected\t", most_affected_);
-    out.line("why\tmrsubmit cat ", ShellWord(Escaped(list_)));
-    out.text(warnings_);
-    if (emptied_files_ > kWarningsMax)
-      out.line("warning\t", WithCommas(emptied_files_), " files in all have lost more than 90 %");
-  }
-
- private:
-  uint64_t documents_ = 0, removed_ = 0, most_copies_ = 0, emptied_files_ = 0;
-  double top_ratio_ = 0;
-  std::string most_copied_, most_affected_, list_, warnings_;
 };
 
 // ---- write

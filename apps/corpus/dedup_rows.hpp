@@ -92,11 +92,18 @@ struct FileDigest {
 };
 
 // A fact for the later stages. The kinds are:
-//   documents  `number` documents of `file` were signed
-//   digest     `number` is the sum of their FileDigest
-//   removed    `number` of them were removed
-//   example    `text` describes the removal at the position `number`
-//   copies     `text` names a kept document with `number` copies
+//   documents             `number` documents of `file` were read
+//   digest                `number` is the sum of their FileDigest
+//   removed               `number` of them were removed
+//   example               `text` describes the removal at the position `number`
+// Only of dedup:
+//   copies                `text` names a kept document with `number` copies
+// Only of dedup-paragraphs and decontaminate:
+//   bytes, removed bytes  `number` bytes of text in `file`
+//   shortened, marked     `number` of its documents
+//   frequent              `text` is in `number` documents; `file` only decides ties
+//   test set              `number` documents match the test set `text`
+//   ignored               `number` test items are too short
 struct Tally {
   View kind, file;
   uint64_t number = 0;
@@ -113,15 +120,9 @@ inline void WriteTally(mr::Out& out, View kind, View file, uint64_t number, View
   out.to("tally").line(TallyLine(kind, file, number, text));
 }
 
-// A summary warns about so many files that lose nearly all documents, with so many examples each.
-inline constexpr uint64_t kWarningsMax = 3, kExamples = 2;
-
-// The first line of a summary.
-inline std::string Headline(uint64_t documents, uint64_t removed) {
-  return WithCommas(documents) + (documents == 1 ? " document: " : " documents: ") +
-         WithCommas(documents - removed) + " kept, " + WithCommas(removed) + " removed (" +
-         Percent(removed, documents) + ")";
-}
+// The summary shows so many examples of a file, and so many frequent paragraphs. So no task needs
+// to write more.
+inline constexpr uint64_t kExamples = 2, kFrequentShown = 5;
 
 // Sign and Write must agree on which records are bad.
 struct DocumentColumns {

@@ -10,12 +10,7 @@
 namespace corpus {
 
 // Sorts the rows of a list by file and position, so that Write finds those of a file quickly. The
-// value is an encoded Row, or a line of the output `tally`. Besides those of dedup, the kinds are:
-//   bytes, removed bytes       `number` bytes of text in `file`
-//   shortened, marked          `number` of its documents
-//   frequent                   `text` is in `number` documents; `file` only decides ties
-//   test set                   `number` documents match the test set `text`
-//   ignored                    `number` test items are too short
+// value is an encoded Row, or a line of the output `tally`.
 template <class Row, class From = Document>
 struct ListingJob : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
   using Input = mr::Rows<From>;

@@ -1,9 +1,8 @@
 // The jobs of the pipelines dedup-paragraphs.toml and decontaminate.toml. Both make a list of
-// removals and a summary. The job Write of dedup.cc then applies the list.
+// removals, and tallies. The jobs Summary and Write of dedup.cc do the rest.
 #include <algorithm>
 #include <compare>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mr/mr.hpp>
@@ -31,8 +30,6 @@ namespace corpus {
 namespace {
 
 using std::uint32_t;
-
-constexpr std::size_t kFrequentShown = 5;
 
 // ---- dedup-paragraphs: find
 
@@ -476,83 +473,11 @@ struct Match : ListingJob<Quotation> {
   Sums sums_;  // of that file
 };
 
-// ---- summary
-
-// The key is the file, and the kind, number and text of a tally.
-struct Summary : mr::Job<std::tuple<View, View, uint64_t, View>, mr::None, mr::First<1>> {
-  static constexpr const char* kHelp = "writes the summary that mrsubmit make prints";
-  using Input = mr::Rows<Tally>;
-
-  void map(const Tally& tally, Emit& emit) {
-    emit({tally.file, tally.kind, tally.number, tally.text}, {});
-    if (tally.kind != "documents") return;
-    const View path = task().input_name;
-    emit({"", "directory", 0, path.substr(0, path.rfind('/'))}, {});
-  }
-
-  void reduce(View file, Values& tallies, Out&) {
-    Sums sums;
-    std::string examples;
-    for (uint64_t example_count = 0; !tallies.done(); tallies.advance()) {
-      const auto [same_file, kind, number, text] = tallies.key();
-      if (kind == "frequent") frequent_[{{number}, std::string(file)}] = text;
-      if (kind == "test set") test_sets_[std::string(text)] += number;
-      if (kind == "directory") list_ = text;
-      if (kind == "example" && example_count++ < kExamples)
-        examples.append("\t").append(text) += '\n';
-      sums[std::string(kind)] += number;
-    }
-    for (const auto& [kind, number] : sums) all_[kind] += number;
-    if (10 * sums["removed"] <= 9 * sums["documents"] || ++emptied_files_ > kWarningsMax) return;
-    warnings_ += "warning\t" + std::string(file) + ": " +
-                 Percent(sums["removed"], sums["documents"]) + " removed" +
-                 (examples.empty() ? "\n" : ", for example:\n" + examples);
-  }
-
-  void finish(Out& out) {
-    const uint64_t documents = all_["documents"], removed = all_["removed"];
-    std::string headline = Headline(documents, removed);
-    for (const char* const kind : {"shortened", "marked"}) {
-      if (all_.contains(kind)) headline += ", " + WithCommas(all_[kind]) + " " + kind;
-    }
-    out.line(headline);
-    out.line("text\t", WithCommas(all_["removed bytes"]), " of ", WithCommas(all_["bytes"]),
-             " bytes removed (", Percent(all_["removed bytes"], all_["bytes"]), ')');
-    if (removed + all_["shortened"] + all_["marked"] > 0)
-      out.line("why\tmrsubmit cat ", ShellWord(Escaped(list_)));
-    out.text(warnings_);
-    if (emptied_files_ > kWarningsMax)
-      out.line("warning\t", WithCommas(emptied_files_), " files in all have lost more than 90 %");
-    if (all_["ignored"] > 0)
-      out.line("warning\ttest items with fewer than min_words words, which are ignored: ",
-               WithCommas(all_["ignored"]));
-    std::size_t shown = 0;
-    for (const auto& [rank, text] : frequent_) {
-      if (shown++ == kFrequentShown) break;
-      out.line(shown == 1 ? "most frequent" : "", '\t', WithCommas(rank.first.v), " × ", text);
-    }
-    // make shows only the first lines, so the test sets with the most matches come first.
-    std::multimap<uint64_t, View, std::greater<>> by_count;
-    for (const auto& [name, count] : test_sets_) by_count.emplace(count, name);
-    const char* label = "test sets";
-    for (const auto& [count, name] : by_count)
-      out.line(std::exchange(label, ""), '\t', name, ": ", WithCommas(count));
-  }
-
- private:
-  using Sums = std::map<std::string, uint64_t>;  // by kind
-  Sums all_, test_sets_;
-  std::map<std::pair<mr::Desc<uint64_t>, std::string>, std::string> frequent_;
-  uint64_t emptied_files_ = 0;
-  std::string list_, warnings_;
-};
-
 MR_JOB(Find);
 MR_JOB(List);
 MR_JOB(Index);
 MR_JOB(Items);
 MR_JOB(Match);
-MR_JOB(Summary);
 
 }  // namespace
 }  // namespace corpus
