@@ -82,17 +82,14 @@ struct Sign : mr::MapOnly {
 
   void map(const Document& document, Out& out) {
     DocumentColumns::CheckSize(document);
-    if (task().input_name != path_) {
-      finish(out);
-      path_ = task().input_name;
-      row_.file = file_ = Escaped(path_);
-      row_.against = task().input_tag == "against";
-    }
+    file_.Follow(task(), [&] { finish(out); });
     TextHash hash = HashText(document.text);
+    row_.file = file_.name();
+    row_.against = task().input_tag == "against";
     row_.position = task().record_offset();
     row_.id = document.id;
     row_.length = document.text.size();
-    if (!row_.against) read_.Add(hash, row_.position);
+    if (!row_.against) file_.Add(hash, row_.position);
     if (sketches_) sketches_->Write(document.text, row_.sketch.bytes, row_.values.bytes);
     if (sketches_ && row_.sketch.size() == 0) {
       // A text without shingles can match only by its hash, so equivalent ones need the same.
@@ -105,18 +102,17 @@ struct Sign : mr::MapOnly {
   }
 
   void finish(Out& out) {
-    if (read_.documents == 0) return;
-    WriteTally(out, "documents", file_, read_.documents);
-    WriteTally(out, "digest", file_, read_.sum);
-    read_ = {};
+    const FileDigest read = file_.TakeDigest();
+    if (read.documents == 0) return;
+    WriteTally(out, "documents", file_.name(), read.documents);
+    WriteTally(out, "digest", file_.name(), read.sum);
   }
 
  private:
   std::optional<SketchWriter> sketches_;
   Decomposer decomposer_;
-  std::string path_, file_;
+  CurrentFile file_;
   Signature row_;
-  FileDigest read_;  // of that file
 };
 
 // ---- files

@@ -5,6 +5,7 @@
 #include <mr/mr.hpp>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "report_text.hpp"
@@ -89,6 +90,27 @@ struct FileDigest {
     ++documents;
     sum += MixHash(hash.low, hash.high + position);
   }
+};
+
+// The file that a map is reading. One task may read several, or only a split of one.
+class CurrentFile {
+ public:
+  // Call it for each document. Before it turns to another file, it calls leave().
+  void Follow(const mr::Task& task, const auto& leave) {
+    if (task.input_name == path_) return;
+    leave();
+    path_ = task.input_name;
+    name_ = Escaped(path_);
+  }
+  const std::string& name() const { return name_; }
+
+  void Add(const TextHash& hash, uint64_t position) { read_.Add(hash, position); }
+  // The documents that were added since the last call.
+  FileDigest TakeDigest() { return std::exchange(read_, {}); }
+
+ private:
+  std::string path_, name_;
+  FileDigest read_;
 };
 
 // A fact for the later stages. The kinds are:

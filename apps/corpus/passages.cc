@@ -94,25 +94,21 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
 
   void map(const Document& document, Emit& emit) {
     DocumentColumns::CheckSize(document);
-    if (task().input_name != path_) {
-      finish(emit);
-      path_ = task().input_name;
-      file_ = Escaped(path_);
-    }
+    file_.Follow(task(), [&] { finish(emit); });
     const uint64_t position = task().record_offset();
-    read_.Add(HashText(document.text), position);
+    file_.Add(HashText(document.text), position);
     ForEachParagraph(document.text, *unit == Unit::kLine, [&](uint32_t begin, uint32_t end) {
       const View text = WithoutMargins(document.text.substr(begin, end - begin));
       if (!HasWords(text, *min_words)) return;
-      scatter_->Add({HashText(text), {position, begin, end}}, BlockEmitter{emit, file_});
+      scatter_->Add({HashText(text), {position, begin, end}}, BlockEmitter{emit, file_.name()});
     });
   }
 
   void finish(Emit& emit) {
-    if (read_.documents == 0) return;
-    scatter_->Flush(BlockEmitter{emit, file_});
-    emit({kDigestBucket, file_}, BytesOf<FileDigest>({&read_, 1}));
-    read_ = {};
+    const FileDigest read = file_.TakeDigest();
+    if (read.documents == 0) return;
+    scatter_->Flush(BlockEmitter{emit, file_.name()});
+    emit({kDigestBucket, file_.name()}, BytesOf<FileDigest>({&read, 1}));
   }
 
   uint32_t partition(const Key& key, uint32_t count) { return std::get<0>(key) % count; }
@@ -211,8 +207,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
   }
 
   std::unique_ptr<Scatter<Paragraph>> scatter_;
-  std::string path_, file_;
-  FileDigest read_;  // of that file
+  CurrentFile file_;
 
   std::unique_ptr<RecordSort<Occurrence>> bucket_;
   std::map<std::string, std::vector<Cut>> cuts_;  // by file
@@ -411,40 +406,38 @@ struct Match : ListingJob<Quotation> {
 
   void map(const Document& document, Emit& emit) {
     DocumentColumns::CheckSize(document);
-    if (task().input_name != path_) {
-      finish(emit);
-      path_ = task().input_name;
-      file_ = Escaped(path_);
-    }
+    file_.Follow(task(), [&] { finish(emit); });
     const uint64_t position = task().record_offset();
-    sums_.read.Add(HashText(document.text), position);
+    file_.Add(HashText(document.text), position);
     sums_.bytes += document.text.size();
     const TestItems::Item* const item = tests_->Find(document.text);
     if (item == nullptr) return;
-    EmitRow(emit, {file_, position, document.id, *item->file, item->position, item->id});
+    const View file = file_.name();
+    EmitRow(emit, {file, position, document.id, *item->file, item->position, item->id});
     ++sums_.by_test_set[item->file];
     sums_.matched_bytes += document.text.size();
     if (sums_.matches++ >= kExamples) return;
-    EmitTally(emit, "example", file_, position,
-              PlaceText(file_, position, document.id) + " matches " +
+    EmitTally(emit, "example", file, position,
+              PlaceText(file, position, document.id) + " matches " +
                   PlaceText(*item->file, item->position, item->id));
   }
 
   void finish(Emit& emit) {
     const Sums sums = std::exchange(sums_, {});
-    if (sums.read.documents == 0) return;
-    EmitTally(emit, "documents", file_, sums.read.documents);
-    EmitTally(emit, "digest", file_, sums.read.sum);
-    EmitTally(emit, "bytes", file_, sums.bytes);
-    EmitTally(emit, mark->empty() ? "removed" : "marked", file_, sums.matches);
-    if (mark->empty()) EmitTally(emit, "removed bytes", file_, sums.matched_bytes);
+    const FileDigest read = file_.TakeDigest();
+    if (read.documents == 0) return;
+    const View file = file_.name();
+    EmitTally(emit, "documents", file, read.documents);
+    EmitTally(emit, "digest", file, read.sum);
+    EmitTally(emit, "bytes", file, sums.bytes);
+    EmitTally(emit, mark->empty() ? "removed" : "marked", file, sums.matches);
+    if (mark->empty()) EmitTally(emit, "removed bytes", file, sums.matched_bytes);
     for (const auto& [test_file, count] : sums.by_test_set)
-      EmitTally(emit, "test set", file_, count, *test_file);
+      EmitTally(emit, "test set", file, count, *test_file);
   }
 
  private:
   struct Sums {
-    FileDigest read;
     uint64_t bytes = 0, matches = 0, matched_bytes = 0;
     std::map<const std::string*, uint64_t> by_test_set;
   };
@@ -469,7 +462,7 @@ struct Match : ListingJob<Quotation> {
   }
 
   std::shared_ptr<TestItems> tests_;
-  std::string path_, file_;
+  CurrentFile file_;
   Sums sums_;  // of that file
 };
 
