@@ -7,7 +7,6 @@
 #include <bit>
 #include <cstddef>
 #include <cstring>
-#include <string>
 #include <string_view>
 
 #include "byte_vector.hpp"
@@ -155,24 +154,5 @@ class WordFolder {
   bool fold_digits_;
   bool in_number_ = false;
 };
-
-// Calls visit(std::string_view) for each folded word.
-template <bool kKeepsSymbols = false, class Visit>
-void ForEachWord(std::string_view text, bool fold_digits, Visit visit) {
-  constexpr std::size_t kPieceBytes = 256;
-  char piece[kPieceBytes + kFoldOverrunBytes];
-  std::string word;
-  for (WordFolder<kKeepsSymbols> folder(text, fold_digits); !folder.done();) {
-    for (const char byte : std::string_view(piece, folder.Fold(piece, piece + kPieceBytes))) {
-      if (byte != ' ') {
-        word += byte;
-      } else if (!word.empty()) {
-        visit(std::string_view(word));
-        word.clear();
-      }
-    }
-  }
-  if (!word.empty()) visit(std::string_view(word));
-}
 
 }  // namespace corpus

@@ -10,6 +10,7 @@
 
 #include "apps/corpus/minhash.hpp"
 #include "apps/corpus/text_hash.hpp"
+#include "test/unit/apps/corpus_words.h"
 
 namespace corpus {
 namespace {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "apps/corpus/words.hpp"
+#include "test/unit/apps/corpus_words.h"
 
 namespace corpus {
 namespace {
