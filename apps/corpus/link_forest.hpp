@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cassert>
 #include <cstdint>
 #include <numeric>
 #include <span>
@@ -34,6 +35,7 @@ class LinkForest {
   // ascend, so the output does not depend on the order of the links.
   template <class Write>
   void Flush(Write write) {
+    assert(nodes_.size() <= slots_.size());  // the table is cleared anyway, so it lends its memory
     const std::span<std::uint32_t> order(slots_.data(), nodes_.size());
     std::iota(order.begin(), order.end(), 0);
     std::sort(order.begin(), order.end(),

@@ -1,8 +1,10 @@
-// Sorts small records of a fixed size in a bounded amount of memory.
+// Sorts small records of a fixed size in a bounded amount of memory. Unlike an ExternalSort, which
+// takes what exceeds that memory, it needs no encoding, and its result can be read more than once.
 #pragma once
 
 #include <algorithm>
 #include <bit>
+#include <cassert>
 #include <cstdint>
 #include <fstream>
 #include <mr/mr.hpp>
@@ -44,6 +46,7 @@ class RecordSort {
   void Sort() {
     if (overflow_) return SortOnDisk();
     if (std::is_sorted(held_.begin(), held_.end())) return;
+    // A counting sort into about one bin for each record leaves little for std::sort to do.
     const auto [least, most] = std::ranges::minmax(held_, {}, &Record::rank);
     const int shift = std::bit_width((most.rank() - least.rank()) / held_.size());
     const auto bin_of = [shift, base = least.rank()](const Record& record) {
@@ -65,6 +68,7 @@ class RecordSort {
   std::uint64_t size() const { return size_; }
   // After Sort(). Going back is allowed, but may read the file again.
   Record operator[](std::uint64_t index) {
+    assert(index < size_);
     if (index - first_held_ >= held_.size()) [[unlikely]]
       ReadFrom(index);
     return held_[index - first_held_];

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cassert>
 #include <cstdint>
 #include <mr/mr.hpp>
 
@@ -22,8 +23,8 @@ class Permutation {
     std::generate(keys_.begin(), keys_.end(), mr::Rng(seed));
   }
 
-  // `number` is below the count.
   std::uint64_t operator()(std::uint64_t number) const {
+    assert(number < count_);  // or the loop may never come back into the range
     std::uint64_t high = number >> low_bits_, low = number - (high << low_bits_);
     do {
       for (std::size_t round = 0; round < keys_.size(); round += 2) {

@@ -26,7 +26,7 @@
 namespace corpus {
 
 struct SketchHeader {
-  // Version 1 had no header: its column `bands` held the band hashes of every text.
+  // Version 1 is a table whose column `bands` has the band hashes of every text, without a header.
   static constexpr std::uint8_t kVersion = 2;
   enum class Form : std::uint8_t { kShingles, kBands };
 

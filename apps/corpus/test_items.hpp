@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cassert>
 #include <cstdint>
 #include <cstring>
 #include <deque>
@@ -30,6 +31,8 @@ class TestItems {
   };
 
   explicit TestItems(std::size_t run_words) : run_words_(run_words), shortest_(run_words) {
+    static_assert(kMaxShingleWords <= 64, "a set of lengths is the bits of one word");
+    assert(run_words >= 1 && run_words <= kMaxShingleWords);
     powers_[0] = 1;
     for (std::size_t i = 1; i < powers_.size(); ++i) powers_[i] = powers_[i - 1] * Shingler::kBase;
   }
