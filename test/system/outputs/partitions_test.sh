@@ -170,11 +170,8 @@ case_inferred_columns() { python_tests Inferred; }
 case_peers() { python_tests Peers; }
 
 case_spark() {
-  [[ -n $full ]] || skip 'only with MR_FULL=1'
-  local python=("$(getent passwd "$UID" | cut -d: -f6)"/.cache/millrace-bench/engines/pyspark-*[0-9]/bin/python)
-  [[ -x ${python[0]} ]] || skip 'scripts/bench installs PySpark'
-  command -v java >/dev/null || skip 'there is no Java'
-  SPARK_PYTHON=${python[0]} python_tests Spark
+  needs_spark
+  python_tests Spark
 }
 
 case_in_a_store() {

@@ -141,11 +141,8 @@ case_python_jobs() { python_tests Jobs; }
 case_conditions_agree_with_duckdb() { python_tests Conditions; }
 
 case_spark() {
-  [[ -n $full ]] || skip 'only with MR_FULL=1'
-  local python=("$(getent passwd "$UID" | cut -d: -f6)"/.cache/millrace-bench/engines/pyspark-*[0-9]/bin/python)
-  [[ -x ${python[0]} ]] || skip 'scripts/bench installs PySpark'
-  command -v java >/dev/null || skip 'there is no Java'
-  SPARK_PYTHON=${python[0]} python_tests Spark
+  needs_spark
+  python_tests Spark
 }
 
 case_a_hundredth_of_the_rows_costs_few_bytes() {
