@@ -198,7 +198,7 @@ class ColumnBuilder {
     View list = Row::mr_column_names();
     for (std::size_t i = 0; i < child_count_; ++i) {
       const std::size_t size = std::min(list.find(','), list.size());
-      View member = Trimmed(list.substr(0, size));
+      View member = Bare(list.substr(0, size));
       list.remove_prefix(std::min(size + 1, list.size()));
       if constexpr (requires { Row::kColumnNames; }) member = Row::kColumnNames[i];
       (child(i).*kDeclarers[i])(member, (path.empty() ? "" : path + ".").append(member));

@@ -8,7 +8,7 @@
 //   3. the same two again, without regard to ASCII letter case and to spaces around a name.
 // Step 3 passes over a column that the job reads by its exact name, and refuses a choice of two.
 //
-// This header includes nothing else of the SDK, and jobs do not need it.
+// This header includes only those that the engine may include, and jobs do not need it.
 #pragma once
 
 #include <algorithm>
@@ -16,48 +16,22 @@
 #include <string>
 #include <string_view>
 
+#include <mr/read_number.hpp>
+
 namespace mr::names {
 
 inline constexpr std::size_t kNone = ~std::size_t{0};
 
-// False if Bare() would certainly return `name`, which is not empty, as it is.
-inline bool MayBePadded(std::string_view name) {
-  return static_cast<signed char>(name.front()) <= ' ' ||
-         static_cast<signed char>(name.back()) <= ' ';
-}
-
-// `name` without the spaces, tabs and no-break spaces around it.
-inline std::string_view Bare(std::string_view name) {
-  constexpr std::string_view kNoBreakSpace = "\xc2\xa0";
-  while (!name.empty() && MayBePadded(name)) {
-    if (name.starts_with(' ') || name.starts_with('\t')) {
-      name.remove_prefix(1);
-    } else if (name.ends_with(' ') || name.ends_with('\t')) {
-      name.remove_suffix(1);
-    } else if (name.starts_with(kNoBreakSpace)) {
-      name.remove_prefix(kNoBreakSpace.size());
-    } else if (name.ends_with(kNoBreakSpace)) {
-      name.remove_suffix(kNoBreakSpace.size());
-    } else {
-      break;
-    }
-  }
-  return name;
-}
-
-inline char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
+using reading::Bare;
 
 inline bool AreSimilar(std::string_view a, std::string_view b) {
-  a = Bare(a);
-  b = Bare(b);
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](char x, char y) { return Lower(x) == Lower(y); });
+  return reading::EqualsIgnoringCase(Bare(a), Bare(b));
 }
 
 // Equal for similar names.
 inline std::string Folded(std::string_view name) {
   std::string folded(Bare(name));
-  for (char& c : folded) c = Lower(c);
+  for (char& c : folded) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
   return folded;
 }
 

@@ -333,7 +333,7 @@ class CsvRow {
     return found;
   }
   static bool IsSameName(View a, View b) {
-    return detail::EqualsIgnoringCase(detail::Trimmed(a), detail::Trimmed(b));
+    return detail::EqualsIgnoringCase(detail::Bare(a), detail::Bare(b));
   }
   [[noreturn, gnu::cold]] void UnknownColumn(View name) const {
     if (columns_.empty())

@@ -94,7 +94,7 @@ class FlatType {
     const Fit fit = Read(text, csv != nullptr ? *csv : Spelling(), unused);
     if (fit != Fit::kMalformed && fit != Fit::kFits) return WhatIsLost(text, fit);
     const std::string why = detail::Joined({detail::Quote(text), " is not ", What()});
-    if (detail::Trimmed(text) != text) return why + ": there are spaces around it";
+    if (detail::Bare(text) != text) return why + ": there are spaces around it";
     const std::string advice = csv != nullptr ? OptionFor(text, *csv) : "";
     const bool has_comma = is_number() && text.find(',') != View::npos;
     if (!advice.empty() || !has_comma) return why + advice;

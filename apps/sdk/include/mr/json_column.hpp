@@ -33,7 +33,7 @@ class JsonMembers {
     for (std::size_t entry = object_.first; entry < object_.first + object_.count; ++entry) {
       const View other = document_[entry].name;
       // This runs for each row that lacks a member, and most names differ in their size.
-      if (other.size() != size && (other.size() < size || !names::MayBePadded(other))) continue;
+      if (other.size() != size && (other.size() < size || !reading::MayBePadded(other))) continue;
       if (!names::AreSimilar(other, name) || other == name ||
           std::find(taken_.begin(), taken_.end(), other) != taken_.end())
         continue;

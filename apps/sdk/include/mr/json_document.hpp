@@ -347,7 +347,7 @@ class JsonDocument {
                     Quote(rest) + Remedy(rest));
   }
   [[gnu::cold]] const char* Remedy(View rest) const {
-    const View text = Trimmed(line_);
+    const View text = Bare(line_);
     const bool is_nested = root_.count != 0;  // the line as a whole has been accepted
     if (text.find('\0') != View::npos)
       return "; if the file is UTF-16, convert it: iconv -f UTF-16 -t UTF-8 OLD >NEW";

@@ -43,6 +43,31 @@ constexpr bool EqualsIgnoringCase(View a, View b) {
   return true;
 }
 
+// False if Bare() would certainly return `text`, which is not empty, as it is.
+inline bool MayBePadded(View text) {
+  return static_cast<signed char>(text.front()) <= ' ' ||
+         static_cast<signed char>(text.back()) <= ' ';
+}
+
+// `text` without the spaces, tabs and no-break spaces around it.
+inline View Bare(View text) {
+  constexpr View kNoBreakSpace = "\xc2\xa0";
+  while (!text.empty() && MayBePadded(text)) {
+    if (text.starts_with(' ') || text.starts_with('\t')) {
+      text.remove_prefix(1);
+    } else if (text.ends_with(' ') || text.ends_with('\t')) {
+      text.remove_suffix(1);
+    } else if (text.starts_with(kNoBreakSpace)) {
+      text.remove_prefix(kNoBreakSpace.size());
+    } else if (text.ends_with(kNoBreakSpace)) {
+      text.remove_suffix(kNoBreakSpace.size());
+    } else {
+      break;
+    }
+  }
+  return text;
+}
+
 // Reads a text from left to right.
 class Cursor {
  public:

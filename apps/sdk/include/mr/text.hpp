@@ -155,22 +155,7 @@ namespace detail {
   return Joined({"'", text.substr(0, 80), text.size() > 80 ? "…'" : "'"});
 }
 
-// Without spaces, tabs and no-break spaces at either end.
-inline View Trimmed(View text) {
-  for (;;) {
-    if (text.starts_with(' ') || text.starts_with('\t'))
-      text.remove_prefix(1);
-    else if (text.ends_with(' ') || text.ends_with('\t'))
-      text.remove_suffix(1);
-    else if (text.starts_with("\xc2\xa0"))
-      text.remove_prefix(2);
-    else if (text.ends_with("\xc2\xa0"))
-      text.remove_suffix(2);
-    else
-      return text;
-  }
-}
-
+using reading::Bare;
 using reading::EqualsIgnoringCase;
 using reading::Fit;
 
@@ -194,7 +179,7 @@ inline constexpr const char* kIsTooFine =
 [[noreturn, gnu::cold]] inline void NotANumber(const char* what, View text, bool is_real, Fit fit) {
   if (fit == Fit::kTooLarge) NotA(what, text, true);
   if (fit == Fit::kTooPrecise && is_real) throw BadRecord(Joined({Quote(text), kWouldBeRounded}));
-  const View trimmed = Trimmed(text);
+  const View trimmed = Bare(text);
   const char* cause = fit == Fit::kTooPrecise ? kHasFraction : "";
   if (!trimmed.empty() && trimmed.find_first_not_of("0123456789-.,") == View::npos) {
     if (trimmed.find(',') != View::npos) {
