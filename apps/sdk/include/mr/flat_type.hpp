@@ -167,7 +167,7 @@ class FlatType {
   std::string WhatIsLost(View text, Fit fit) const {
     using detail::Joined;
     const std::string quoted = detail::Quote(text);
-    const View shown = View(quoted).substr(1, quoted.size() - 2);
+    const std::string shown = detail::Quote(text, /*mark=*/"");
     const bool is_integer = form_ == Form::kSigned || form_ == Form::kUnsigned;
     if (form_ == Form::kDecimal) {
       const std::string why = Joined({shown, " does not fit decimal(", std::to_string(precision_),

@@ -23,8 +23,8 @@ namespace mr::detail {
     std::memcpy(&head, from, 8);
     std::memcpy(&tail, from + n - 8, 8);
     std::memcpy(to + n - 8, &tail, 8);
-    std::memcpy(to, &head,
-                8);  // last, so that a load of the first word can take it from this store
+    // The head is last, so that a load of the first word can take it from this store.
+    std::memcpy(to, &head, 8);
   } else if (n >= 4) {
     std::uint32_t head, tail;
     std::memcpy(&head, from, 4);

@@ -151,8 +151,8 @@ inline View base_name(View path) {
 namespace detail {
 
 // At most 80 bytes of `text`, for a message.
-[[gnu::cold]] inline std::string Quote(View text) {
-  return Joined({"'", text.substr(0, 80), text.size() > 80 ? "…'" : "'"});
+[[gnu::cold]] inline std::string Quote(View text, View mark = "'") {
+  return Joined({mark, text.substr(0, 80), text.size() > 80 ? "…" : "", mark});
 }
 
 using reading::Bare;
