@@ -132,6 +132,15 @@ TEST(Filter, SetsAndAddsColumns_AndLeavesAllOtherBytes) {
   EXPECT_THAT(twice.failure.value_or(mr::test::Failure{}).what, HasSubstr("twice"));
 }
 
+TEST(Filter, SetsColumnOfCsv_RefusesToChooseBetweenSimilarNames) {
+  constexpr const char* kCsv = "user,host,bytes,Half,HALF\nu,a,1,x,y\n";
+  const auto unclear = RunOf<Label>().input("a.csv", kCsv).param("share", "half").run();
+  EXPECT_THAT(unclear.failure.value_or(mr::test::Failure{}).what,
+              HasSubstr("both 'Half' and 'HALF' could be the column 'half'"));
+  EXPECT_EQ(RunOf<Label>().input("a.csv", kCsv).param("share", "HALF").run().text(),
+            "\"x\"\"y\",a,1,x,0.5\n");
+}
+
 TEST(Rows, Plugin_AsksForAbi12) { EXPECT_EQ(mr_plugin_entry()->abi_minor, 2); }
 
 // ---- all types ----------------------------------------------------------------------------------

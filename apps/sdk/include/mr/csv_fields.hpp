@@ -5,9 +5,12 @@
 // test host share them. Jobs do not need this header.
 #pragma once
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include <mr/column_names.hpp>
 #include <mr/csv_row.hpp>
 #include <mr/flat_type.hpp>
 
@@ -28,6 +31,31 @@ inline std::vector<std::string> ReadHead(View head, char separator, bool exact_w
   for (std::size_t i = 0; i < row.size(); ++i) names.emplace_back(row[i]);
   return names;
 }
+
+// The names of a CSV file's columns, for names::Find().
+struct CsvNames {
+  std::size_t Exact(View name) const {
+    const auto found = std::find(all.begin(), all.end(), name);
+    return found == all.end() ? names::kNone : static_cast<std::size_t>(found - all.begin());
+  }
+  std::size_t Similar(View name) const {
+    std::size_t found = names::kNone;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if (!names::AreSimilar(all[i], name) || std::count(taken.begin(), taken.end(), all[i]) > 0)
+        continue;
+      if (found != names::kNone) throw Fatal(names::WhyAmbiguous(all[found], all[i], name));
+      found = i;
+    }
+    return found;
+  }
+  static std::optional<CsvNames> Enter(std::size_t) { return std::nullopt; }
+  static std::optional<std::size_t> Found(std::size_t field) {
+    return field == names::kNone ? std::nullopt : std::optional(field);
+  }
+
+  std::vector<std::string> all;
+  std::vector<std::string> taken = {};  // the names that the job reads
+};
 
 // The number of fields that each row must have: a head may end with a separator that rows lack.
 inline std::size_t RequiredFields(const std::vector<std::string>& names) {

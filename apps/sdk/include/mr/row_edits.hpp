@@ -106,19 +106,15 @@ class LineEditor {
   void BeginCsv(View head, char separator, bool exact_width, const reading::Spelling& spelling) {
     is_csv_ = true;
     has_decimal_comma_ = spelling.decimal_comma;
-    const std::vector<std::string> all =
-        reading::ReadHead(head, separator, exact_width, spelling, "the input", row_);
-    columns_.assign(all.size(), names::kNone);
-    for (std::size_t column = 0; column < cells_.targets().size() && !all.empty(); ++column) {
+    const reading::CsvNames header{
+        reading::ReadHead(head, separator, exact_width, spelling, "the input", row_)};
+    columns_.assign(header.all.size(), names::kNone);
+    for (std::size_t column = 0; column < cells_.targets().size() && !header.all.empty();
+         ++column) {
       const std::string& name = cells_.targets()[column].name;
       if (name.empty()) continue;
-      const auto is_similar = [&](const std::string& each) {
-        return names::AreSimilar(each, name);
-      };
-      auto found = std::find(all.begin(), all.end(), name);
-      if (found == all.end()) found = std::find_if(all.begin(), all.end(), is_similar);
-      if (found != all.end()) {
-        if (std::exchange(columns_[found - all.begin()], column) != names::kNone) RefuseOverlap();
+      if (const auto field = names::Find(header, name)) {
+        if (std::exchange(columns_[*field], column) != names::kNone) RefuseOverlap();
         continue;
       }
       columns_.push_back(column);

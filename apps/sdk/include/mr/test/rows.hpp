@@ -168,40 +168,15 @@ class JsonRows {
   mr::detail::JsonDocument document_;
 };
 
-// The names of a CSV file's columns, for names::Find().
-struct CsvNames {
-  std::size_t Exact(View name) const {
-    const auto found = std::find(all.begin(), all.end(), name);
-    return found == all.end() ? names::kNone : static_cast<std::size_t>(found - all.begin());
-  }
-  std::size_t Similar(View name) const {
-    std::size_t found = names::kNone;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      if (!names::AreSimilar(all[i], name) || std::count(taken.begin(), taken.end(), all[i]) > 0)
-        continue;
-      if (found != names::kNone) throw Fatal(names::WhyAmbiguous(all[found], all[i], name));
-      found = i;
-    }
-    return found;
-  }
-  static std::optional<CsvNames> Enter(std::size_t) { return std::nullopt; }
-  static std::optional<std::size_t> Found(std::size_t field) {
-    return field == names::kNone ? std::nullopt : std::optional(field);
-  }
-
-  std::vector<std::string> all;
-  std::vector<std::string> taken;  // the names that the job reads
-};
-
 // Applies the engine's rules for CSV (csv_fields.hpp) to the columns of a ColumnBuilder.
 class CsvRows {
  public:
   // Throws Fatal if the head does not suit the table.
   CsvRows(ColumnBuilder& table, const RowsAsText& text) : table_(table) {
     const reading::Spelling spelling = text.input.spelling();
-    const CsvNames head{reading::ReadHead(text.head, text.separator, text.exact_width, spelling,
-                                          text.input.name, row_),
-                        SourceNames(table, &text)};
+    const reading::CsvNames head{reading::ReadHead(text.head, text.separator, text.exact_width,
+                                                   spelling, text.input.name, row_),
+                                 SourceNames(table, &text)};
     required_fields_ = reading::RequiredFields(head.all);
     for (std::size_t i = 0; i < table.child_count(); ++i) {
       const ColumnBuilder& column = table.child(i);
@@ -231,7 +206,7 @@ class CsvRows {
  private:
   static constexpr std::size_t kAbsent = names::kNone;
 
-  static std::size_t FieldOf(const ColumnBuilder& column, View name, const CsvNames& head,
+  static std::size_t FieldOf(const ColumnBuilder& column, View name, const reading::CsvNames& head,
                              const RowsAsText& text) {
     const auto refuse = [&](const char* what) {
       throw Fatal(text.input.name + what + mr::detail::Quote(name) + "; its first line is " +
