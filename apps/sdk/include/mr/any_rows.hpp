@@ -140,7 +140,7 @@ class AnyRow {
 };
 
 // Writes the main output of a reduce with `using Output = mr::AnyRows`. Its batches depend only on
-// the rows, so the same rows give the same file.
+// the rows, so the same rows give the same file with the same --task-memory.
 class AnyRowWriter {
  public:
   // `row`: the bytes of an AnyRow.
