@@ -2,6 +2,7 @@
 // the child, they would be many small objects that have left the cache when combine() reads them.
 #pragma once
 
+#include <cassert>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "key_index.hpp"
 #include "marshal.hpp"
 
 namespace python {
@@ -26,9 +28,10 @@ class GroupTable {
     const std::optional<Object> list = reader_.Read(data);
     if (!list || list->type != Object::kSequence || list->size % 2 != 0) return false;
     const std::span<const Object> items = reader_.ItemsOf(*list);
-    while (2 * groups_.size() + items.size() >= slots_.size()) Grow();
     EncodeKeys(items);
-    Prefetch();
+    index_.Prepare(names_, [this](std::uint32_t group) {
+      return keys_.data() + (group == KeyIndex::kFree ? 0 : groups_[group].key_begin);
+    });
     for (std::size_t i = 0; i < names_.size(); ++i) {
       const Object& value = items[2 * i + 1];
       const std::uint32_t index = FindOrAdd(names_[i]);
@@ -73,10 +76,6 @@ class GroupTable {
   struct Name {
     std::uint32_t begin, size, hash;  // of a marshalled key in batch_keys_
   };
-  struct Slot {
-    std::uint32_t hash = 0;
-    std::uint32_t group = kFree;
-  };
   struct Group {
     std::uint32_t key_begin, key_size;  // in keys_
     std::uint32_t count, bytes;         // of its values
@@ -85,7 +84,6 @@ class GroupTable {
     std::uint32_t group, size;
   };
 
-  static constexpr std::uint32_t kFree = ~std::uint32_t{0};
   // The objects of a piece fit into the processor's cache, unless it has a large group.
   static constexpr std::size_t kPieceBytes = 16 << 10;
   static constexpr std::size_t kSamplePairs = 4096, kValuesPerKeyMax = 8;
@@ -106,43 +104,18 @@ class GroupTable {
     }
   }
 
-  // The child has had the cache since the last batch. In loops of their own, the misses overlap.
-  [[gnu::always_inline]] void Prefetch() const {
-    const std::size_t mask = slots_.size() - 1;
-    for (const Name& name : names_) __builtin_prefetch(&slots_[name.hash & mask]);
-    for (const Name& name : names_) {
-      const Slot& slot = slots_[name.hash & mask];
-      if (slot.group != kFree) __builtin_prefetch(keys_.data() + groups_[slot.group].key_begin);
-    }
-  }
-
   std::string_view KeyOf(const Group& group) const {
     return {keys_.data() + group.key_begin, group.key_size};
   }
 
   std::uint32_t FindOrAdd(const Name& name) {
     const std::string_view key(batch_keys_.data() + name.begin, name.size);
-    std::size_t at = name.hash & (slots_.size() - 1);
-    for (; slots_[at].group != kFree; at = (at + 1) & (slots_.size() - 1)) {
-      const Slot& slot = slots_[at];
-      if (slot.hash == name.hash && KeyOf(groups_[slot.group]) == key) return slot.group;
-    }
-    slots_[at] = {name.hash, static_cast<std::uint32_t>(groups_.size())};
-    groups_.push_back({static_cast<std::uint32_t>(keys_.size()), name.size, 0, 0});
-    keys_ += key;
-    estimate_bytes_ += kKeyBytes + kKeyCopies * key.size();
-    return slots_[at].group;
-  }
-
-  void Grow() {
-    std::vector<Slot> larger(slots_.empty() ? 1024 : 2 * slots_.size());
-    for (const Slot& slot : slots_) {
-      if (slot.group == kFree) continue;
-      std::size_t at = slot.hash & (larger.size() - 1);
-      while (larger[at].group != kFree) at = (at + 1) & (larger.size() - 1);
-      larger[at] = slot;
-    }
-    slots_.swap(larger);
+    const auto is_key = [&](std::uint32_t group) { return KeyOf(groups_[group]) == key; };
+    return index_.FindOrAdd(name.hash, is_key, [&] {
+      groups_.push_back({static_cast<std::uint32_t>(keys_.size()), name.size, 0, 0});
+      keys_ += key;
+      estimate_bytes_ += kKeyBytes + kKeyCopies * key.size();
+    });
   }
 
   // A counting sort. Afterwards, only the pieces take memory.
@@ -174,9 +147,10 @@ class GroupTable {
       cursors[value.group] += value.size;
       begin += value.size;
     }
+    assert(begin == old.values_.size());
   }
 
-  std::vector<Slot> slots_;  // a power of two, at most half full
+  KeyIndex index_;  // of groups_
   std::vector<Group> groups_;
   std::string keys_;
   std::vector<Value> log_;  // in the order of arrival

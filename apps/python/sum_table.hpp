@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "key_index.hpp"
 #include "plain_pairs.hpp"
 
 namespace python {
@@ -21,8 +22,9 @@ class SumTable {
  public:
   void Add(const PlainPairs& pairs) {
     FindNames(pairs);
-    while (2 * (entries_.size() + pairs.size()) >= slots_.size()) Grow();
-    Prefetch();
+    index_.Prepare(names_, [this](std::uint32_t entry) {
+      return entries_.data() + (entry == KeyIndex::kFree ? 0 : entry);
+    });
     for (std::size_t i = 0; i < pairs.size(); ++i) {
       const Object& value = pairs.value(i);
       if (value.type != Object::kSequence) {
@@ -77,12 +79,8 @@ class SumTable {
     std::size_t keys;  // in keys_: the rest of the name, the sorted key, and the key as JSON
     std::uint32_t sorted_size, json_size;
   };
-  struct Slot {
-    std::uint32_t hash = 0;
-    std::uint32_t entry = kFree;
-  };
-  static constexpr std::uint32_t kNoTuple = ~std::uint32_t{0}, kFree = ~std::uint32_t{0};
-  static constexpr std::size_t kEntryBytes = sizeof(Entry) + 4 * sizeof(Slot);
+  static constexpr std::uint32_t kNoTuple = ~std::uint32_t{0};
+  static constexpr std::size_t kEntryBytes = sizeof(Entry) + KeyIndex::BytesPerKey();
   static constexpr std::size_t kBytesMax = 32 << 20;  // the vectors may take twice as much
 
   // `readable`: the bytes that may be read from the name's beginning. With enough of them, no
@@ -129,39 +127,31 @@ class SumTable {
     }
   }
 
-  // The child has had the cache since the last batch. In loops of their own, the misses overlap.
-  [[gnu::always_inline]] void Prefetch() const {
-    const std::size_t mask = slots_.size() - 1;
-    for (const Name& name : names_) __builtin_prefetch(&slots_[name.hash & mask]);
-    for (const Name& name : names_) {
-      const std::uint32_t entry = slots_[name.hash & mask].entry;
-      __builtin_prefetch(entries_.data() + (entry == kFree ? 0 : entry));
-    }
-  }
-
   [[gnu::always_inline]] Entry& FindOrAdd(const PlainPairs& pairs, std::size_t pair,
                                           std::uint32_t width) {
     const Object& key = pairs.key(pair);
     const bool is_text = key.type == Object::kText;
-    const auto& [head, begin, size, hash] = names_[pair];
-    const std::string_view name((is_text ? pairs.data() : sorted_).data() + begin, size);
-    const std::string_view rest = RestOf(name);
-    std::size_t at = hash & (slots_.size() - 1);
-    for (; slots_[at].entry != kFree; at = (at + 1) & (slots_.size() - 1)) {
-      if (slots_[at].hash != hash) continue;
-      Entry& entry = entries_[slots_[at].entry];
-      if (entry.head[0] == head[0] && entry.head[1] == head[1] && entry.name_size == name.size() &&
-          entry.is_text == is_text && entry.width == width &&
-          rest == std::string_view(keys_.data() + entry.keys, rest.size())) {
-        return entry;
-      }
-    }
-    slots_[at] = {hash, static_cast<std::uint32_t>(entries_.size())};
+    const Name& name = names_[pair];
+    const std::string_view rest =
+        RestOf({(is_text ? pairs.data() : sorted_).data() + name.begin, name.size});
+    const auto is_key = [&](std::uint32_t number) {
+      const Entry& entry = entries_[number];
+      return entry.head[0] == name.head[0] && entry.head[1] == name.head[1] &&
+             entry.name_size == name.size && entry.is_text == is_text && entry.width == width &&
+             rest == std::string_view(keys_.data() + entry.keys, rest.size());
+    };
+    const auto add = [&] { AddEntry(pairs, key, name, rest, width); };
+    const std::uint32_t number = index_.FindOrAdd(name.hash, is_key, add);
+    return entries_[number];
+  }
+
+  void AddEntry(const PlainPairs& pairs, const Object& key, const Name& name, std::string_view rest,
+                std::uint32_t width) {
     Entry& entry = entries_.emplace_back();
-    entry.head = head;
-    entry.name_size = name.size();
+    entry.head = name.head;
+    entry.name_size = name.size;
     entry.width = width;
-    entry.is_text = is_text;
+    entry.is_text = key.type == Object::kText;
     entry.first_total = totals_.size();
     totals_.resize(totals_.size() + (width == kNoTuple ? 0 : width));
     entry.keys = keys_.size();
@@ -170,21 +160,9 @@ class SumTable {
     entry.sorted_size = keys_.size() - sorted;
     pairs.AppendJsonKey(key, keys_);
     entry.json_size = keys_.size() - sorted - entry.sorted_size;
-    return entry;
   }
 
-  void Grow() {
-    std::vector<Slot> larger(slots_.empty() ? 1024 : 2 * slots_.size());
-    for (const Slot& slot : slots_) {
-      if (slot.entry == kFree) continue;
-      std::size_t at = slot.hash & (larger.size() - 1);
-      while (larger[at].entry != kFree) at = (at + 1) & (larger.size() - 1);
-      larger[at] = slot;
-    }
-    slots_.swap(larger);
-  }
-
-  std::vector<Slot> slots_;  // a power of two, at most half full
+  KeyIndex index_;  // of entries_
   std::vector<Entry> entries_;
   std::vector<Int128> totals_;
   std::string keys_;

@@ -15,10 +15,9 @@ from .._api import _values
 from .._api._folds import Fold, Unique
 from .._api._job import BadRecord, Fatal, Job
 from .._api._plan import Plan
-from ._groups import GroupCollector
+from ._offers import GroupCollector, SumCollector
 from ._json_members import FloatReader
 from ._shuffle import Collector
-from ._sums import SumCollector
 from ._text import TextOutput
 
 TYPE_CHECKING = False
