@@ -72,6 +72,14 @@ class OnlyTogether(Embed):
         raise (ValueError if len(batch) > 1 else KeyError)("always")
 
 
+class Shares(Embed):
+    """Some rows alone have an integer where their batch has floats."""
+
+    def map_batch(self, batch):
+        ids = super().map_batch(batch)["id"].to_pylist()
+        return {"share": [each / 2 if each % 2 else each // 2 for each in ids]}
+
+
 class Images(millrace.Job):
     input_format = "files"
     batch_size = 3
@@ -143,6 +151,14 @@ class Batches(JobTest):
         self.assertEqual(result.to_arrow()["id"].to_pylist(), [0, 1, *range(3, 14)])
         result = self.make(Summing, skip_bad_records=1)
         self.assertEqual(result.to_arrow()["total"].to_pylist(), [sum(range(14)) - 1])
+
+    def test_the_good_rows_of_a_failed_batch_have_the_types_of_a_batch(self):
+        for bad in [1], [1, 2], [6]:
+            shares = self.make(Shares(bad=bad), skip_bad_records=2).to_arrow()["share"]
+            self.assertEqual(shares.type, pa.float64())
+            self.assertEqual(shares.to_pylist(), [n / 2 for n in range(14) if n not in bad])
+        self.make(Shares(bad=[1]), skip_bad_records=1, output_format="tsv")
+        self.assertEqual(self.command(["mrsubmit", "cat", "out"]).split()[:2], ["0.0", "1.0"])
 
     def test_held_files_with_a_damaged_one(self):
         for number in range(7):

@@ -71,7 +71,8 @@ class Batcher:
             self._try_rows(batch, first, error)
 
     def _try(self, batch: Any, writes: bool, request: Any = None) -> Exception | None:
-        """Returns an error that a row may have caused. The call then has not counted anything."""
+        """Returns an error that a row may have caused. Only a call that writes and succeeds changes
+        the counters."""
         context = self._job._context
         context.before_batch = dict(context.counters)
         self._has_written = False
@@ -87,10 +88,12 @@ class Batcher:
                 raise
             context.counters = dict(context.before_batch)
             return error
+        if not writes:
+            context.counters = dict(context.before_batch)
         return None
 
     def _try_rows(self, batch: Any, first: int, of_batch: Exception) -> None:
-        """Returns if the bad rows are left out, and the others are written.
+        """Returns if the bad rows are left out, and the others are written as one batch.
 
         What the failed call has written or has stored in the job cannot be taken back. Then this
         only names a row, and the engine repeats the task without it.
@@ -99,33 +102,36 @@ class Batcher:
 
         position, place = self._host.position, self._host.position[0]
         continues = self._may_skip and not self._has_written and not batches_share_state(self._job)
-        if self._may_skip and len(batch) >= _ALL_BAD_ROWS_MIN and not self._has_good_row(batch):
-            self.place = f"each of the batch's {len(batch)} rows, so none of them is skipped"
-            raise of_batch
-        is_explained = False
-        for index in range(first, first + len(batch)):
-            row = batch.slice(index - first, 1)
-            position[0] = index - self._held if index >= self._held else _protocol.IN_BUFFER
-            error = of_batch if len(batch) == 1 else self._try(row, continues)
+        if self._may_skip and len(batch) >= _ALL_BAD_ROWS_MIN:
+            if all(self._try_row(batch, index) is not None for index in range(len(batch))):
+                self.place = f"each of the batch's {len(batch)} rows, so none of them is skipped"
+                raise of_batch
+        is_explained, good = False, []
+        for index in range(len(batch)):
+            number = first + index
+            position[0] = number - self._held if number >= self._held else _protocol.IN_BUFFER
+            error = of_batch if len(batch) == 1 else self._try_row(batch, index)
+            if error is None:
+                good.append(index)
+                continue
             # A job may fail for any single row, so only the batch's kind of error proves anything.
             is_explained |= type(error) is type(of_batch)
-            if error is None or not (continues or is_explained):
+            if not (continues or is_explained):
                 continue
-            continues &= not self._has_written
-            if not self._host.blame(index, _reason(error) if continues else ""):
-                self.place = "the row " + _values.brief(row.to_pylist()[0])
+            if not self._host.blame(number, _reason(error) if continues else ""):
+                self.place = "the row " + _values.brief(batch.slice(index, 1).to_pylist()[0])
                 raise error
+        position[0] = place
         if not is_explained:
-            position[0] = place
             raise of_batch
+        assert continues  # without a reason, blame() leaves no row out
+        # Libraries infer a column's type from all of its values, so the results of single rows
+        # could have other types than those of a batch: 1 is an integer, but not beside 2.5.
+        if good and (error := self._try(batch.take(good), writes=True)) is not None:
+            raise error
 
-    def _has_good_row(self, batch: Any) -> bool:
-        context = self._job._context
-        for index in range(len(batch)):
-            if self._try(batch.slice(index, 1), writes=False) is None:
-                context.counters = dict(context.before_batch)
-                return True
-        return False
+    def _try_row(self, batch: Any, index: int) -> Exception | None:
+        return self._try(batch.slice(index, 1), writes=False)
 
 
 def _reason(error: Exception) -> str:
