@@ -209,6 +209,10 @@ class ReduceValues(itertools.chain):  # type: ignore[type-arg]
             )
         return self
 
+    def __repr__(self) -> str:
+        """Every message that refuses this object as a key, a value or a result shows this text."""
+        return "<an iterator over all values of the key: use sum(values) or list(values)>"
+
 
 def _watched_values(values: Iterable[Any]) -> ReduceValues:
     is_open = [True]
@@ -227,8 +231,9 @@ def _may_leave_a_rest(code: types.CodeType) -> bool:
 
 
 def explain(error: Exception) -> None:
-    """Raises Fatal if an error is about a ReduceValues, which Python then names as the type."""
-    if isinstance(error, (TypeError, AttributeError, Fatal)) and "ReduceValues" in str(error):
+    """Raises Fatal if the interpreter has refused an operation on a ReduceValues. Its errors name
+    the operand's type only in their text."""
+    if isinstance(error, (TypeError, AttributeError)) and ReduceValues.__name__ in str(error):
         raise Fatal(
             f"{error}. The second argument of reduce() and combine() is an iterator over all "
             "values of the key, not one value and not a list: use sum(values) or list(values)"
