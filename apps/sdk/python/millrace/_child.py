@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import array
 import faulthandler
 import gc
 import io
@@ -94,6 +95,12 @@ class _Channel(_protocol.Host):
         self.post(kind, parts, count)
         self.receive()
 
+    def send_pairs(self, codes: list[bytes], texts: list[str]) -> None:
+        # The texts are ASCII, so their lengths are their sizes.
+        sizes = array.array("I", map(len, codes)) + array.array("I", map(len, texts))
+        parts = sizes.tobytes(), b"".join(codes), "".join(texts).encode()
+        self.send(_protocol.PAIRS, parts, len(codes))
+
     def offer(self, kind: int, items: list[Any]) -> int:
         if kind == _protocol.ONES:
             self.post(kind, ("\0".join(items).encode("utf-8", "surrogatepass"),), len(items))
@@ -101,12 +108,16 @@ class _Channel(_protocol.Host):
             self.post(kind, (marshal.dumps(items, _MARSHAL_VERSION),))
         return self.receive()[1]
 
-    def take_groups(self) -> list[Any]:
-        self.post(_protocol.TAKE_GROUPS)
+    def _ask(self, kind: int, parts: Sequence[Any] = ()) -> memoryview:
+        """The reply is in the outbox, and so is valid until the next message."""
+        self.post(kind, parts)
         size = self.receive()[1]
         if size > len(self._out):
             self._out = _mapped(self._outbox)
-        groups: list[Any] = marshal.loads(self._out[:size])
+        return self._out[:size]
+
+    def take_groups(self) -> list[Any]:
+        groups: list[Any] = marshal.loads(self._ask(_protocol.TAKE_GROUPS))
         return groups
 
     def hold(self, count: int) -> None:
@@ -118,11 +129,7 @@ class _Channel(_protocol.Host):
 
     def side_table(self, name: str) -> bytes:
         """Batches, each behind a header."""
-        self.post(_protocol.READ_SIDE, (name.encode(),))
-        size = self.receive()[1]
-        if size > len(self._out):
-            self._out = _mapped(self._outbox)
-        return bytes(self._out[:size])
+        return bytes(self._ask(_protocol.READ_SIDE, (name.encode(),)))
 
     def more_values(self) -> tuple[str, bool]:
         self.post(_protocol.DONE)

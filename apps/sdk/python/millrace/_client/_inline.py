@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import array
 import contextlib
 import itertools
 import json
@@ -131,13 +130,13 @@ class _Executor(_protocol.Host):
             self.attempt.handle(_protocol.GROUPS, 0, memoryview(b"[%b]" % text))
         self.attempt.finish()
 
+    def send_pairs(self, codes: list[bytes], texts: list[str]) -> None:
+        for code, text in zip(codes, texts):
+            key, _, values = text.encode().partition(b"\t")
+            self._groups.setdefault(code, [key]).append(values)
+
     def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
-        if kind == _protocol.PAIRS:
-            sizes = array.array("I", parts[0])
-            for code, text in zip(_cut(parts[1], sizes[:count]), _cut(parts[2], sizes[count:])):
-                key, _, values = text.partition(b"\t")
-                self._groups.setdefault(code, [key]).append(values)
-        elif self.batches is not None:
+        if self.batches is not None:
             self.batches.append(self._batch_of(kind, parts))
         elif kind == _protocol.ROWS:
             self._write(b"".join(_json_rows.lines(_arrow.read(memoryview(b"".join(parts))))))
@@ -158,11 +157,6 @@ class _Executor(_protocol.Host):
 
 def _bits(data: bytes) -> list[bool]:
     return [bool(byte >> bit & 1) for byte in data for bit in range(8)]
-
-
-def _cut(data: bytes, sizes: Iterable[int]) -> list[bytes]:
-    ends = list(itertools.accumulate(sizes, initial=0))
-    return [data[begin:end] for begin, end in zip(ends, ends[1:])]
 
 
 def _chunks(items: Iterable[Any]) -> Iterable[list[Any]]:

@@ -7,12 +7,11 @@ as fields 1 and 2.
 
 from __future__ import annotations
 
-import array
 import itertools
 import os
 import shutil
 import sys
-from typing import IO, Any, Iterable, Iterator, Sequence
+from typing import IO, Any, Iterator, Sequence
 
 from . import _failure, _protocol
 from .._api import _values
@@ -40,14 +39,13 @@ class _Pipes(_protocol.Host):
         self._open_group: Iterator[list[bytes]] = iter(())
 
     def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
-        if kind != _protocol.PAIRS:
-            self._output.writelines(parts)
-            return
-        sizes = array.array("I", parts[0])
-        for code, text in zip(_cut(parts[1], sizes[:count]), _cut(parts[2], sizes[count:])):
-            key, _, values = text.decode().partition("\t")
-            texts = map(_values.encode, _values.decode(f"[{values}]"))
-            self._output.write(b"".join(code + f"\t{each}\t{key}\n".encode() for each in texts))
+        self._output.writelines(parts)
+
+    def send_pairs(self, codes: list[bytes], texts: list[str]) -> None:
+        for code, text in zip(codes, texts):
+            key, _, values = text.partition("\t")
+            singles = map(_values.encode, _values.decode(f"[{values}]"))
+            self._output.write(b"".join(code + f"\t{each}\t{key}\n".encode() for each in singles))
 
     def more_values(self) -> tuple[str, bool]:
         values = self._take_values()
@@ -71,11 +69,6 @@ class _Pipes(_protocol.Host):
 
     def _take_values(self) -> list[bytes]:
         return [fields[1] for fields in itertools.islice(self._open_group, _BATCH_VALUES)]
-
-
-def _cut(data: bytes, sizes: Iterable[int]) -> list[bytes]:
-    ends = list(itertools.accumulate(sizes, initial=0))
-    return [data[begin:end] for begin, end in zip(ends, ends[1:])]
 
 
 def run_as_command(job_class: type[Job], role: str) -> int:

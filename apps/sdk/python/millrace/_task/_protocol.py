@@ -44,6 +44,10 @@ class Host:
         """The payload is the concatenation of `parts`, which are buffers of bytes."""
         raise NotImplementedError
 
+    def send_pairs(self, codes: list[bytes], texts: list[str]) -> None:
+        """Records for the shuffle: the bytes of each key, and KEY TAB VALUE,VALUE,… as JSON."""
+        raise NotImplementedError
+
     def offer(self, kind: int, items: list[Any]) -> int:
         """Passes [KEY, VALUE, KEY, VALUE, …] as objects; for ONES, only keys, which are text.
         Returns DECLINED if the host has taken no pair, because one is not plain (see

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import array
 import itertools
 
 from .._api import _keys, _values
@@ -204,15 +203,10 @@ class Collector:
             texts.append(text)
             size += len(text)
             if size > _MESSAGE_BYTES:
-                self._send_texts(codes, texts)
+                self._host.send_pairs(codes, texts)
                 codes, texts, size = [], [], 0
         if codes:
-            self._send_texts(codes, texts)
-
-    def _send_texts(self, codes: list[bytes], texts: list[str]) -> None:
-        sizes = array.array("I", map(len, codes)) + array.array("I", map(len, texts))
-        parts = sizes.tobytes(), b"".join(codes), "".join(texts).encode()
-        self._host.send(_protocol.PAIRS, parts, len(codes))
+            self._host.send_pairs(codes, texts)
 
 
 def _stored(key: Any) -> tuple[Any, int]:
