@@ -328,6 +328,20 @@ class Run(JobTest):
         counts = millrace.run(Counts, "a b a".split(), tasks=3, as_table=True)
         self.assertEqual(counts.to_pydict(), {"key": ["a", "b"], "value": [2, 1]})
 
+    def test_the_reduce_of_an_object_knows_the_types_of_the_input(self):
+        class Tags(millrace.Job):
+            columns = ["tags"]
+
+            def map(self, row):
+                yield 1, row["tags"]
+
+            def reduce(self, key, values):
+                yield {"tags": next(values)}
+
+        table = pa.table({"tags": pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int64()))})
+        for job in Tags, Tags():
+            self.assertTrue(pa.types.is_map(millrace.run(job, table, as_table=True)["tags"].type))
+
     def test_a_dict_has_columns_of_one_length(self):
         def run(result):
             job = type("J", (millrace.Job,), {"map_batch": lambda self, batch: result})

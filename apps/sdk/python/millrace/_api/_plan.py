@@ -8,10 +8,6 @@ from ._columns import Columns, is_by_tag, names_in
 from ._job import Fatal, Job
 from ._join import Join, lookups_of, sides_of
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
-
 
 class Plan:
     """Raises TypeError, with a sentence for the user, if the class is no valid job.
@@ -134,9 +130,6 @@ class Plan:
         from . import _slips
 
         return {"mr_mixed": "text"} if _slips.may_parse_text(self._job) else {}
-
-    def select(self, row: Any) -> Any:
-        return self.table.select(row)
 
 
 def as_options(parameters: dict[str, str]) -> list[str]:

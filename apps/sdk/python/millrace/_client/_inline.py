@@ -7,7 +7,6 @@ import itertools
 import json
 import os
 import sys
-from typing import overload
 
 from .._api import _once, _slips, _typed
 from .._task import _arrow, _protocol
@@ -24,7 +23,7 @@ from .._task._text import json_line
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-    from typing import Any, Literal
+    from typing import Any
 
 _BATCH_RECORDS = 4096
 _REDUCE_SEED = 1 << 32  # that of a map task is its index
@@ -47,21 +46,24 @@ class _Executor(_protocol.Host):
         text = _protocol.TO_JSON_LINES if output_format == "jsonl" else _protocol.TO_TSV
         self._target = _protocol.TO_ROWS if plan.writes_rows else text
         job._context = InlineContext(plan)
-        self.attempt = self._begin(is_map=True)
+        self._begin(job, is_map=True)
 
-    def _begin(self, is_map: bool, index: int = 0) -> Attempt:
+    def _begin(self, job: Job | None, is_map: bool, index: int = 0) -> None:
+        """`job`: a new object, or None for the current one, which gets no further setup()."""
+        if job is not None:
+            job._context, self._job = self._job._context, job
         self._job._context.task = Task(index, seed=index if is_map else _REDUCE_SEED)
-        attempt = Attempt(self._job, self, is_map)
-        attempt.input = None if is_map else self.attempt.input
-        self._job.setup()
-        attempt.open_output(_protocol.TO_SHUFFLE if is_map and self._plan.reduces else self._target)
-        return attempt
+        table = None if is_map else self.attempt.input
+        self.attempt: Attempt = Attempt(self._job, self, is_map)
+        self.attempt.input = table
+        if job is not None:
+            job.setup()
+        shuffles = is_map and self._plan.reduces
+        self.attempt.open_output(_protocol.TO_SHUFFLE if shuffles else self._target)
 
     def next_task(self, job: Job) -> None:
         self.attempt.finish()
-        job._context = self._job._context
-        self._job = job
-        self.attempt = self._begin(is_map=True, index=job._context.task.index + 1)
+        self._begin(job, is_map=True, index=self._job._context.task.index + 1)
 
     def take_table(self, table: Any) -> None:
         from .._task import _batches
@@ -101,7 +103,7 @@ class _Executor(_protocol.Host):
             self._whole_rows = rows
         elif self._plan.method == "keep":
             self._whole_rows = printed or [_line_of(row) for row in records]
-        rows = [self._plan.select(row) for row in rows]
+        rows = [self._plan.table.select(row) for row in rows]
         if self._plan.method == "map_batch":
             from .._task import _batches
 
@@ -116,14 +118,7 @@ class _Executor(_protocol.Host):
             return
         for group in self._groups.values() if self._plan.method == "join" else ():
             group[1:] = sorted(group[1:], key=lambda row: row[0])  # the left rows come first
-        if job_for_reduce is None:
-            self._job._context.task = Task(seed=_REDUCE_SEED)
-            self.attempt = Attempt(self._job, self, is_map=False)
-            self.attempt.open_output(self._target)
-        else:
-            job_for_reduce._context = self._job._context
-            self._job = job_for_reduce
-            self.attempt = self._begin(is_map=False)
+        self._begin(job_for_reduce, is_map=False)
         for codes in _chunks(sorted(self._groups)):
             groups = map(self._groups.pop, codes)
             text = b",".join([b"%b,[%b]" % (group[0], b",".join(group[1:])) for group in groups])
@@ -170,26 +165,6 @@ def _line_of(row: Any) -> bytes:
     return bytes(row) + b"\n"
 
 
-@overload
-def run(
-    job: Job | type[Job],
-    lines: Any,
-    *,
-    params: Mapping[str, object] | None = None,
-    files: Mapping[str, str | os.PathLike[str]] | None = None,
-    tasks: int = 1,
-    as_table: Literal[False] = False,
-) -> list[str]: ...
-@overload
-def run(
-    job: Job | type[Job],
-    lines: Any,
-    *,
-    params: Mapping[str, object] | None = None,
-    files: Mapping[str, str | os.PathLike[str]] | None = None,
-    tasks: int = 1,
-    as_table: bool,
-) -> Any: ...
 def run(
     job: Job | type[Job],
     lines: Any,
