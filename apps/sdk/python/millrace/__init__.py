@@ -98,10 +98,10 @@ class Job(_job.Job):
         from ._task import _load
 
         _load.stop_at_main(cls)
-        from ._client._main import main
+        from ._client._main import ROLES, main
 
         # As a command of 'mrsubmit stream', the script must not submit the job again.
-        is_command = sys.argv[1:2] in (["--as-map"], ["--as-combine"], ["--as-reduce"])
+        is_command = len(sys.argv) > 1 and sys.argv[1] in ROLES
         words = list(sys.argv[1:] if arguments is None or is_command else arguments)
         sys.exit(main(cls, words, _object))
 

@@ -1,6 +1,7 @@
 """Jobs with slow records: batch_size, bad rows in a batch, typed parameters, and run()."""
 
 import dataclasses
+import inspect
 import json
 import os
 import re
@@ -359,6 +360,8 @@ class Types(JobTest):
     def test_the_options_and_the_version_are_those_of_mrsubmit(self):
         from millrace._client._options import make
 
+        shared = list(inspect.signature(millrace.make).parameters.values())[:-1]
+        self.assertEqual(list(inspect.signature(make).parameters.values())[: len(shared)], shared)
         commands = ["run"], ["make"], []
         text = "".join(self.command(["mrsubmit", *each, "--help"]) for each in commands)
         found = re.findall(r"(?m)^  (?:-\w,|   ) --([\w-]+)|\(also --([\w-]+)", text)

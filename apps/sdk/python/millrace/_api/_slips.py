@@ -76,6 +76,11 @@ def _members(job: type) -> dict[str, Any]:
     return {name: member for owner in owners for name, member in vars(owner).items()}
 
 
+def _globals_of(cls: type) -> dict[str, Any]:
+    """A class that exec() has made may have no module. That of sys then has nothing of interest."""
+    return vars(sys.modules.get(cls.__module__, sys))
+
+
 def reads_itself(job: type, name: str) -> bool:
     """Whether the class reads this attribute, which then may have a meaning of its own."""
     itself = {"self", "cls"}
@@ -91,7 +96,7 @@ def reads_as_text(job: type, name: str) -> bool:
 def tasks_without_records(job: type[Job]) -> str:
     """Which of them can have an effect, and so need Python: "all", the "first", or "none"."""
     members = _members(job)
-    variables = {**vars(sys.modules.get(job.__module__, sys)), **members}
+    variables = {**_globals_of(job), **members}
     words = _reachable_words([members.get("setup"), members.get("__init__")], variables)
     if job.finish is not Job.finish or not _EFFECTS.isdisjoint(words):
         return "all"
@@ -105,7 +110,7 @@ def batches_share_state(job: Job) -> bool:
     if "finish" in members or code is None or _changed_globals(code):
         return True
     used = [getattr(job, name, None) for name in _attributes(members, "map_batch", "LOAD_ATTR")]
-    variables = vars(sys.modules.get(type(job).__module__, sys))
+    variables = _globals_of(type(job))
     used += map(variables.get, _read_globals(code))
     changes_items = any(
         _code.has(each, "STORE_SUBSCR") or not _CHANGERS.isdisjoint(each.co_names)
@@ -122,7 +127,7 @@ def may_parse_text(job: type[Job]) -> bool:
     """Whether the job seems to expect fields such as NA or 1,5. If it does not, such a column is
     refused; if it does, there is only a warning."""
     members = [e for owner in job.__mro__ if not _is_ours(owner) for e in vars(owner).values()]
-    variables = vars(sys.modules.get(job.__module__, sys))
+    variables = _globals_of(job)
     return not _PARSERS.isdisjoint(_reachable_words(members, variables))
 
 
@@ -140,7 +145,7 @@ def may_keep_state(job: type[Job], methods: Iterable[str]) -> bool:
     """Whether a call of these methods may tell a later one anything. False if they only read
     lookups, and immutable members and variables."""
     members = {name: each for owner in reversed(job.__mro__) for name, each in vars(owner).items()}
-    variables = vars(sys.modules.get(job.__module__, sys))
+    variables = _globals_of(job)
     for method in methods:
         if _attributes(members, method, "change"):
             return True
@@ -357,7 +362,7 @@ def _may_be_read(job: type, owner: type, name: str) -> bool:
             return True
         if _receivers(code, name) or _receivers(code, "__dict__"):
             return True
-    namespaces = [vars(sys.modules.get(each.__module__, sys)) for each in family]
+    namespaces = [_globals_of(each) for each in family]
     outside = list(_codes(member for each in namespaces for member in list(each.values())))
     frame: types.FrameType | None = sys._getframe()
     while frame is not None:

@@ -13,9 +13,9 @@ from importlib.machinery import SourceFileLoader
 from types import CodeType
 from typing import Any, Iterator
 
-from .._api._code import with_inner
+from .._api._code import steps, with_inner
 
-_READS_GLOBAL = {"LOAD_GLOBAL", "LOAD_NAME", "STORE_GLOBAL", "DELETE_GLOBAL"}
+_USES_GLOBAL = {"LOAD_GLOBAL", "STORE_GLOBAL", "DELETE_GLOBAL"}
 _PARTS = (
     "co_name co_code co_names co_varnames co_freevars co_cellvars co_argcount co_posonlyargcount "
     "co_kwonlyargcount co_flags co_exceptiontable"
@@ -33,13 +33,13 @@ class Names:
         for each in with_inner(code):
             self.all.update(each.co_names)
             self.texts.update(_texts(each.co_consts))
-            steps = [step for step in dis.get_instructions(each) if step.opname != "EXTENDED_ARG"]
-            for index, step in enumerate(steps):
-                if step.opname in _READS_GLOBAL:
-                    self.variables.add(step.argval)
-                elif step.opname == "IMPORT_NAME":
-                    level, members = steps[index - 2].argval, steps[index - 1].argval
-                    self._add_import("." * level + step.argval, members or (), package)
+            found = steps(each)
+            for index, step in enumerate(found):
+                if step.name in _USES_GLOBAL:
+                    self.variables.add(step.argument)
+                elif step.name == "IMPORT_NAME":
+                    level, members = found[index - 2].argument, found[index - 1].argument
+                    self._add_import("." * level + step.argument, members or (), package)
         if not self.all.isdisjoint(("query", "eval")):  # pandas finds @NAME in its caller
             self.variables.update(re.findall(r"@(\w+)", " ".join(self.texts)))
 

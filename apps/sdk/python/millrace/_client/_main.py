@@ -11,7 +11,7 @@ from .._api import _typed
 from .._api._job import Job
 from ._submission import Attachments, Submission, split_option
 
-_ROLES = ("--as-map", "--as-combine", "--as-reduce")
+ROLES = ("--as-map", "--as-combine", "--as-reduce")
 # Only 'mrsubmit stream' has these. They are about commands and the text between them.
 _STREAM_OPTIONS = frozenset(
     "-m --map --combine --reduce --key-fields --sort-fields --partition-fields --separator "
@@ -39,7 +39,7 @@ All other options of 'mrsubmit run --help' and 'mrsubmit stream --help' work too
 def main(job: type[Job], arguments: list[str], instance: object = None) -> int:
     """Returns an exit code, unless mrsubmit replaces this process. `instance` has parameters."""
     options = arguments[: arguments.index("--")] if "--" in arguments else arguments
-    if arguments and arguments[0] in _ROLES:
+    if arguments and arguments[0] in ROLES:
         from .._task._commands import run_as_command
 
         return run_as_command(_load.restored(job), arguments[0])

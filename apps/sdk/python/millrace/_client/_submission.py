@@ -301,7 +301,7 @@ class Submission:
         self._add_package(package)
         for name, content in bytecode_for_tasks(package):
             self._unwatched[name] = self._attachments.add(content)
-        # A script may ship its modules itself, as it once had to.
+        # A script may ship its modules itself.
         taken = self._shipped_by_user()
         files = {**self._unwatched, **self._imports.files, **self._files}
         variables = _parameters.environment(self._job, self._parameters)
