@@ -12,11 +12,11 @@ import mmap
 import os
 import sys
 
-from ._task import _load, _protocol
-from ._task._attempt import Attempt
 from ._api._job import Context, Job
 from ._api._params import create
 from ._api._task_facts import Task
+from ._task import _load, _protocol
+from ._task._attempt import Attempt
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -9,16 +9,16 @@ import os
 import sys
 
 from .._api import _once, _slips, _typed
-from .._task import _arrow, _protocol
-from . import _json_rows, _parameters, _records
-from .._task._attempt import Attempt
 from .._api._job import Job
 from .._api._params import TYPED_PARAMS, create, side_variable
 from .._api._plan import Plan
-from ._submission import option_values
 from .._api._task_facts import Task
-from ._inline_context import InlineContext
+from .._task import _arrow, _protocol
+from .._task._attempt import Attempt
 from .._task._text import json_line
+from . import _json_rows, _parameters, _records
+from ._inline_context import InlineContext
+from ._submission import option_values
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

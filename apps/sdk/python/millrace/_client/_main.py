@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 import sys
 
-from .._task import _load
-from ._engine import engine_environment, require_mrsubmit
 from .._api import _typed
 from .._api._job import Job
+from .._task import _load
+from ._engine import engine_environment, require_mrsubmit
 from ._submission import Attachments, Submission, split_option
 
 ROLES = ("--as-map", "--as-combine", "--as-reduce")

@@ -6,11 +6,11 @@ import itertools
 import os
 from typing import Any, Iterable, Iterator, Mapping, Union
 
-from .._task import _load
-from ._engine import Command, require_mrsubmit
 from .._api import _typed
 from .._api._job import Fatal, Job
 from .._api._params import check_distinct, side_variable
+from .._task import _load
+from ._engine import Command, require_mrsubmit
 from ._lakes import as_input
 from ._parameters import parameter_text, text_of, without_none
 from ._progress import Monitor, choose_display

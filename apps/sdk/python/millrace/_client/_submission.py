@@ -9,6 +9,11 @@ import shlex
 import sys
 from typing import IO, Mapping, Sequence
 
+from .._api import _slips
+from .._api._job import Job
+from .._api._join import Join, lookups_of
+from .._api._plan import Plan
+from .._task._state import CODE_FILE, STATE_FILE
 from . import _parameters
 from ._code import bytecode_for_tasks
 from ._hot_keys import parameters_of_join
@@ -16,11 +21,6 @@ from ._imports import Imports, is_site_directory, locations_of, module_files, ro
 from ._named_paths import tell_unwatched
 from ._script import Script, main_script, task_variables
 from ._snapshot import CannotSend, Runs, Snapshot
-from .._task._state import CODE_FILE, STATE_FILE
-from .._api import _slips
-from .._api._job import Job
-from .._api._join import Join, lookups_of
-from .._api._plan import Plan
 
 
 def _nameless_file() -> IO[bytes]:

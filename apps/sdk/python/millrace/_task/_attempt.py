@@ -10,13 +10,13 @@ import os
 import sys
 import types
 
-from . import _calls, _protocol
 from .._api import _values
 from .._api._folds import Fold, Unique
 from .._api._job import BadRecord, Fatal, Job
 from .._api._plan import Plan
-from ._offers import GroupCollector, SumCollector
+from . import _calls, _protocol
 from ._json_members import FloatReader
+from ._offers import GroupCollector, SumCollector
 from ._shuffle import Collector
 from ._text import TextOutput
 

@@ -13,11 +13,11 @@ import shutil
 import sys
 from typing import IO, Any, Iterator, Sequence
 
-from . import _failure, _protocol
 from .._api import _values
-from ._attempt import Attempt
 from .._api._job import Context, Job
 from .._api._params import create
+from . import _failure, _protocol
+from ._attempt import Attempt
 
 _BATCH_BYTES = 256 << 10
 _BATCH_VALUES = 1024

@@ -6,8 +6,8 @@ import os
 import sys
 import traceback
 
-from . import _protocol
 from .._api._job import BadRecord, Fatal
+from . import _protocol
 
 _PACKAGE = os.path.dirname(os.path.dirname(__file__)) + os.sep
 _MESSAGE_CHARACTERS = 1000

@@ -5,9 +5,9 @@ from __future__ import annotations
 import itertools
 
 from .._api import _keys, _values
-from . import _calls, _protocol
 from .._api._folds import NUMBERS, Fold
 from .._api._job import Fatal
+from . import _calls, _protocol
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 import os
 
-from . import _protocol
 from .._api import _values
 from .._api._job import BadRecord, Fatal, Job
+from . import _protocol
 from ._json_members import MemberTypes, member_path, string_type
 
 TYPE_CHECKING = False
