@@ -1,7 +1,6 @@
 """Jobs with slow records: batch_size, bad rows in a batch, typed parameters, and run()."""
 
 import dataclasses
-import inspect
 import json
 import os
 import re
@@ -71,14 +70,6 @@ class Broken(Embed):
 class OnlyTogether(Embed):
     def map_batch(self, batch):
         raise (ValueError if len(batch) > 1 else KeyError)("always")
-
-
-class Shares(Embed):
-    """Some rows alone have an integer where their batch has floats."""
-
-    def map_batch(self, batch):
-        ids = super().map_batch(batch)["id"].to_pylist()
-        return {"share": [each / 2 if each % 2 else each // 2 for each in ids]}
 
 
 class Images(millrace.Job):
@@ -152,14 +143,6 @@ class Batches(JobTest):
         self.assertEqual(result.to_arrow()["id"].to_pylist(), [0, 1, *range(3, 14)])
         result = self.make(Summing, skip_bad_records=1)
         self.assertEqual(result.to_arrow()["total"].to_pylist(), [sum(range(14)) - 1])
-
-    def test_the_good_rows_of_a_failed_batch_have_the_types_of_a_batch(self):
-        for bad in [1], [1, 2], [6]:
-            shares = self.make(Shares(bad=bad), skip_bad_records=2).to_arrow()["share"]
-            self.assertEqual(shares.type, pa.float64())
-            self.assertEqual(shares.to_pylist(), [n / 2 for n in range(14) if n not in bad])
-        self.make(Shares(bad=[1]), skip_bad_records=1, output_format="tsv")
-        self.assertEqual(self.command(["mrsubmit", "cat", "out"]).split()[:2], ["0.0", "1.0"])
 
     def test_held_files_with_a_damaged_one(self):
         for number in range(7):
@@ -329,20 +312,6 @@ class Run(JobTest):
         counts = millrace.run(Counts, "a b a".split(), tasks=3, as_table=True)
         self.assertEqual(counts.to_pydict(), {"key": ["a", "b"], "value": [2, 1]})
 
-    def test_the_reduce_of_an_object_knows_the_types_of_the_input(self):
-        class Tags(millrace.Job):
-            columns = ["tags"]
-
-            def map(self, row):
-                yield 1, row["tags"]
-
-            def reduce(self, key, values):
-                yield {"tags": next(values)}
-
-        table = pa.table({"tags": pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int64()))})
-        for job in Tags, Tags():
-            self.assertTrue(pa.types.is_map(millrace.run(job, table, as_table=True)["tags"].type))
-
     def test_a_dict_has_columns_of_one_length(self):
         def run(result):
             job = type("J", (millrace.Job,), {"map_batch": lambda self, batch: result})
@@ -360,8 +329,6 @@ class Types(JobTest):
     def test_the_options_and_the_version_are_those_of_mrsubmit(self):
         from millrace._client._options import make
 
-        shared = list(inspect.signature(millrace.make).parameters.values())[:-1]
-        self.assertEqual(list(inspect.signature(make).parameters.values())[: len(shared)], shared)
         commands = ["run"], ["make"], []
         text = "".join(self.command(["mrsubmit", *each, "--help"]) for each in commands)
         found = re.findall(r"(?m)^  (?:-\w,|   ) --([\w-]+)|\(also --([\w-]+)", text)

@@ -1,5 +1,6 @@
 """Jobs that cannot mean what they say are refused, and similar ones that are right still run."""
 
+import inspect
 import os
 import sys
 import textwrap
@@ -96,6 +97,7 @@ SLIPS_OF_A_CALL = [
     (PAIRS + "def reduce(self, key, values): yield key, values[0]", r"list\(values\)"),
     (PAIRS + "def reduce(self, key, values): yield key, values", r"list\(values\)"),
     (SUMS + "def combine(self, key, values): yield key, values", r"list\(values\)"),
+    (SUMS + "def combine(self, key, values): yield values, 1", r"list\(values\)"),
     (PAIRS + "def reduce(self, k, v): yield k, sum(1 for _ in v), sum(v)", "second pass"),
     (PAIRS + "def reduce(self, k, v):\n for _ in 'ab': yield k, sum(v)", "second pass"),
     (PAIRS + "def reduce(self, k, v):\n n = sum(v)\n for x in v: yield k, x / n", "second pass"),
@@ -193,6 +195,12 @@ class InThisProcess(unittest.TestCase):
 
         self.assertEqual(millrace.run(Job, ["a"]), ["!"])
         self.assertEqual(millrace.run(Job("?"), ["a"]), ["?", "a"])
+
+    def test_type_checkers_see_the_parameters_of_the_real_make(self):
+        from millrace._client._options import make
+
+        *real, _options = inspect.signature(millrace.make).parameters.values()
+        self.assertEqual(list(inspect.signature(make).parameters.values())[: len(real)], real)
 
 
 class InTheEngine(JobTest):

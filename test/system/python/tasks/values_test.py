@@ -4,6 +4,7 @@ import collections
 import dataclasses
 import datetime as dt
 import itertools
+import json
 import math
 import random
 import unittest
@@ -283,6 +284,20 @@ class NestedTypes(unittest.TestCase):
             ):
                 self.assertEqual(table["c"].combine_chunks(), batch["c"], f"seed {seed}")
 
+    def test_the_reduce_of_an_object_knows_the_types_of_the_input(self):
+        class Tags(millrace.Job):
+            columns = ["tags"]
+
+            def map(self, row):
+                yield 1, row["tags"]
+
+            def reduce(self, key, values):
+                yield {"tags": next(values)}
+
+        table = pa.table({"tags": pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int64()))})
+        for job in Tags, Tags():
+            self.assertTrue(pa.types.is_map(millrace.run(job, table, as_table=True)["tags"].type))
+
 
 class InTheEngine(JobTest):
     def output(self):
@@ -317,6 +332,25 @@ class InTheEngine(JobTest):
             reduce = millrace.Sum
             def map(self, row): yield row["rate"], row["price"]""")
         self.assertEqual(self.both("a", "b"), ["0.1\t30.75"])
+
+    def test_the_good_rows_of_a_failed_batch_have_the_types_of_a_batch(self):
+        """Alone, the row 0 would give an integer."""
+        pq.write_table(pa.table({"id": range(12)}), "in")
+        for size, bad in (4, [1]), (4, [1, 2]), (4, [6]), (None, [1]):
+            self.job(f"""
+                batch_size = {size}
+                def map_batch(self, batch):
+                    ids = batch["id"].to_pylist()
+                    self.count("rows", "mapped", len(ids))
+                    assert set({bad}).isdisjoint(ids)
+                    return {{"half": [n / 2 if n % 2 else n // 2 for n in ids]}}""")
+            options = "in", "--split-size=1M", "--skip-bad-records=2"
+            halves = [n / 2 for n in range(12) if n not in bad]
+            self.submit(*options)
+            self.assertEqual(self.output(), pa.table({"half": halves}))
+            counters = json.loads(Path("out/_SUCCESS").read_text())["counters"]["user"]
+            self.assertEqual(counters["rows.mapped"], len(halves))
+            self.assertEqual(self.engine(*options, "--output-format=tsv"), list(map(str, halves)))
 
 
 if __name__ == "__main__":
