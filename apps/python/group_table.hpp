@@ -108,7 +108,7 @@ class GroupTable {
     return {keys_.data() + group.key_begin, group.key_size};
   }
 
-  std::uint32_t FindOrAdd(const Name& name) {
+  [[gnu::always_inline]] std::uint32_t FindOrAdd(const Name& name) {
     const std::string_view key(batch_keys_.data() + name.begin, name.size);
     const auto is_key = [&](std::uint32_t group) { return KeyOf(groups_[group]) == key; };
     return index_.FindOrAdd(name.hash, is_key, [&] {
