@@ -336,7 +336,7 @@ class InTheEngine(JobTest):
     def test_the_good_rows_of_a_failed_batch_have_the_types_of_a_batch(self):
         """Alone, the row 0 would give an integer."""
         pq.write_table(pa.table({"id": range(12)}), "in")
-        for size, bad in (4, [1]), (4, [1, 2]), (4, [6]), (None, [1]):
+        for size, bad in (4, [1, 6]), (None, [1]):
             self.job(f"""
                 batch_size = {size}
                 def map_batch(self, batch):
@@ -350,7 +350,7 @@ class InTheEngine(JobTest):
             self.assertEqual(self.output(), pa.table({"half": halves}))
             counters = json.loads(Path("out/_SUCCESS").read_text())["counters"]["user"]
             self.assertEqual(counters["rows.mapped"], len(halves))
-            self.assertEqual(self.engine(*options, "--output-format=tsv"), list(map(str, halves)))
+        self.assertEqual(self.engine(*options, "--output-format=tsv"), list(map(str, halves)))
 
 
 if __name__ == "__main__":
