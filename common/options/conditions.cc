@@ -74,6 +74,8 @@ Result<Condition> ParseCondition(const std::string& text) {
   for (size_t taken = comparison->first.size(); !rest.empty(); taken = 1) {
     rest.remove_prefix(taken);
     std::optional<Literal> value = TakeWord(rest, ",");
+    // `rest` follows the closing quote: "and b > 5" of "a = 'x' and b > 5".
+    if (!value && LooksLikeExpression(StrCat(" ", rest))) return RefuseCondition(condition, kForm);
     if (!value) {
       return RefuseCondition(condition,
                              "quotes must enclose a whole value. Inside them, write a quote twice");

@@ -97,7 +97,7 @@ Result<PrintedFiles> FindPrintedFiles(const Invocation& invocation, const std::s
     }
     return files;
   };
-  MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(reading.config, list));
+  MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(env, reading.config, list));
   for (const std::string& warning : selected.warnings) invocation.console.Warn(warning);
   DecidePartitionTypes(env, selected.files, selected.skipped, reading.config);
   PrintedFiles printed{std::move(selected.files), {}, !reading.config.where.empty()};

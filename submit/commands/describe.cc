@@ -177,7 +177,7 @@ Result<Json> FindTables(const Invocation& invocation, const std::string& text) {
   const auto list = [&](DirectoryFilter* filter, std::vector<std::string>&) {
     return ExpandInputs(invocation.env, {{text, ""}}, "", nullptr, {}, filter);
   };
-  MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(spec.config, list));
+  MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(invocation.env, spec.config, list));
   for (const std::string& warning : selected.warnings) invocation.console.Warn(warning);
   if (const std::string skipped = TellSkippedInputs(selected.skipped); !skipped.empty())
     invocation.console.Note("mrsubmit: --where leaves out " + skipped);

@@ -92,7 +92,7 @@ Result<StageSources::Listing*> StageSources::List(const std::vector<InputPattern
   const auto list = [&](DirectoryFilter* filter, std::vector<std::string>& warnings) {
     return Expand(patterns, filter, warnings);
   };
-  MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(config, list));
+  MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(env_, config, list));
   warn_(selected.warnings);
   warn_(CheckInputReceipts(env_, selected.files));
   return &lists_.emplace_back(Listing{patterns, config.where,
@@ -107,7 +107,7 @@ Status StageSources::SelectParts(const wire::JobConfig& config, std::vector<Reci
                         std::vector<std::string>&) -> Result<std::vector<wire::InputFile>> {
     return InputFilesOf(parts);
   };
-  MR_ASSIGN_OR_RETURN(const SelectedInputs selected, SelectInputs(config, list));
+  MR_ASSIGN_OR_RETURN(const SelectedInputs selected, SelectInputs(env_, config, list));
   warn_(selected.warnings);
   skipped.Add(selected.skipped);
   std::unordered_set<std::string_view> paths;

@@ -269,7 +269,8 @@ Result<SelectedInputs> ListInputs(const Invocation& invocation,
   // BuildSpec() refuses --where for a job that reads no rows.
   MR_ASSIGN_OR_RETURN(
       SelectedInputs selected,
-      SelectInputs(reading == RowReading::kNone ? wire::JobConfig() : config, list));
+      SelectInputs(invocation.env, reading == RowReading::kNone ? wire::JobConfig() : config,
+                   list));
   tell(selected.warnings);
   return selected;
 }
@@ -389,16 +390,15 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   // The previous stage wrote uncompressed data, even if it looks compressed.
   const InputCompression compression =
       config.stage > 1 ? InputCompression(wire::Compression::kNone) : options.input_compression;
-  std::string looks_like;
+  RefusedInput refused;
   std::vector<std::string> warnings;
   const auto judge = [&](const InputProgress& progress) {
-    return JudgeInputs(env, compression, *spec, &looks_like, &warnings, progress);
+    return JudgeInputs(env, compression, *spec, &refused, &warnings, progress);
   };
   const size_t files = spec->inputs.size();
   if (const Status read = WithProgress(site.in.console, "checking the inputs", files, judge);
       !read) {
-    const bool is_parquet = looks_like == "Parquet" && !wire::ReadsTables(config);
-    return refuse(is_parquet ? WithTextColumns(*spec, read.error()) : read.error(), looks_like);
+    return refuse(WithTextColumns(*spec, refused, read.error()), refused.looks_like);
   }
   // A file whose compression the worker has to find out is one split.
   for (wire::InputFile& file : spec->inputs) {

@@ -108,7 +108,8 @@ Result<TextSample> SampleText(TableReader& reader, const wire::InputFile& file,
 tl::unexpected<Error> RefuseAsNoTable(const std::string& path, const TextSample& sample) {
   return Fail(ErrorCode::kInvalidArgument,
               StrCat(path, " is neither Parquet nor JSON lines (", sample.first_problem,
-                     "). If it is CSV with a header row, add --input-format csv"));
+                     "). If it is CSV with a header row, give it a name that ends with .csv or "
+                     ".tsv. For an input, you can also add --input-format csv"));
 }
 
 // ---- check

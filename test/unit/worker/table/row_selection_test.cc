@@ -28,6 +28,11 @@ TEST(Conditions, Parse_TakesListsAndQuotes_ButNoExpressions) {
   for (const char* text : {"", "a", "=1", "a==1", "a<>1", "a!1", "a>", "a<1,2", "a='x", "a='x'y",
                            "a=1 AND b=2", "a>1&&a<3"})
     EXPECT_FALSE(ConditionOf(text).has_value()) << text;
+  const auto says = [](const char* text, const char* words) {
+    return ConditionOf(text).error().text.find(words) != std::string::npos;
+  };
+  EXPECT_TRUE(says("a = 'x' and b > 5", "Repeat --where for each further condition"));
+  EXPECT_TRUE(says("a='x'y", "quotes must enclose"));
 }
 
 TEST(Conditions, Text_IsComparedAsItLooks_OrRefused) {
