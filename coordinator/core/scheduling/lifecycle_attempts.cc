@@ -427,7 +427,9 @@ void Lifecycle::Fail(Worker& worker, const AttemptId& id, const wire::Failure& f
   if (!bad.newest_charged) return LeaveOut(id, worker, text);
   if (core_.health.CountFailure(job.id, worker.id)) ++core_.supply;
   const uint32_t times = static_cast<uint32_t>(bad.charged.size());
-  const uint32_t limit = job.spec.config.max_attempts;
+  // With --max-attempts 1, no record could fail twice, and so none would be skipped.
+  const uint32_t limit =
+      std::max(job.spec.config.max_attempts, bad.awaits_second_failure ? 2u : 1u);
   const bool once_more = MayLackSomething(failure) && AnotherMayReach(core_, job, id.task, worker);
   if ((!IsFinalFailure(failure) || once_more) && times < limit) {
     run.Warn(StrCat(ToString(id), " failed on ", worker.info.name, " (", times, " of ", limit,

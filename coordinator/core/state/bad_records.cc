@@ -126,8 +126,10 @@ BadRecords FindBadRecords(const wire::JobConfig& config, const TaskEntry& task) 
     if (suspect == suspects.end()) suspect = suspects.insert(suspects.end(), Suspect{});
     suspect->failures.push_back(&failed);
     const bool guilty = Condemns(failure.cause) || suspect->failures.size() > 1;
+    const bool has_room = bad.skip.size() < limit && !failure.skips_used_up;
+    bad.awaits_second_failure = !guilty && has_room && &failed == &task.failures.back();
     if (!guilty || suspect->condemned) continue;
-    if (bad.skip.size() == limit || failure.skips_used_up) {
+    if (!has_room) {
       bad.used_up = config.skip_bad_records > 0;
       continue;
     }

@@ -23,6 +23,8 @@ struct BadRecords {
   bool newest_charged = false;  // includes the last failure
   // Another record was bad, but the task may not skip any more.
   bool used_up = false;
+  // The last failure is the first at its record, and a second one would let the task skip that.
+  bool awaits_second_failure = false;
 };
 
 // A record is bad if an attempt reports it with mr::BadRecord, or if two attempts fail at it by an

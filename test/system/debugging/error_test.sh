@@ -328,7 +328,7 @@ case_bad_record_of_a_file_given_twice() {
 case_crashes_at_one_record_are_left_out() {
   cluster
   printf 'fine\nBAD one\nalso fine\nBAD two\n' >in.txt
-  expect 0 mr run "$plugins/segv.so" in.txt -o out -r 1 -P needle=BAD --skip-bad-records 2 --max-attempts 2
+  expect 0 mr run "$plugins/segv.so" in.txt -o out -r 1 -P needle=BAD --skip-bad-records 2 --max-attempts 1
   says 'skipped +2 bad records'
   same <(sorted_parts out) <(printf 'also\t1\nfine\t2\n')
   says '"record":4,"record_bytes":7,"cause":"SIGSEGV, write to address 0x0 in map\(\)","excerpt":"BAD two"' out/_bad/part-m-00000.jsonl
