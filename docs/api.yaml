@@ -1650,6 +1650,7 @@ x-mrsubmit:
         output: {type: string}
         recipe: {type: string}
         up_to_date: {type: boolean}
+        has_output: {type: boolean}
         reason: {type: string}
         job: {$ref: '#/components/schemas/JobId'}
         committed_at: {type: string, format: date-time}

@@ -39,6 +39,11 @@ std::string_view ErrorCodeName(ErrorCode code) {
   return "unknown error";
 }
 
+Error InContext(std::string_view context, Error error) {
+  error.text.insert(0, std::string(context) + ": ");
+  return error;
+}
+
 tl::unexpected<Error> FailErrno(int errno_value, std::string text) {
   ErrorCode code = ErrorCode::kIo;
   switch (errno_value) {
@@ -65,7 +70,8 @@ tl::unexpected<Error> FailErrno(int errno_value, std::string text) {
     default:
       break;
   }
-  return Fail(code, std::move(text) + ": " + std::generic_category().message(errno_value));
+  text += ": " + std::generic_category().message(errno_value);
+  return Fail(Error{code, std::move(text), errno_value});
 }
 
 }  // namespace mr

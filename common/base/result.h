@@ -1,7 +1,7 @@
 // Result<T>: the return type of every function that can fail for external reasons.
 //
-// Broken invariants use CHECK (logging.h) instead. An Error's code tells the caller what to do. Its
-// text is one sentence with the object, the limit and the next step.
+// Broken invariants use CHECK (logging.h) instead. An Error's fields tell the caller what to do. Its
+// text is only for people: one sentence with the object, the limit and the next step.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +35,9 @@ std::string_view ErrorCodeName(ErrorCode code);
 struct Error {
   ErrorCode code = ErrorCode::kInternal;
   std::string text;
+  // These two are not sent on the wire.
+  int errno_value = 0;     // see FailErrno()
+  uint16_t help_page = 0;  // 210 if `mrsubmit help MR0210` explains the error
   friend bool operator==(const Error&, const Error&) = default;
 };
 
@@ -47,6 +50,9 @@ inline tl::unexpected<Error> Fail(ErrorCode code, std::string text) {
   return tl::unexpected<Error>(Error{code, std::move(text)});
 }
 inline tl::unexpected<Error> Fail(Error error) { return tl::unexpected<Error>(std::move(error)); }
+
+// Puts "CONTEXT: " before the text, and keeps the other fields.
+Error InContext(std::string_view context, Error error);
 
 // Fail with "TEXT: strerror(errno_value)". The code is kNoSpace if no space is left; kNotFound for
 // ENOENT; kAlreadyExists for EEXIST; kPermission if access is denied or the file system is

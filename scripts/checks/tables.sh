@@ -89,7 +89,7 @@ foreign_rooms() {
 ^boost/sort/                              ^worker/group/branchless_sort\.h$                                 Boost.Sort
 ^boost/(beast|asio)                       ^common/web/http/http_message\.cc$                                Boost.Beast
 ^(gelf|libelf)\.h$                        ^worker/plugin/elf_file\.cc$                                      libelf
-^boost/dll                                ^worker/(plugin/app_library|table/parquet/module_loader)\.cc$      Boost.DLL
+^boost/dll                                ^worker/plugin/app_library\.cc$                                  Boost.DLL
 ^(arrow|parquet)/                         ^(worker/table/parquet/module|apps/examples/parquet_count)/       Apache Arrow
 ^CLI/                                     ^common/options/arguments\.cc$                                    CLI11
 ^toml\+\+                                 ^common/options/toml_reader\.cc$                                  toml++
@@ -189,7 +189,7 @@ worker/output/finish_job.cc            RemoveTree,WriteFileAtomically  in OUT/.m
 worker/output/finish_job.cc            RemoveFile,RemoveDirectory,Rename,RenameNoReplace  in OUT: what OwnFiles or InspectOutput vouch for
 worker/output/output_layout.cc         RemoveTree,RemoveDirectory  OUT/.millrace/<job> that is empty, or of a job that has ended
 worker/output/output_writer.cc         RemoveTree,RemoveDirectory,RenameNoReplace  the attempt's own directory
-worker/output/rewritten_parts.cc       RemoveTree,RemoveDirectory,RenameNoReplace  the run's own directory in OUT/.millrace/<job>
+worker/output/rewritten_parts.cc       RemoveTree,RenameNoReplace  the run's own directory in OUT/.millrace/<job>
 worker/run/memory_file.cc              RemoveFile  the file that it has created
 worker/reduce/grouped_records.cc       RemoveFile  the attempt's own files
 worker/run/merger.cc                   RemoveFile  the attempt's own files

@@ -179,6 +179,7 @@ std::string ReuseJson(const StoredOutput& output, const std::string& recipe_sha2
   line["recipe"] = recipe_sha256;
   line["up_to_date"] = is_current;
   line["reason"] = freshness.reason;
+  line["has_output"] = freshness.state != Freshness::State::kAbsent;
   if (is_current) {
     line["job"] = ToString(output.receipt.job);
     line["committed_at"] = output.receipt.committed_at;

@@ -133,14 +133,6 @@ void ProtectWorkDirectory(Env& env, wire::JobConfig& config) {
     config.needs_minor = std::max(config.needs_minor, 1u);
 }
 
-std::optional<JobId> JobInTheWay(const Error& refusal) {
-  const std::vector<std::string_view> words = Split(refusal.text, ' ');
-  const bool is_busy = refusal.code == ErrorCode::kAlreadyExists && words.size() > 4 &&
-                       words[0] == "job" && words[2] == "is" && words[3] == "writing";
-  const auto job = ParseJobId(is_busy ? words[1] : "");
-  return job ? std::optional(*job) : std::nullopt;
-}
-
 std::string TellIfElsewhere(Env& env, JobId job, const wire::JobConfig& config) {
   // Listing the parent directory makes network file systems drop their cached answer that the name
   // does not exist.

@@ -60,10 +60,6 @@ Status CheckReadsNoOutput(const wire::JobSpec& spec);
 // 1.0 refuse such a directory in a file system, and --overwrite makes them empty it in a store.
 void ProtectWorkDirectory(Env& env, wire::JobConfig& config);
 
-// If a coordinator has refused a job because another one writes to its directory, under whichever
-// name: that job, without its nonce. WatchJobRequest accepts it, and answers with its labels.
-std::optional<JobId> JobInTheWay(const Error& refusal);
-
 // A note for the user if only the workers can see the output of a successful job on a cluster, else
 // "".
 std::string TellIfElsewhere(Env& env, JobId job, const wire::JobConfig& config);

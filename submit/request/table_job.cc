@@ -35,7 +35,7 @@ bool HasLines(wire::InputFormat format) {
   return format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks;
 }
 
-// The rules of TypesMatch() in worker/table/convert.h, for the types that plugins can declare.
+// The rules of TypesMatch() in worker/table/convert.cc, for the types that plugins can declare.
 bool DeclaredFormatsMatch(std::string_view written, std::string_view declared) {
   if (IsIntegerFormat(written) || written.starts_with("d:"))
     return IsIntegerFormat(declared) || declared == "g" || declared.starts_with("d:");

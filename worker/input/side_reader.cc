@@ -169,7 +169,7 @@ tl::unexpected<wire::Failure> SideReadFailure(std::string_view name, const Error
     case ErrorCode::kNoSpace:  // a page exceeds the reader's memory
       return SideTableFailure(wire::FailureCause::kBadParameter, name, error.text);
     default:
-      return SideTableFailure(FailureOf(error).cause, name, error.text);
+      return tl::unexpected(FailureOf(InContext(StrCat("side table ", Printable(name)), error)));
   }
 }
 

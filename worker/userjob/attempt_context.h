@@ -20,6 +20,10 @@
 
 namespace mr::worker {
 
+// Failure::type if a file of the engine has failed with this errno. User code is the likely cause.
+inline constexpr std::string_view kFileTooLargeType = "EFBIG";
+inline constexpr std::string_view kFileClosedType = "EBADF";
+
 class Arena;
 class RecordGate;
 

@@ -1,3 +1,5 @@
+#include <cerrno>
+
 #include "worker/userjob/attempt_context.h"
 
 namespace mr::worker {
@@ -48,7 +50,12 @@ tl::unexpected<wire::Failure> FailWith(wire::FailureCause cause, std::string mes
   return tl::unexpected(FailureOf(cause, std::move(message)));
 }
 
-wire::Failure FailureOf(const Error& error) { return FailureOf(CauseOf(error.code), error.text); }
+wire::Failure FailureOf(const Error& error) {
+  wire::Failure failure = FailureOf(CauseOf(error.code), error.text);
+  if (error.errno_value == EFBIG) failure.type = kFileTooLargeType;
+  if (error.errno_value == EBADF) failure.type = kFileClosedType;
+  return failure;
+}
 
 wire::Failure FailureOfOutput(const Error& error) {
   wire::Failure failure = FailureOf(error);

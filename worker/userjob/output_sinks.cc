@@ -77,12 +77,13 @@ std::string DescribeOutput(const std::string& name) {
 // first failure counts. So kNoSpace is about memory here, and another attempt would have no more.
 tl::unexpected<wire::Failure> RowWriterFailure(const std::string& output, const Error& error) {
   using enum wire::FailureCause;
-  const wire::FailureCause cause = error.code == ErrorCode::kNoSpace           ? kBadParameter
-                                   : error.code == ErrorCode::kInvalidArgument ? kBadOutput
-                                   : error.code == ErrorCode::kUnsupported
-                                       ? kBadPlugin  // another worker may have the module
-                                       : FailureOf(error).cause;
-  return FailWith(cause, StrCat("cannot write ", DescribeOutput(output), ": ", error.text));
+  wire::Failure failure =
+      FailureOf(InContext(StrCat("cannot write ", DescribeOutput(output)), error));
+  if (error.code == ErrorCode::kNoSpace) failure.cause = kBadParameter;
+  if (error.code == ErrorCode::kInvalidArgument) failure.cause = kBadOutput;
+  // Another worker may have the module.
+  if (error.code == ErrorCode::kUnsupported) failure.cause = kBadPlugin;
+  return tl::unexpected(std::move(failure));
 }
 
 wire::PartFormat PartFormatOf(table::FileFormat format, const wire::Assignment& assignment) {

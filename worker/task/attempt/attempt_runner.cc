@@ -72,12 +72,6 @@ void AddLineNumber(Env& env, const wire::Assignment& assignment, wire::Failure& 
   }
 }
 
-// Whether the system has refused to read or write a file of the engine for this reason.
-bool EndsWithErrno(const wire::Failure& failure, int errno_value) {
-  return failure.cause == wire::FailureCause::kIo &&
-         failure.message.ends_with(std::generic_category().message(errno_value));
-}
-
 // Adds the memory limit and the option that raises it, because a bare bad_alloc names neither.
 void AddMemoryLimit(uint64_t limit_bytes, const wire::Assignment& assignment,
                     wire::Failure& failure) {
@@ -89,7 +83,8 @@ void AddMemoryLimit(uint64_t limit_bytes, const wire::Assignment& assignment,
 
 // Nothing is wrong with the worker or its disks, and the file would be too large again.
 void ExplainFileLimit(wire::Failure& failure) {
-  if (!EndsWithErrno(failure, EFBIG)) return;
+  if (failure.type != kFileTooLargeType) return;
+  failure.type.clear();
   failure.cause = wire::FailureCause::kBadParameter;
   failure.message = StrCat(failure.message, "; this worker's tasks may write files of up to ",
                            FormatSize(FileLimit()), " (--task-file-size)");
@@ -139,7 +134,7 @@ std::optional<wire::Failure> MisuseOf(const BlackBox& black_box, const AttemptId
     return failure;
   }
   // On a file that the engine has open, this error means that user code has closed it.
-  if (result || !EndsWithErrno(result.error(), EBADF)) return std::nullopt;
+  if (result || result.error().type != kFileClosedType) return std::nullopt;
   failure.message = StrCat("user code closed a file that Millrace had open (",
                            result.error().message, "): it may close only files that it opened");
   return failure;
@@ -443,10 +438,8 @@ Attempted<wire::AttemptResult> AttemptRunner::PrepareAndWork(AttemptContext& con
   try {
     return Work(context);
   } catch (const std::bad_alloc&) {
-    wire::Failure failure = FailureOf(wire::FailureCause::kInternal,
-                                      "the engine itself (--task-memory sets its share)");
-    failure.cause = wire::FailureCause::kMemory;
-    return tl::unexpected(std::move(failure));
+    return FailWith(wire::FailureCause::kMemory,
+                    "the engine itself (--task-memory sets its share)");
   } catch (const std::exception& error) {
     return tl::unexpected(
         FailureOf(wire::FailureCause::kInternal,

@@ -11,6 +11,7 @@
 #include "common/base/strings.h"
 #include "common/options/conditions.h"
 #include "worker/table/column_sources.h"
+#include "worker/table/convert.h"
 
 namespace mr::worker {
 namespace {
@@ -114,11 +115,15 @@ class ConditionCheck {
   }
 
   static Error RefuseMissing(const where::Condition& condition, const SeenFile& file) {
-    std::string why =
-        table::PickNamedColumns(file.columns, {&condition.column, 1}, file.path).error().text;
-    if (where::FindPartitionValue(wire::ParsePartitionPath(file.path), condition.column) != nullptr)
-      why += ". Only directories below an input give columns: give the table's own directory";
-    return where::RefuseCondition(condition, why).value();
+    const bool is_directory =
+        where::FindPartitionValue(wire::ParsePartitionPath(file.path), condition.column) != nullptr;
+    const char* const advice =
+        is_directory
+            ? "Only directories below an input give columns: give the table's own directory"
+            : "";
+    const Error missing =
+        table::RefuseMissingColumn(file.columns, condition.column, file.path, advice).value();
+    return where::RefuseCondition(condition, missing.text).value();
   }
 
   const TableFiles& tables_;

@@ -202,11 +202,5 @@ TEST(ProtectWorkDirectory, KeepsOldWorkersFromPipelinesAndTheirOutputs) {
   EXPECT_EQ(minor("new", {{"mr.pipeline", "/new"}}), 1u);
 }
 
-TEST(JobInTheWay, IsTheWriterThatTheCoordinatorNames) {
-  EXPECT_EQ(JobInTheWay({ErrorCode::kAlreadyExists, "job j2 is writing to /out; choose"}),
-            JobId{2});
-  EXPECT_EQ(JobInTheWay({ErrorCode::kAlreadyExists, "a chain is writing to /out"}), std::nullopt);
-}
-
 }  // namespace
 }  // namespace mr::submit

@@ -153,7 +153,7 @@ class Monitor:
             self._take_note(f"{line['output']} is up to date; no job was started")
             if self._unwatched:
                 self._display.warn(self._unwatched)
-        elif kind == "reuse" and line["reason"] != "no output yet":
+        elif kind == "reuse" and line["has_output"]:
             self._take_note(f"{line['output']} is not up to date: {line['reason']}")
         elif kind == "pipeline_stage":
             self._stage = line["name"]

@@ -84,7 +84,6 @@ TEST_F(OutputOwnersTest, WorkDirectory_HasJobsOfItsOwn) {
   Add(WritingTo("/two/_work/a"), JobStage::kActive);
   EXPECT_EQ(Refusal(WritingTo("/two")), "");
   EXPECT_EQ(Refusal(WritingTo("/two/_work/b")), "");
-  // JobInTheWay (submit/request/output_hold.h) reads the first words.
   EXPECT_THAT(Refusal(WritingTo("/two/_work/a")), testing::StartsWith("job j2 is writing to "));
 }
 
