@@ -140,14 +140,14 @@ endfunction()
 set(MR_ENGINE_HEADERS <nlohmann/json.hpp> <common/wire/codec.h>)
 mr_precompile(mr_engine_headers ${MR_ENGINE_HEADERS})
 
-# Gives a target the precompiled headers that suit it. Code that uses the SDK cannot have the engine's, because
-# both have some names in common. Mutants get none, because they are compiled with other definitions. Nor does a
-# file that is compiled alone.
+# Gives a target the precompiled headers that suit it. Code that includes the whole SDK cannot have the engine's,
+# because both have some names in common. Mutants get none, because they are compiled with other definitions. Nor
+# does a file that is compiled alone.
 function(mr_use_precompiled_headers TARGET)
   get_target_property(LIBRARIES ${TARGET} LINK_LIBRARIES)
   if("${TARGET}" MATCHES "_(mutants|headers)$")
     return()
-  elseif(LIBRARIES MATCHES "mr_(common|coordinator|worker|submit|test|docgen)" AND NOT LIBRARIES MATCHES "mr(::|_)sdk")
+  elseif(LIBRARIES MATCHES "mr_(common|coordinator|worker|submit|test|docgen)" AND NOT mr::sdk IN_LIST LIBRARIES)
     set(HEADERS mr_engine_headers)
     if(mr_gtest IN_LIST LIBRARIES)
       set(HEADERS mr_test_headers)
