@@ -50,11 +50,12 @@ Console PlainConsole(const std::vector<std::string>& arguments) {
 
 int Main(const std::vector<std::string>& arguments) {
   const Console early = PlainConsole(arguments);
-  Result<ParsedCommandLine> parsed = ParseCommandLine(Commands(), arguments);
-  if (!parsed) {
-    early.Error(parsed.error().text, kExitUsage);
+  const auto refuse = [&](const Error& error, const std::string& hint = "") {
+    early.Error(error, kExitUsage, {.hint = hint});
     return kExitUsage;
-  }
+  };
+  auto parsed = ParseCommandLine(Commands(), arguments);
+  if (!parsed) return refuse(parsed.error(), parsed.error().hint);
   Settings settings = std::move(parsed->settings);
   if (settings.Flag("version")) {
     early.Out(VersionText("mrsubmit", settings.Flag("json"), net::ZmqVersion()));
@@ -71,32 +72,21 @@ int Main(const std::vector<std::string>& arguments) {
     return asked ? kExitDone : kExitUsage;
   }
   const Result<ConfigPlaces> places = FindPlaces();
-  if (!places) {
-    early.Error(places.error().text, kExitUsage);
-    return kExitUsage;
-  }
+  if (!places) return refuse(places.error());
   // Help must work even if a configuration file is broken.
   const bool needs_config =
       parsed->command->name != "help" && parsed->command->name != "completion";
   if (needs_config) {
     const Status layers = AddWeakerLayers(PosixEnv(), *places, Variable, false, settings);
-    if (!layers) {
-      early.Error(layers.error().text, kExitUsage);
-      return kExitUsage;
-    }
+    if (!layers) return refuse(layers.error());
     const std::string ignored = IgnoredConfigFile(PosixEnv(), *places, settings, Variable);
     if (!ignored.empty()) early.Warn(ignored);
   }
   if (const Result<size_t> colour = settings.Choice("color", {"auto", "always", "never"}, 0);
-      !colour) {
-    early.Error(colour.error().text, kExitUsage);
-    return kExitUsage;
-  }
+      !colour)
+    return refuse(colour.error());
   const Result<wire::StoreSettings> stores = StoresOf(settings);
-  if (!stores) {
-    early.Error(stores.error().text, kExitUsage);
-    return kExitUsage;
-  }
+  if (!stores) return refuse(stores.error());
   StoreAccess access{*stores, UserName(), FindSubmitterS3Keys};
   access.patience_ms = kStorePatienceMs;
   access.on_retry = [arguments,

@@ -177,8 +177,9 @@ Cluster::Silence Cluster::ExplainSilence() const {
 
 Error Cluster::Unreachable() const {
   const Silence silence = ExplainSilence();
-  return {ErrorCode::kTimeout,
-          WithCode(StrCat(silence.problem, ". ", silence.advice), kCodeUnreachable)};
+  return Refuse(kCodeUnreachable, ErrorCode::kTimeout,
+                StrCat(silence.problem, ". ", silence.advice))
+      .value();
 }
 
 void Cluster::TellSilence() const {

@@ -11,13 +11,13 @@ int AttachCommand(Invocation& invocation) {
   EventSource events(invocation.console);
   const Settings& settings = invocation.settings;
   const Result<WatchDisplay::Options> display = DisplayOptionsOf(invocation);
-  if (!display) return UsageStop(invocation, display.error().text);
+  if (!display) return UsageStop(invocation, display.error());
   const Result<int64_t> timeout = settings.DurationMs("wait-timeout", 0);
-  if (!timeout) return UsageStop(invocation, timeout.error().text);
+  if (!timeout) return UsageStop(invocation, timeout.error());
   const Result<size_t> interrupt = settings.Choice(JobOptionNamed("on-interrupt").option);
-  if (!interrupt) return UsageStop(invocation, interrupt.error().text);
+  if (!interrupt) return UsageStop(invocation, interrupt.error());
   const Result<Duration> outage = OutageTimeout(settings);
-  if (!outage) return UsageStop(invocation, outage.error().text);
+  if (!outage) return UsageStop(invocation, outage.error());
 
   const std::string name = JobArgument(invocation, 0);
   if (const Status local = RefuseLocalRun(invocation, name); !local)

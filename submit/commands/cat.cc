@@ -230,9 +230,9 @@ void MentionNamedOutputs(const Invocation& invocation, const std::string& direct
 int CatCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<uint64_t> part = settings.Number("part", 0, 0, 1'000'000'000);
-  if (!part) return UsageStop(invocation, part.error().text);
+  if (!part) return UsageStop(invocation, part.error());
   const Result<uint64_t> lines = settings.Number("head", 0, 0, UINT64_MAX);
-  if (!lines) return UsageStop(invocation, lines.error().text);
+  if (!lines) return UsageStop(invocation, lines.error());
   const bool as_pieces = settings.Flag("parquet-pieces");
   if (as_pieces && (settings.Has("columns") || settings.Has("head") || settings.Flag("sorted")))
     return UsageStop(invocation, "--parquet-pieces excludes --columns, --head and --sorted");

@@ -29,7 +29,7 @@ std::string OriginNote(const Invocation& invocation, const Setting& setting) {
 // Prints the effective settings of `run` as TOML, in the form of a configuration file.
 int Show(Invocation& invocation) {
   const Result<Settings> settings = EffectiveSettings(invocation);
-  if (!settings) return UsageStop(invocation, settings.error().text);
+  if (!settings) return UsageStop(invocation, settings.error());
   if (invocation.console.json()) {
     invocation.console.Out(SettingsJson(*settings) + "\n");
     return kExitDone;
@@ -81,7 +81,7 @@ int Get(Invocation& invocation) {
 int Path(Invocation& invocation) {
   const Result<std::vector<std::string>> files =
       ConfigFiles(invocation.env, invocation.places, invocation.settings, invocation.variables);
-  if (!files) return UsageStop(invocation, files.error().text);
+  if (!files) return UsageStop(invocation, files.error());
   for (const std::string& path : *files) invocation.console.Out(path + "\n");
   if (files->empty())
     invocation.console.Hint("no configuration file is read; see mrsubmit help config");
@@ -91,9 +91,9 @@ int Path(Invocation& invocation) {
 int Check(Invocation& invocation) {
   const std::string& path = invocation.arguments[1];
   const Result<std::string> text = ReadWholeFile(invocation.env, path, kConfigBytesMax);
-  if (!text) return StopAs(invocation, kExitUsage, text.error().text);
+  if (!text) return StopAs(invocation, kExitUsage, text.error());
   const Result<ConfigLayer> layer = ParseConfig(*text, path);
-  if (!layer) return StopAs(invocation, kExitUsage, layer.error().text);
+  if (!layer) return StopAs(invocation, kExitUsage, layer.error());
   invocation.console.Note(StrCat(path, " is fine"));
   return kExitDone;
 }

@@ -104,13 +104,13 @@ int ChangeEntry(Invocation& invocation, const std::vector<std::string>& values) 
   const Result<ConfigKey> key = FindConfigKey(invocation.arguments[1]);
   if (!key) return StopWith(invocation, key.error());
   if (const Status valid = CheckValues(*key, values); !valid)
-    return UsageStop(invocation, valid.error().text);
+    return UsageStop(invocation, valid.error());
   const Result<std::string> path = FileToChange(invocation);
   if (!path) return StopWith(invocation, path.error());
   const Result<std::optional<Setting>> now = Rewrite(invocation.env, *path, *key, values);
   // A file that does not parse is a configuration error, as for every command.
   if (!now && now.error().code == ErrorCode::kInvalidArgument)
-    return StopAs(invocation, kExitUsage, now.error().text);
+    return StopAs(invocation, kExitUsage, now.error());
   if (!now) return StopWith(invocation, now.error());
 
   if (invocation.console.json()) {

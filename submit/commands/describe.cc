@@ -232,11 +232,11 @@ int DescribeCommand(Invocation& invocation) {
   const Result<std::string> programs = ProgramDirectory();
   if (!programs) return StopWith(invocation, programs.error());
   const Result<std::string> path = FindPlugin(invocation.env, reference.plugin, *programs);
-  if (!path) return StopAs(invocation, kExitRefused, path.error().text);
+  if (!path) return StopAs(invocation, kExitRefused, path.error());
   const Result<PluginCopy> plugin = PluginCopy::Read(invocation.env, *path);
-  if (!plugin) return StopAs(invocation, kExitRefused, plugin.error().text);
+  if (!plugin) return StopAs(invocation, kExitRefused, plugin.error());
   const Result<PluginInfo> info = DescribePlugin(*plugin);
-  if (!info) return StopAs(invocation, kExitRefused, info.error().text);
+  if (!info) return StopAs(invocation, kExitRefused, info.error());
   if (invocation.console.json()) {
     invocation.console.Out(std::string(Trim(info->json)) + "\n");
     return kExitDone;
@@ -246,7 +246,7 @@ int DescribeCommand(Invocation& invocation) {
     for (const PluginJob& job : info->jobs) out += JobText(job);
   } else {
     const Result<const PluginJob*> job = ChooseJob(*info, reference);
-    if (!job) return StopAs(invocation, kExitRefused, job.error().text);
+    if (!job) return StopAs(invocation, kExitRefused, job.error());
     out = settings.Flag("params") ? ParamsToml(**job) : JobText(**job);
   }
   invocation.console.Out(out);

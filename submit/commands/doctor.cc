@@ -59,7 +59,7 @@ int DoctorCommand(Invocation& invocation) {
   std::vector<std::string> directories;
   for (const std::string& argument : invocation.arguments) {
     const Result<std::string> path = OutputPath(argument);
-    if (!path) return UsageStop(invocation, path.error().text);
+    if (!path) return UsageStop(invocation, path.error());
     directories.push_back(*path);
   }
   if (settings.Flag("paths") && directories.empty())

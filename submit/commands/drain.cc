@@ -83,7 +83,7 @@ int DrainCommand(Invocation& invocation) {
   if (settings.Flag("undo") && (wait || settings.Has("reason")))
     return UsageStop(invocation, "--undo cannot be combined with --wait or --reason");
   const Result<int64_t> timeout = settings.DurationMs("timeout", 0);
-  if (!timeout) return UsageStop(invocation, timeout.error().text);
+  if (!timeout) return UsageStop(invocation, timeout.error());
   Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(settings);
   if (!cluster) return StopWith(invocation, cluster.error());
   wire::DrainRequest request;
@@ -108,7 +108,7 @@ int DrainCommand(Invocation& invocation) {
         WaitUntilDrained(**cluster, invocation.console, std::move(worker), reason, deadline);
     if (!drained) {
       if (drained.error().code == ErrorCode::kTimeout)
-        return StopAs(invocation, kExitStillRunning, drained.error().text);
+        return StopAs(invocation, kExitStillRunning, drained.error());
       return StopWith(invocation, drained.error());
     }
     worker = std::move(*drained);

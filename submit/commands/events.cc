@@ -73,9 +73,9 @@ void Shorten(std::vector<wire::JobEvent>& events, int64_t since_ms, uint64_t lim
 int EventsCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<int64_t> since = settings.DurationMs("since", 0);
-  if (!since) return UsageStop(invocation, since.error().text);
+  if (!since) return UsageStop(invocation, since.error());
   const Result<uint64_t> limit = NumberOption(invocation, "limit");
-  if (!limit) return UsageStop(invocation, limit.error().text);
+  if (!limit) return UsageStop(invocation, limit.error());
   const bool of_cluster = settings.Flag("cluster-wide");
   if (of_cluster && !invocation.arguments.empty())
     return UsageStop(invocation, "--cluster-wide takes no job");

@@ -228,7 +228,7 @@ int GcCommand(Invocation& invocation) {
   if (all) return UsageStop(invocation, "--all needs --local");
   Result<Sweep> found = FindAll(invocation);
   if (!found && found.error().code == ErrorCode::kInvalidArgument)
-    return UsageStop(invocation, found.error().text);
+    return UsageStop(invocation, found.error());
   if (!found) return StopWith(invocation, found.error());
   Sweep& sweep = *found;
   const Result<wire::GcResponse> answer = AskCluster(invocation, sweep, dry);

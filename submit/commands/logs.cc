@@ -124,11 +124,11 @@ int PrintJobLog(Invocation& invocation, Cluster& cluster, JobId id) {
 int LogsCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<LogFilter> filter = LogFilter::Read(settings);
-  if (!filter) return UsageStop(invocation, filter.error().text);
+  if (!filter) return UsageStop(invocation, filter.error());
   const Result<uint64_t> number = settings.Number("attempt", 0, 0, 1'000'000);
-  if (!number) return UsageStop(invocation, number.error().text);
+  if (!number) return UsageStop(invocation, number.error());
   const Result<int64_t> since = settings.DurationMs("since", 0);
-  if (!since) return UsageStop(invocation, since.error().text);
+  if (!since) return UsageStop(invocation, since.error());
   EventSource events(invocation.console);
   const std::string text = JobArgument(invocation, 0);
   Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, text);

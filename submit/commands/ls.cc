@@ -250,7 +250,7 @@ void MentionLocalRuns(const Invocation& invocation) {
 
 int ListCommand(Invocation& invocation) {
   const Result<ListPlan> plan = ReadListPlan(invocation.settings);
-  if (!plan) return UsageStop(invocation, plan.error().text);
+  if (!plan) return UsageStop(invocation, plan.error());
   const bool local = invocation.settings.Flag("local");
   Result<wire::ListJobsResponse> answer = FetchJobs(invocation, local, plan->request);
   const bool groups =

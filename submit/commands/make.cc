@@ -142,13 +142,12 @@ Status LoadStages(const RunSite& site, MakePlan& plan) {
     if (!loaded) {
       const std::string& origin =
           OriginOfKey(stage, failed != nullptr ? failed->option() : "plugin");
-      return Fail(loaded.error().code,
-                  StrCat(origin, ": stage ", stage.name, ": ", loaded.error().text));
+      return Fail(InContext(StrCat(origin, ": stage ", stage.name), loaded.error()));
     }
     RunOptions options = stage.job.options;
     options.local_slots = pipeline.whole.local_slots;
     if (const Status fits = CheckLocalSlots(options); !fits)
-      return Fail(fits.error().code, StrCat("stage ", stage.name, ": ", fits.error().text));
+      return Fail(InContext(StrCat("stage ", stage.name), fits.error()));
     jobs.push_back(loaded->job);
     plan.stages.push_back(std::move(*loaded));
   }
@@ -470,7 +469,7 @@ int MakeCommand(Invocation& invocation) {
   const Result<MakePlan> plan = PlanMake(site);
   if (!plan) return StopBefore(invocation, plan.error()).value();
   const Result<WatchDisplay::Options> display_options = DisplayOptionsOf(invocation);
-  if (!display_options) return UsageStop(invocation, display_options.error().text);
+  if (!display_options) return UsageStop(invocation, display_options.error());
   const Pipeline& pipeline = plan->pipeline;
   RecipeOutputs outputs(invocation.env, pipeline, plan->setups, plan->stages.back().node.is_wanted,
                         SurroundingsOf(site, *plan));

@@ -89,15 +89,14 @@ std::string WhyNotTogether(const RunOptions& options, const std::optional<Earlie
 Step<RunOptions> ReadOptions(RunSite& site) {
   Invocation& in = site.in;
   if (const Status layers = AddLayers(site); !layers) {
-    return tl::unexpected(IsUsage(layers.error()) ? UsageStop(in, layers.error().text)
+    return tl::unexpected(IsUsage(layers.error()) ? UsageStop(in, layers.error())
                                                   : StopWith(in, layers.error()));
   }
   Result<RunOptions> options = ReadRunOptions(in.env, in.settings, in.arguments);
-  if (!options && IsUsage(options.error()))
-    return tl::unexpected(UsageStop(in, options.error().text));
+  if (!options && IsUsage(options.error())) return tl::unexpected(UsageStop(in, options.error()));
   if (!options) return StopBefore(in, options.error());
   if (const Result<Duration> outage = OutageTimeout(in.settings); !outage)
-    return tl::unexpected(UsageStop(in, outage.error().text));
+    return tl::unexpected(UsageStop(in, outage.error()));
   if (const std::string why = WhyNotTogether(*options, site.like); !why.empty())
     return tl::unexpected(UsageStop(in, why));
   if (const std::string why = in.settings.Flag("reuse") ? WhyNotReusable(*options) : "";

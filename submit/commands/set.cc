@@ -124,12 +124,12 @@ int SetCommand(Invocation& invocation) {
     const bool lost =
         set.error().code == ErrorCode::kTimeout || set.error().code == ErrorCode::kUnavailable;
     return lost || set.error().code == kUsage ? StopWith(invocation, set.error())
-                                              : StopAs(invocation, kExitRefused, set.error().text);
+                                              : StopAs(invocation, kExitRefused, set.error());
   }
   const Result<wire::SetJobResponse> answer = (*cluster)->Ask<wire::SetJobResponse>(request);
   if (!answer && (answer.error().code == ErrorCode::kInvalidArgument ||
                   answer.error().code == ErrorCode::kUnsupported))
-    return StopAs(invocation, kExitRefused, answer.error().text);
+    return StopAs(invocation, kExitRefused, answer.error());
   if (!answer) return StopWith(invocation, answer.error());
   if (invocation.console.json())
     invocation.console.Out(SetJson(ToString(*job), *answer) + "\n");

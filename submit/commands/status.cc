@@ -157,8 +157,8 @@ Result<std::string> JobStatus(Cluster& cluster, const Console& console, wire::Jo
                    "\n");
   }
   text += WaitingText(cluster, job, "  waiting   ");
-  for (const std::string& doubt : DoubtsAboutResult(job))
-    text += StrCat("  warning   ", doubt, "\n");
+  for (const Doubt& doubt : DoubtsAboutResult(job))
+    text += StrCat("  warning   ", doubt.text, "\n");
   return text + StrCat("  output    ", OutputOf(job), "\n");
 }
 
@@ -167,7 +167,7 @@ Result<std::string> JobStatus(Cluster& cluster, const Console& console, wire::Jo
 int StatusCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<int64_t> every = settings.DurationMs("watch", 2000);
-  if (!every) return UsageStop(invocation, every.error().text);
+  if (!every) return UsageStop(invocation, every.error());
   EventSource events(invocation.console);
   const std::vector<std::string>& names = invocation.arguments;
   Result<std::unique_ptr<Cluster>> cluster =

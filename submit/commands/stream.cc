@@ -23,7 +23,7 @@ bool IsKnownHere(const std::string& program) {
 
 int StreamCommand(Invocation& invocation) {
   const Result<StreamPlan> plan = ToRunSettings(invocation.settings, invocation.arguments);
-  if (!plan) return UsageStop(invocation, plan.error().text);
+  if (!plan) return UsageStop(invocation, plan.error());
   for (const std::string& note : plan->notes) invocation.console.Note(note);
   for (const std::string& program : plan->programs) {
     if (!IsKnownHere(program))

@@ -142,13 +142,13 @@ int ShowTask(Invocation& invocation, Cluster& cluster, const TaskId& task) {
 int TasksCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<size_t> phase = settings.Choice("phase", {"map", "reduce"}, 0);
-  if (!phase) return UsageStop(invocation, phase.error().text);
+  if (!phase) return UsageStop(invocation, phase.error());
   const std::vector<std::string> states(std::begin(wire::kTaskStateNames),
                                         std::end(wire::kTaskStateNames));
   const Result<size_t> state = settings.Choice("state", states, 0);
-  if (!state) return UsageStop(invocation, state.error().text);
+  if (!state) return UsageStop(invocation, state.error());
   const Result<uint64_t> slowest = settings.Number("slowest", 0, 1, 1'000'000);
-  if (!slowest) return UsageStop(invocation, slowest.error().text);
+  if (!slowest) return UsageStop(invocation, slowest.error());
   const std::string name = JobArgument(invocation, 0);
   Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);
   if (!cluster) return StopWith(invocation, cluster.error());

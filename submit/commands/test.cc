@@ -56,7 +56,7 @@ Result<RunOptions> ReadAsRun(Invocation& in) {
   }
   Result<RunOptions> options = ReadRunOptions(in.env, settings, arguments);
   if (!options && options.error().code == ErrorCode::kInvalidArgument)
-    return Fail(kUsage, options.error().text);
+    options.error().code = kUsage;
   return options;
 }
 

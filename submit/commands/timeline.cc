@@ -58,7 +58,7 @@ int TimelineCommand(Invocation& invocation) {
   if (output == "-") return UsageStop(invocation, "--output: a file is needed, not stdout");
   const bool named_csv = output.ends_with(".csv") || output.ends_with(".csv.gz");
   const Result<size_t> format = settings.Choice("format", {"trace", "csv"}, named_csv ? 1 : 0);
-  if (!format) return UsageStop(invocation, format.error().text);
+  if (!format) return UsageStop(invocation, format.error());
   const bool csv = *format == 1;
   const std::string name = JobArgument(invocation, 0);
   const Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);

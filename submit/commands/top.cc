@@ -159,9 +159,9 @@ Status RunAsTables(Cluster& cluster, const Console& console, EventSource& events
 int TopCommand(Invocation& invocation) {
   const Console& console = invocation.console;
   const Result<int64_t> interval_ms = invocation.settings.DurationMs("interval", 1000);
-  if (!interval_ms) return UsageStop(invocation, interval_ms.error().text);
+  if (!interval_ms) return UsageStop(invocation, interval_ms.error());
   const Result<uint64_t> count = NumberOption(invocation, "count");
-  if (!count) return UsageStop(invocation, count.error().text);
+  if (!count) return UsageStop(invocation, count.error());
   const TopOptions options{std::chrono::milliseconds(std::max(*interval_ms, kIntervalMinMs)),
                            *count};
 

@@ -83,9 +83,9 @@ Result<wire::JobView> WaitForAny(Waiter& waiter, const std::vector<JobId>& jobs)
 int WaitCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<int64_t> timeout = settings.DurationMs("timeout", 0);
-  if (!timeout) return UsageStop(invocation, timeout.error().text);
+  if (!timeout) return UsageStop(invocation, timeout.error());
   const Result<Duration> outage = OutageTimeout(settings);
-  if (!outage) return UsageStop(invocation, outage.error().text);
+  if (!outage) return UsageStop(invocation, outage.error());
   if (settings.Flag("any") && settings.Flag("all"))
     return UsageStop(invocation, "--any and --all cannot be combined");
   for (const std::string& text : invocation.arguments) {
@@ -118,8 +118,8 @@ int WaitCommand(Invocation& invocation) {
       invocation.console.Note(StrCat(ToString(job->id), " ", StateName(job->state), reason));
     }
     if (one == kExitDone && !invocation.console.json()) {
-      for (const std::string& doubt : DoubtsAboutResult(*job))
-        invocation.console.Warn(StrCat(ToString(job->id), ": ", doubt));
+      for (const Doubt& doubt : DoubtsAboutResult(*job))
+        invocation.console.Warn(StrCat(ToString(job->id), ": ", doubt.text), doubt.code);
     }
     exit_code = std::max(exit_code, one);
   }

@@ -38,11 +38,6 @@ const CommandSpec* FindCommand(const std::vector<CommandSpec>& commands, const s
 
 namespace {
 
-tl::unexpected<Error> UsageError(const CommandSpec* command, std::string_view text) {
-  const std::string name = command == nullptr ? "" : StrCat(" ", command->name);
-  return Fail(ErrorCode::kInvalidArgument, StrCat(text, "\ntry 'mrsubmit", name, " --help'"));
-}
-
 // `--then PLUGIN -P x=1 -r 2`: options after a --then belong to that stage. They are stored as
 // --then-param and --then-reducers, the names that files use.
 Layer LayerWithStages(const Arguments& arguments) {
@@ -87,11 +82,13 @@ void ReadBareCluster(const CommandSpec& command, std::vector<std::string>& argum
 
 Status CheckCount(const CommandSpec& command, const std::vector<std::string>& arguments) {
   if (arguments.size() < command.arguments_min) {
-    return UsageError(&command, StrCat("usage: mrsubmit ", command.name, " ", command.usage));
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("usage: mrsubmit ", command.name, " ", command.usage));
   }
   if (arguments.size() > command.arguments_max) {
-    return UsageError(&command, StrCat("unexpected argument '", arguments[command.arguments_max],
-                                       "' for mrsubmit ", command.name));
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("unexpected argument '", arguments[command.arguments_max], "' for mrsubmit ",
+                       command.name));
   }
   return {};
 }
@@ -113,25 +110,32 @@ Status ParseCommand(std::vector<std::string> words, ParsedCommandLine& parsed) {
 
 }  // namespace
 
-Result<ParsedCommandLine> ParseCommandLine(const std::vector<CommandSpec>& commands,
-                                           const std::vector<std::string>& arguments) {
+std::string HelpHint(const CommandSpec* command) {
+  return command == nullptr ? "mrsubmit --help" : StrCat("mrsubmit ", command->name, " --help");
+}
+
+tl::expected<ParsedCommandLine, UsageError> ParseCommandLine(
+    const std::vector<CommandSpec>& commands, const std::vector<std::string>& arguments) {
   ParsedCommandLine parsed;
+  const auto refuse = [&](const Error& error) {
+    return tl::unexpected(
+        UsageError{{ErrorCode::kInvalidArgument, error.text}, HelpHint(parsed.command)});
+  };
   Result<Arguments> front = SplitArguments(GlobalOptions(), arguments, /*until_command=*/true);
-  if (!front) return UsageError(nullptr, front.error().text);
+  if (!front) return refuse(front.error());
   const Result<std::optional<std::string>> taken = TakeCommand(GlobalOptions(), front->rest);
-  if (!taken) return UsageError(nullptr, taken.error().text);
+  if (!taken) return refuse(taken.error());
   if (const std::optional<std::string>& name = *taken) {
     parsed.command = FindCommand(commands, *name);
-    if (parsed.command == nullptr)
-      return UsageError(nullptr, UnknownCommand(*name, CommandNames(commands)).text);
-    if (const Status read = ParseCommand(front->rest, parsed); !read)
-      return UsageError(parsed.command, read.error().text);
+    if (parsed.command == nullptr) return refuse(UnknownCommand(*name, CommandNames(commands)));
+    if (const Status read = ParseCommand(front->rest, parsed); !read) return refuse(read.error());
     // Unlike the other aliases, `submit` also sets an option.
     if (*name == "submit") parsed.settings.AddWeaker("detach", Setting{{"true"}, "submit"});
   }
   parsed.settings.AddLayer(front->AsLayer());
   if (parsed.command != nullptr && !parsed.settings.Flag("help")) {
-    MR_RETURN_IF_ERROR(CheckCount(*parsed.command, parsed.arguments));
+    if (const Status count = CheckCount(*parsed.command, parsed.arguments); !count)
+      return refuse(count.error());
   }
   return parsed;
 }

@@ -43,10 +43,16 @@ struct ParsedCommandLine {
   Settings settings;  // the command line's layer
 };
 
-// `arguments` excludes the program's name. Errors: kInvalidArgument, in one or two lines that end
-// with the help command to try.
-Result<ParsedCommandLine> ParseCommandLine(const std::vector<CommandSpec>& commands,
-                                           const std::vector<std::string>& arguments);
+// "mrsubmit run --help", or "mrsubmit --help" if `command` is null.
+std::string HelpHint(const CommandSpec* command);
+
+struct UsageError : Error {
+  std::string hint;  // see HelpHint()
+};
+
+// `arguments` excludes the program's name. Errors: kInvalidArgument, in one or two lines.
+tl::expected<ParsedCommandLine, UsageError> ParseCommandLine(
+    const std::vector<CommandSpec>& commands, const std::vector<std::string>& arguments);
 
 const std::vector<std::string>& MainExamples();  // of the help without a command
 std::string MainHelp(const std::vector<CommandSpec>& commands);

@@ -11,6 +11,7 @@
 #include "common/io/marked_directory.h"
 #include "common/store/object_store.h"
 #include "submit/client/cluster.h"
+#include "submit/errors/error_codes.h"
 
 namespace mr::submit {
 namespace {
@@ -58,11 +59,11 @@ Finding CheckSharedPath(Env& env, const Settings& settings, const std::string& d
   const auto file = ProbeFile::Write(env, directory);
   if (!file) return Failed(file.error().text, "name a directory where you may write");
   const auto cluster = Cluster::Connect(settings);
-  if (!cluster) return Failed(cluster.error().text, "mrsubmit doctor");
+  if (!cluster) return Failed(ShownText(cluster.error()), "mrsubmit doctor");
   for (;;) {
     const auto answer = (*cluster)->Ask<wire::ProbePathResponse>(
         wire::ProbePathRequest{{(*file)->id(), (*file)->path()}});
-    if (!answer) return Failed(answer.error().text, "mrsubmit doctor");
+    if (!answer) return Failed(ShownText(answer.error()), "mrsubmit doctor");
     if (answer->awaited.empty() || std::chrono::steady_clock::now() >= deadline)
       return JudgeSharedPath(*answer, (*file)->text());
     std::this_thread::sleep_for(kPause);

@@ -16,20 +16,25 @@ static_assert(EveryCauseHasAPage());
 
 }  // namespace
 
+std::string CodeOf(const Error& error) {
+  return error.help_page == 0 ? "" : StrCat(error.help_page < 1000 ? "MR0" : "MR", error.help_page);
+}
+
 std::string WithCode(std::string_view text, std::string_view mr_code) {
   return StrCat(text, "   [", mr_code, "]");
 }
 
-std::string_view CodeIn(std::string_view text) {
-  constexpr size_t kCodeBytes = std::string_view("MR0210").size();
-  const size_t begin = text.rfind("[MR");
-  if (begin == std::string_view::npos) return {};
-  const std::string_view rest = text.substr(begin + 1);
-  return rest.find(']') == kCodeBytes ? rest.substr(0, kCodeBytes) : std::string_view();
+std::string ShownText(const Error& error) {
+  return error.help_page == 0 ? error.text : WithCode(error.text, CodeOf(error));
 }
 
-tl::unexpected<Error> Refuse(std::string_view mr_code, ErrorCode code, std::string text) {
-  return Fail(code, WithCode(text, mr_code));
+tl::unexpected<Error> Refuse(uint16_t help_page, ErrorCode code, std::string text) {
+  return Fail({.code = code, .text = std::move(text), .help_page = help_page});
+}
+
+Error WithPrefix(std::string_view prefix, Error error) {
+  error.text.insert(0, prefix);
+  return error;
 }
 
 }  // namespace mr::submit

@@ -2,6 +2,7 @@
 // without a page does not compile (ExplainedCode).
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace mr::submit {
@@ -376,10 +377,12 @@ there are none.
 )"},
 };
 
-// Returns `code`. If it has no page, the caller does not compile.
-consteval std::string_view ExplainedCode(std::string_view code) {
+// 210 for "MR0210", as in Error::help_page. If the code has no page, the caller does not compile.
+consteval uint16_t ExplainedCode(std::string_view code) {
+  int number = 0;
+  for (const char digit : code.substr(2)) number = number * 10 + (digit - '0');
   for (const ErrorCodeRow& row : kErrorCodeRows) {
-    if (row.code == code) return row.code;
+    if (row.code == code) return static_cast<uint16_t>(number);
   }
   throw "this code has no page in kErrorCodeRows";
 }

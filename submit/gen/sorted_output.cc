@@ -18,7 +18,7 @@ Result<TeraOrder> ReadOrder(Env& env, const std::string& path) {
     return true;
   }));
   const Result<TeraOrder> order = check.End();
-  return order ? order : Fail(order.error().code, StrCat(path, ": ", order.error().text));
+  return order ? order : Fail(InContext(path, order.error()));
 }
 
 }  // namespace

@@ -55,19 +55,18 @@ Status CheckStageParams(const Stage& stage, const PluginJob& plugin) {
     const auto value = stage.origins.find(StrCat("value.", name));
     // A declared parameter can only be refused for its value.
     const bool is_declared = std::ranges::count(plugin.params, name, &ParamInfo::name) > 0;
-    if (value == stage.origins.end() || !is_declared) return RefuseAt(use, stage.name, error.text);
+    if (value == stage.origins.end() || !is_declared) return RefuseAt(use, stage.name, error);
     if (value->second.starts_with("-P "))
-      return RefuseAt(use, stage.name,
-                      WithAdvice(error.text, StrCat(" Correct ", value->second, ".")));
-    return RefuseAt(value->second, stage.name, WithAdvice(error.text, " Correct its default."));
+      return RefuseAt(use, stage.name, error, StrCat(" Correct ", value->second, "."));
+    return RefuseAt(value->second, stage.name, error, " Correct its default.");
   }
   for (const ParamInfo& param : plugin.params) {
     if (param.default_value || given.contains(param.name)) continue;
     return RefuseAt(OriginOfKey(stage, "params"), stage.name,
-                    WithCode(StrCat(plugin.name, " needs the parameter ", param.name,
-                                    param.help.empty() ? "" : StrCat(" (", param.help, ")"),
-                                    "; add it with params = { ", param.name, " = VALUE }."),
-                             kCodeParameter));
+                    StrCat(plugin.name, " needs the parameter ", param.name,
+                           param.help.empty() ? "" : StrCat(" (", param.help, ")"),
+                           "; add it with params = { ", param.name, " = VALUE }."),
+                    kCodeParameter);
   }
   return {};
 }
@@ -95,15 +94,15 @@ Status CheckStageSideFiles(const Stage& stage, const PluginJob& plugin, StageJob
   PluginJob lenient = plugin;
   for (SideFileInfo& file : lenient.side_files) file.required = false;
   if (const Status known = CheckSideFiles(lenient, all); !known)
-    return RefuseAt(OriginOfKey(stage, "file"), stage.name, known.error().text);
+    return RefuseAt(OriginOfKey(stage, "file"), stage.name, known.error());
   for (const SideFileInfo& file : plugin.side_files) {
     if (!file.required || all.side_files.contains(file.name)) continue;
-    return RefuseAt(OriginOfKey(stage, "file"), stage.name,
-                    WithCode(StrCat(plugin.name, " needs the side file ", file.name,
-                                    file.help.empty() ? "" : StrCat(" (", file.help, ")"),
-                                    "; add file = [\"", file.name, "=PATH\"] or [\"", file.name,
-                                    "=@STAGE\"], or give -f ", file.name, "=PATH."),
-                             kCodeSideFile));
+    return RefuseAt(
+        OriginOfKey(stage, "file"), stage.name,
+        StrCat(plugin.name, " needs the side file ", file.name,
+               file.help.empty() ? "" : StrCat(" (", file.help, ")"), "; add file = [\"", file.name,
+               "=PATH\"] or [\"", file.name, "=@STAGE\"], or give -f ", file.name, "=PATH."),
+        kCodeSideFile);
   }
   return {};
 }
@@ -113,9 +112,8 @@ Status CheckStageTags(const Stage& stage, const PluginJob& plugin, const StageJo
   for (const StageInput& input : job.inputs) tags.insert(input.pattern.tag);
   const Status known = CheckInputTags(plugin, tags);
   if (known) return {};
-  return RefuseAt(
-      OriginOfKey(stage, "input"), stage.name,
-      WithAdvice(known.error().text, " In a stage, write input = [\"TAG=@STAGE\", …]."));
+  return RefuseAt(OriginOfKey(stage, "input"), stage.name, known.error(),
+                  " In a stage, write input = [\"TAG=@STAGE\", …].");
 }
 
 Status CheckSummaryStage(const Stage& stage, const PluginJob& plugin, bool is_last) {
@@ -252,9 +250,9 @@ class StageConnector {
           source.stage == reader
               ? "the output of its previous round"
               : StrCat("the output of stage ", stages_[source.stage].name, " (", writer.name, ")");
-      return RefuseAt(
-          origin, stages_[reader].name,
-          WithCode(StrCat(jobs_[reader].name, " cannot read ", what, ", which ", why), kCodeTable));
+      return RefuseAt(origin, stages_[reader].name,
+                      StrCat(jobs_[reader].name, " cannot read ", what, ", which ", why),
+                      kCodeTable);
     }
     return {};
   }
@@ -331,9 +329,9 @@ class StageConnector {
       if (reducers.value_or(0) <= 1 || !side.output.named.empty()) continue;
       return RefuseAt(
           side.origin, stages_[index].name,
-          WithCode(StrCat("the side file ", side.name, " must be one file, but stage ", writer.name,
-                          " writes ", reducers.value_or(0), ". Give that stage reducers = 1"),
-                   kCodeSideFile));
+          StrCat("the side file ", side.name, " must be one file, but stage ", writer.name,
+                 " writes ", reducers.value_or(0), ". Give that stage reducers = 1"),
+          kCodeSideFile);
     }
     return {};
   }

@@ -44,7 +44,7 @@ Result<RunOptions> ReadCommandOptions(Env& env, const Settings& settings,
   }
   Result<RunOptions> options = ReadRunOptions(env, settings, arguments);
   if (!options && options.error().code == ErrorCode::kInvalidArgument)
-    return Fail(kUsage, options.error().text);
+    options.error().code = kUsage;
   if (options && !has_inputs) options->inputs.clear();
   return options;
 }
@@ -57,7 +57,7 @@ Status ReadPipelineParams(const TomlNode* table, const std::string& path, Pipeli
   const TomlTable none;
   for (const auto& [name, node] : table == nullptr ? none : table->table) {
     Result<std::vector<std::string>> values = ValuesOf(node, Printable(name), "params");
-    if (!values) return RefuseAt("", "", values.error().text);
+    if (!values) return RefuseAt("", "", values.error());
     for (std::string& value : *values) {
       const Result<Reference> text = ParseReference(value);
       if (!text || text->kind != Reference::Kind::kText) {
@@ -87,7 +87,7 @@ Status ReadPipelineParams(const TomlNode* table, const std::string& path, Pipeli
                  near.empty() ? StrCat(" To set it with -P, add it there and use \"@params.",
                                        Printable(name), "\" in a stage")
                               : SuggestName(near));
-      return RefuseAt(table == nullptr ? path : table->origin, "", WithCode(why, kCodeParameter));
+      return RefuseAt(table == nullptr ? path : table->origin, "", why, kCodeParameter);
     }
     param->second.values = {text.substr(equals + 1)};
     param->second.is_given = true;
@@ -257,7 +257,7 @@ Status CheckStageInputsExist(const PipelineScope& scope, const Stage& stage) {
   const auto files =
       ExpandInputs(scope.env, patterns, "", nullptr, {}, conditions.empty() ? nullptr : &filter);
   if (files) return {};
-  return Fail(files.error().code, StrCat(origin, ": stage ", stage.name, ": ", files.error().text));
+  return Fail(InContext(StrCat(origin, ": stage ", stage.name), files.error()));
 }
 
 // Whether any of the stage's inputs is a path in the file, or one that the first stage lacks.
@@ -275,7 +275,7 @@ bool NamesOwnInputs(const Pipeline& pipeline, const Stage& stage) {
 Status ReadPipelineText(std::string_view text, const std::string& path, PipelineScope& scope,
                         std::vector<Stage>& stages) {
   const Result<TomlTable> document = ParseToml(text, path);
-  if (!document) return RefuseAt("", "", document.error().text);
+  if (!document) return RefuseAt("", "", document.error());
   const TomlNode *params = nullptr, *tables = nullptr;
   for (const auto& [key, node] : *document) {
     if (key == "params" || key == "stage") {

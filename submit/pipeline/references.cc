@@ -5,7 +5,6 @@
 #include <cstddef>
 
 #include "common/base/strings.h"
-#include "submit/errors/error_codes.h"
 
 namespace mr::submit {
 namespace {
@@ -93,14 +92,19 @@ std::string ReferenceText(const Reference& reference) {
 }
 
 tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,
-                               std::string_view text) {
-  const std::string whole = StrCat(origin, origin.empty() ? "" : ": ",
-                                   stage.empty() ? "" : StrCat("stage ", stage, ": "), text);
-  const bool has_code = !CodeIn(text).empty() && text.ends_with(']');
-  return Fail(ErrorCode::kInvalidArgument, has_code ? whole : WithCode(whole, kCodePipeline));
+                               std::string_view text, uint16_t help_page) {
+  return Refuse(help_page, ErrorCode::kInvalidArgument,
+                StrCat(origin, origin.empty() ? "" : ": ",
+                       stage.empty() ? "" : StrCat("stage ", stage, ": "), text));
 }
 
-tl::unexpected<Error> RefuseOption(const Stage& stage, const Error& error) {
+tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage, const Error& error,
+                               std::string_view advice) {
+  return RefuseAt(origin, stage, StrCat(error.text, advice),
+                  error.help_page == 0 ? kCodePipeline : error.help_page);
+}
+
+tl::unexpected<Error> RefuseOption(const Stage& stage, Error error) {
   const std::string* origin = &stage.origin;
   size_t first = std::string::npos;
   for (const auto& [key, place] : stage.origins) {
@@ -112,19 +116,13 @@ tl::unexpected<Error> RefuseOption(const Stage& stage, const Error& error) {
     origin = &place;
   }
   // In the file, an option has no dashes.
-  return RefuseAt(*origin, stage.name,
-                  std::string_view(error.text).substr(first == 0 && error.text[1] == '-' ? 2 : 0));
+  if (first == 0 && error.text[1] == '-') error.text.erase(0, 2);
+  return RefuseAt(*origin, stage.name, error);
 }
 
 const std::string& OriginOfKey(const Stage& stage, const std::string& key) {
   const auto found = stage.origins.find(key);
   return found == stage.origins.end() ? stage.origin : found->second;
-}
-
-std::string WithAdvice(std::string text, std::string_view advice) {
-  const std::string code = WithCode("", CodeIn(text));
-  text.insert(text.size() - (text.ends_with(code) ? code.size() : 0), advice);
-  return text;
 }
 
 std::string SuggestName(std::string_view nearest) {

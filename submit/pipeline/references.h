@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/base/result.h"
+#include "submit/errors/error_codes.h"
 #include "submit/pipeline/pipeline.h"
 
 namespace mr::submit {
@@ -39,16 +40,17 @@ std::string WhyNoStageName(std::string_view name);
 // Whether `text` can be the tag of an input or the name of a named output.
 bool IsPlainWord(std::string_view text);
 
-// "ORIGIN: stage NAME: TEXT", with the code MR0316 unless the text has one. `stage` may be empty.
+// "ORIGIN: stage NAME: TEXT". `origin` and `stage` may be empty.
 tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,
-                               std::string_view text);
+                               std::string_view text, uint16_t help_page = kCodePipeline);
+// The same for `error`, which keeps its help page if it has one. `advice` follows its text.
+tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage, const Error& error,
+                               std::string_view advice = {});
 // The same for an error about the stage's options, at the first of its keys that the text names as
 // an option, or else at its header.
-tl::unexpected<Error> RefuseOption(const Stage& stage, const Error& error);
+tl::unexpected<Error> RefuseOption(const Stage& stage, Error error);
 // Where the stage has this entry of Stage::origins, or else its header.
 const std::string& OriginOfKey(const Stage& stage, const std::string& key);
-// Appends `advice` to the text of an error. A code such as [MR0316] stays at the end.
-std::string WithAdvice(std::string text, std::string_view advice);
 // " Did you mean NEAREST?", or nothing if `nearest` is empty.
 std::string SuggestName(std::string_view nearest);
 

@@ -96,8 +96,9 @@ class StageTableReader {
     return found == table_.table.end() ? nullptr : &found->second;
   }
 
-  tl::unexpected<Error> Wrong(const TomlNode& node, std::string_view text) const {
-    return RefuseAt(node.origin, stage_.name, text);
+  tl::unexpected<Error> Wrong(const TomlNode& node, std::string_view text,
+                              uint16_t help_page = kCodePipeline) const {
+    return RefuseAt(node.origin, stage_.name, text, help_page);
   }
 
   // ---- values
@@ -112,9 +113,9 @@ class StageTableReader {
     for (const auto& [name, param] : scope_.params) names.push_back(name);
     const std::string_view near = Nearest(reference->name, names);
     return Wrong(node,
-                 WithCode(StrCat("[params] has no '", Printable(reference->name), "'.",
-                                 near.empty() ? " Add it, with its default" : SuggestName(near)),
-                          kCodeParameter));
+                 StrCat("[params] has no '", Printable(reference->name), "'.",
+                        near.empty() ? " Add it, with its default" : SuggestName(near)),
+                 kCodeParameter);
   }
 
   // The value of plain text, or of a parameter.
@@ -173,9 +174,9 @@ class StageTableReader {
     if (!inputs.empty() || reference.is_optional) return inputs;
     const std::string remedy = tag.empty() ? "Name a file or a directory after the pipeline"
                                            : StrCat("Give -I ", tag, "=PATH");
-    return Wrong(node, WithCode(StrCat("the command has no input for ", ReferenceText(reference),
-                                       ". ", remedy),
-                                kCodeInputMissing));
+    return Wrong(node,
+                 StrCat("the command has no input for ", ReferenceText(reference), ". ", remedy),
+                 kCodeInputMissing);
   }
 
   Status AddStageInput(const std::string& key, const TomlNode& node, const std::string& text,
@@ -345,12 +346,11 @@ class StageTableReader {
     }
     const std::string base = BaseName(*own);
     const std::string_view near = Nearest(base.ends_with(".so") ? base : base + ".so", known);
-    return Wrong(
-        node,
-        WithCode(StrCat("there is no plugin '", Printable(base), "' in ", Join(folders, ", "), ".",
+    return Wrong(node,
+                 StrCat("there is no plugin '", Printable(base), "' in ", Join(folders, ", "), ".",
                         near.empty() ? " Build it, or give its path relative to this file"
                                      : SuggestName(near)),
-                 kCodePlugin));
+                 kCodePlugin);
   }
 
   // The stage's own options. What refers to other stages, and all inputs, go to `job` instead.
@@ -375,7 +375,7 @@ class StageTableReader {
     const std::string name = StrCat("stage.", stage_.name);
     // An unknown key is reported before what its value refers to.
     if (const Result<Layer> keys = ReadJobTable(table, name, stage_keys); !keys)
-      return RefuseAt("", "", keys.error().text);
+      return RefuseAt("", "", keys.error());
     for (auto& [key, node] : table) {
       std::vector<std::string> values;
       for (const std::string& text : node.values) {
@@ -386,7 +386,7 @@ class StageTableReader {
     }
     MR_ASSIGN_OR_RETURN(Layer layer, ReadJobTable(std::move(table), name, stage_keys));
     if (const Status read = ReadParamFiles(scope_.env, layer); !read)
-      return RefuseAt(OriginOfKey(stage_, "param-file"), stage_.name, read.error().text);
+      return RefuseAt(OriginOfKey(stage_, "param-file"), stage_.name, read.error());
     // An empty `where` has a meaning: see Inherit().
     std::erase_if(layer, [](const auto& entry) {
       return entry.second.values.empty() && entry.first != "where";
@@ -574,7 +574,7 @@ Result<std::vector<ReferenceUse>> ReferencesOfStage(const std::string& name,
   const auto add = [&](std::string_view key, const TomlNode& node) -> Status {
     for (const std::string& text : node.values) {
       Result<Reference> reference = ParseReference(SplitLabel(key, text).value);
-      if (!reference) return RefuseAt(node.origin, name, reference.error().text);
+      if (!reference) return RefuseAt(node.origin, name, reference.error());
       if (reference->kind != Reference::Kind::kText)
         uses.push_back({std::move(*reference), node.origin});
     }

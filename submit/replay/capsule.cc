@@ -45,7 +45,7 @@ std::string ChangeText(const wire::InputFile& then, const FileStat& now) {
 
 Status CheckSideFile(Env& env, const std::string& name, const std::string& path) {
   if (const auto found = ListSideTable(env, path); !found)
-    return Fail(found.error().code, StrCat("the side file ", name, ": ", found.error().text));
+    return Fail(InContext(StrCat("the side file ", name), found.error()));
   return {};
 }
 

@@ -279,7 +279,7 @@ Result<wire::CapsuleOrder> ReadCapsuleOrder(Env& env, const std::string& directo
                maker.version.empty() ? "another version" : StrCat("version ", maker.version),
                " of mrsubmit; this is version ", ProgramVersion(), ", which cannot read it"));
   }
-  if (!order) return Fail(order.error().code, StrCat(file, " is damaged: ", order.error().text));
+  if (!order) return Fail(InContext(StrCat(file, " is damaged"), order.error()));
   // A finish task would remove and write files by the names in the order.
   if (std::holds_alternative<wire::FinishWork>(order->assignment.work))
     return Fail(ErrorCode::kInvalidArgument,

@@ -125,7 +125,7 @@ Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stag
     const PluginJob& job = jobs[i];
     RunOptions& options = stages[i];
     if (const Status tags = i > 0 ? CheckInputTags(job, {""}) : Status(); !tags)
-      return Fail(tags.error().code, StrCat("stage ", i + 1, ": ", tags.error().text));
+      return Fail(InContext(StrCat("stage ", i + 1), tags.error()));
     if (writer) {
       const auto params = CheckParams(job, options.params);
       const std::string why = WhyColumnsDiffer(jobs[*writer].output_columns,

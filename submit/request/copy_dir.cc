@@ -32,7 +32,7 @@ Result<std::string> FindCopyDir(Env& env, const std::string& text, const std::st
 Result<std::string> CheckCopyDir(Env& env, const std::string& text, const std::string& output_dir) {
   if (text.empty()) return text;
   return FindCopyDir(env, text, output_dir).map_error([](const Error& error) {
-    return Error{error.code, StrCat("--copy-dir: ", error.text)};
+    return InContext("--copy-dir", error);
   });
 }
 

@@ -12,6 +12,7 @@
 #include "common/output/directory_kinds.h"
 #include "common/output/receipt_tables.h"
 #include "common/wire/output_name.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/table_tool.h"
 
 namespace mr::submit {
@@ -30,7 +31,7 @@ Status DropOverriddenConditions(const wire::JobConfig& config, SelectedInputs& s
     });
     const std::string which = tag.empty() ? "" : StrCat("input ", tag, ": ");
     const Result<ConditionReport> report = CheckConditions({config, std::move(files)});
-    if (!report) return Fail(report.error().code, which + report.error().text);
+    if (!report) return Fail(WithPrefix(which, report.error()));
     for (const std::string& warning : report->warnings)
       selected.warnings.push_back(which + warning);
     std::erase_if(conditions, [&](const where::Condition& condition) {

@@ -76,7 +76,7 @@ Result<std::map<std::string, std::string>> ReadEnvironment(const Settings& setti
 
 Result<std::string> OfOption(const std::string& option, Result<std::string> path) {
   if (path) return path;
-  return Fail(path.error().code, StrCat("--", option, ": ", path.error().text));
+  return Fail(InContext(StrCat("--", option), path.error()));
 }
 
 // The absolute form of a path given with an option. Errors name the option.
@@ -106,15 +106,14 @@ Status AddInputLists(Env& env, const Settings& settings, const std::string& opti
     MR_ASSIGN_OR_RETURN(const std::string path, OptionPath(option, file));
     MR_ASSIGN_OR_RETURN(const std::string text, ReadGivenFile(env, path, kListBytesMax));
     Result<std::vector<InputPattern>> listed = ParseInputList(env, text, end);
-    if (!listed)
-      return Fail(listed.error().code, StrCat("--", option, " ", file, ": ", listed.error().text));
+    if (!listed) return Fail(InContext(StrCat("--", option, " ", file), listed.error()));
     std::move(listed->begin(), listed->end(), std::back_inserter(inputs));
   }
   return {};
 }
 
 Status AddInput(RunOptions& options, const Result<InputPattern>& input) {
-  if (!input) return Fail(input.error().code, StrCat("input ", input.error().text));
+  if (!input) return Fail(WithPrefix("input ", input.error()));
   options.inputs.push_back(*input);
   return {};
 }

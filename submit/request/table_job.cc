@@ -154,11 +154,9 @@ Result<TableCheck> CheckRequestedSideTable(Env& env, const std::string& name,
   return check;
 }
 
-Error SideTableRefusal(const std::string& name, const Error& error) {
-  std::string text = StrCat("side table ", name, ": ", error.text);
-  if (!CodeIn(text).empty()) return {error.code, std::move(text)};
-  return Refuse(IsAboutTable(error) ? kCodeTable : kCodeSideFile, error.code, std::move(text))
-      .value();
+Error SideTableRefusal(const std::string& name, Error error) {
+  if (error.help_page == 0) error.help_page = IsAboutTable(error) ? kCodeTable : kCodeSideFile;
+  return InContext(StrCat("side table ", name), std::move(error));
 }
 
 }  // namespace
@@ -317,7 +315,7 @@ Result<TableCheck> CheckInputColumns(const PluginJob& job, wire::JobSpec& spec) 
   for (auto& [tag, files] : by_tag) {
     const std::string which = tag.empty() ? "" : StrCat("input ", tag, ": ");
     const Result<TableCheck> check = CheckTables({spec.config, std::move(files)}, chosen(tag));
-    if (!check) return Fail(check.error().code, which + check.error().text);
+    if (!check) return Fail(WithPrefix(which, check.error()));
     all.Add(*check, which);
   }
   return all;
@@ -366,13 +364,12 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
                          "Run that stage as a job of its own, with --columns NAME"));
   }
   Result<TableCheck> check = CheckInputColumns(job, spec);
-  if (check) return check;
-  const Error& error = check.error();
-  if (!IsAboutTable(error)) return check;
-  std::string text = error.text;
+  if (check || !IsAboutTable(check.error())) return check;
+  Error& error = check.error();
+  error.help_page = kCodeTable;
   if (config.column.find(',') != std::string::npos)
-    text += ". --columns takes one name; to read several columns, declare them with mr::Rows";
-  return Refuse(kCodeTable, error.code, std::move(text));
+    error.text += ". --columns takes one name; to read several columns, declare them with mr::Rows";
+  return check;
 }
 
 Error WithTextColumns(const wire::JobSpec& spec, const RefusedInput& refused, Error refusal) {

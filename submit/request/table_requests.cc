@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "common/wire/partition_path.h"
+#include "submit/errors/error_codes.h"
 
 namespace mr::submit {
 namespace {
@@ -122,11 +123,11 @@ Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec&
     table.config.params = request;
     table.config.partition_types = OwnPartitionTypes(table);
     const Result<TableCheck> check = CheckTables(table, "");
-    if (!check) return Fail(check.error().code, which + check.error().text);
+    if (!check) return Fail(WithPrefix(which, check.error()));
     all.Add(*check, which);
     schemas[tag] = ParseJson(check->input_schema);
     Result<std::vector<Json>> key = KeyColumnsIn(schemas[tag], request);
-    if (!key) return Fail(key.error().code, which + key.error().text);
+    if (!key) return Fail(WithPrefix(which, key.error()));
     keys[tag] = std::move(*key);
   }
   MR_RETURN_IF_ERROR(CheckKeysCanMatch(keys["left"], keys["right"]));

@@ -27,18 +27,26 @@ Result<uint64_t> NumberOf(const Settings& settings, const Option& key) {
 }  // namespace
 
 int StopWith(Invocation& invocation, const Error& error) {
-  if (error.code == kUsage) return UsageStop(invocation, error.text);
-  return StopAs(invocation, ExitCodeOf(error), error.text);
+  if (error.code == kUsage) return UsageStop(invocation, error);
+  return StopAs(invocation, ExitCodeOf(error), error);
 }
 
-int StopAs(Invocation& invocation, int exit_code, const std::string& text) {
-  invocation.console.Error(text, exit_code);
+int StopAs(Invocation& invocation, int exit_code, const Error& error) {
+  invocation.console.Error(error, exit_code);
   return exit_code;
 }
 
+int StopAs(Invocation& invocation, int exit_code, const std::string& text) {
+  return StopAs(invocation, exit_code, Error{.text = text});
+}
+
+int UsageStop(Invocation& invocation, const Error& error) {
+  invocation.console.Error(error, kExitUsage, {.hint = HelpHint(&invocation.command)});
+  return kExitUsage;
+}
+
 int UsageStop(Invocation& invocation, const std::string& text) {
-  return StopAs(invocation, kExitUsage,
-                StrCat(text, "\ntry 'mrsubmit ", invocation.command.name, " --help'"));
+  return UsageStop(invocation, Error{kUsage, text});
 }
 
 Result<LocalHistory> HistoryOf(const Invocation& invocation) {

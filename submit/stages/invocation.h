@@ -29,7 +29,9 @@ struct Invocation {
 // Prints the error and returns its exit code.
 int StopWith(Invocation& invocation, const Error& error);
 // The same for a given exit code. UsageStop is for usage errors: it adds "try 'mrsubmit X --help'".
+int StopAs(Invocation& invocation, int exit_code, const Error& error);
 int StopAs(Invocation& invocation, int exit_code, const std::string& text);
+int UsageStop(Invocation& invocation, const Error& error);
 int UsageStop(Invocation& invocation, const std::string& text);
 
 // The runs of `run --local` (submit/history). Errors: kInvalidArgument for wrong settings,

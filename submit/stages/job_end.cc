@@ -152,7 +152,7 @@ ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job) {
 
 WatchEnd WatchAlone(const RunSite& site, const RunOptions& options, const WatchedJob& job) {
   Result<WatchOptions> watch = WatchOptionsOf(site, options);
-  if (!watch) return {UsageStop(site.in, watch.error().text), std::nullopt};
+  if (!watch) return {UsageStop(site.in, watch.error()), std::nullopt};
   watch->display.page = PageOf(site, job.id);
   watch->report = ReportContextOf(site, job);
   JobWatch job_watch(*site.cluster, site.in.console, site.events, std::move(*watch));

@@ -146,9 +146,7 @@ Step<std::vector<RunOptions>> PlanStages(const RunSite& site, const RunOptions& 
   for (size_t i = 1; i < count; ++i) {
     const Result<wire::JobSpec> spec = BuildSpec(stages[i], jobs[i], "", "", {}, {});
     const Status valid = spec ? CheckHasParquet(spec->config) : Status(Fail(spec.error()));
-    if (!valid)
-      return StopBefore(site.in,
-                        {valid.error().code, StrCat("stage ", i + 1, ": ", valid.error().text)});
+    if (!valid) return StopBefore(site.in, InContext(StrCat("stage ", i + 1), valid.error()));
   }
   return stages;
 }

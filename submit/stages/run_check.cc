@@ -47,7 +47,7 @@ int RunCheckJob(RunSite& site, const RunOptions& check, const JobInputs& inputs)
   Step<ReadyJob> ready = PrepareJob(site, check, *plugin, plugin->job, {inputs.files});
   if (!ready) return ready.error();
   Result<WatchOptions> watching = WatchOptionsOf(site, check);
-  if (!watching) return UsageStop(site.in, watching.error().text);
+  if (!watching) return UsageStop(site.in, watching.error());
   const Step<JobId> id = SubmitJob(site, check, *plugin, *ready, RandomSeed());
   if (!id) return id.error();
   const WatchedJob job{*id, std::move(ready->spec.config), check.output};

@@ -139,7 +139,7 @@ void MarkPlace(const RunSite& site, const RunOptions& options, wire::JobConfig& 
 }
 
 // Adds what the user can do about a damaged input, or about a column that only directories have.
-Error WithAdviceOnInputs(const Error& error, const PluginJob& job, const wire::JobSpec& spec) {
+Error WithAdviceOnInputs(Error error, const PluginJob& job, const wire::JobSpec& spec) {
   std::string advice;
   if (error.code == ErrorCode::kDataLoss) advice = "; --skip-damaged-files leaves out such files";
   if (error.code == ErrorCode::kInvalidArgument && !spec.inputs.empty()) {
@@ -154,7 +154,8 @@ Error WithAdviceOnInputs(const Error& error, const PluginJob& job, const wire::J
                       "directory");
     }
   }
-  return {error.code, WithAdvice(error.text, advice)};
+  error.text += advice;
+  return error;
 }
 
 // Runs a step that looks at many files. The step gets the callback for its progress.
@@ -229,7 +230,7 @@ tl::unexpected<int> StopBefore(Invocation& invocation, const Error& error,
   // Whatever else is wrong at this point, nothing has started.
   int exit_code = ExitCodeOf(error);
   if (exit_code != kExitUnreachable && exit_code != kExitInterrupted) exit_code = kExitRefused;
-  invocation.console.Error(error.text, exit_code, looks_like);
+  invocation.console.Error(error, exit_code, {.looks_like = std::string(looks_like)});
   return tl::unexpected(exit_code);
 }
 
@@ -281,7 +282,7 @@ Status CheckSideDirectories(const Invocation& invocation, const PluginJob& job,
     if (SideColumnsOf(job, name).empty()) continue;
     Result<std::vector<std::string>> warnings = CheckSideDirectory(invocation.env, path);
     const std::string table = StrCat("side table ", name, ": ");
-    if (!warnings) return Fail(warnings.error().code, table + warnings.error().text);
+    if (!warnings) return Fail(WithPrefix(table, warnings.error()));
     for (std::string& warning : *warnings) warning.insert(0, table);
     WarnOfInputs(invocation.console, *warnings);
   }
@@ -370,8 +371,7 @@ Result<ClusterSize> ReachCluster(RunSite& site) {
 Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
                           const PluginJob& job, JobInputs inputs) {
   const auto refuse = [&](Error error, std::string_view looks_like = {}) {
-    error.text.insert(0, site.context);
-    return StopBefore(site.in, error, looks_like);
+    return StopBefore(site.in, WithPrefix(site.context, std::move(error)), looks_like);
   };
   Env& env = site.in.env;
   const Result<ClusterSize> target = ReachCluster(site);
@@ -505,13 +505,12 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
   }
   const Result<wire::SubmitJobResponse> answer = site.cluster->Submit(std::move(request));
   if (!answer) {
-    const Error error{answer.error().code, site.context + answer.error().text};
+    Error error = WithPrefix(site.context, answer.error());
     const bool is_tolerated = tolerates && tolerates(answer.error());
     // After any other error, the job may run.
     if (is_tolerated || ExitCodeOf(error) == kExitRefused) RemovePlaceMark(site.in.env, config);
     if (is_tolerated) return JobId();
-    if (error.code == ErrorCode::kUnsupported)
-      return tl::unexpected(StopAs(site.in, kExitRefused, WithCode(error.text, kCodePlugin)));
+    if (error.code == ErrorCode::kUnsupported) error.help_page = kCodePlugin;
     return tl::unexpected(StopWith(site.in, error));
   }
   TellReuse(site.in.console, config, *answer);

@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/output/labels.h"
+#include "submit/errors/error_codes.h"
 #include "submit/views/log_filter.h"
 #include "submit/watch/attempt_log.h"
 
@@ -173,7 +174,8 @@ void RunKeeper::GiveUp(const Error& error) {
   history_.reset();
   if (wanted)
     console_.Warn(
-        StrCat("this run cannot be kept, so other commands cannot show it: ", error.text));
+        StrCat("this run cannot be kept, so other commands cannot show it: ", ShownText(error)),
+        CodeOf(error));
 }
 
 // Without the file, tasks load the plugin from memory. Begin() tries again, and reports a failure.

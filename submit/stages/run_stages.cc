@@ -13,6 +13,7 @@
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
 #include "common/output/labels.h"
+#include "submit/errors/error_codes.h"
 #include "submit/pipeline/recipe.h"
 #include "submit/request/hot_keys.h"
 #include "submit/stages/job_end.h"
@@ -153,8 +154,7 @@ class StageExecutor {
   // False if `status` is an error, which is then reported and fails the stage.
   bool Passes(size_t stage, uint32_t unit, const Status& status) {
     if (status) return true;
-    const Error error{status.error().code, site_.context + status.error().text};
-    FailUnit(stage, unit, StopBefore(site_.in, error).value());
+    FailUnit(stage, unit, StopBefore(site_.in, WithPrefix(site_.context, status.error())).value());
     return false;
   }
 

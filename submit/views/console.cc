@@ -12,7 +12,6 @@
 #include "common/base/strings.h"
 #include "common/base/terminal_text.h"
 #include "common/base/user_name.h"
-#include "submit/errors/error_codes.h"
 #include "submit/views/json_views.h"
 
 namespace mr::submit {
@@ -147,22 +146,29 @@ void Console::EraseFrame() const {
                                style.Command(kClearBelow), style.Command(kShowCursor))));
 }
 
-void Console::Err(std::string_view text) const {
+void Console::Err(std::string_view text, std::string_view code) const {
   EraseFrame();
   PrintErrorBytes(Shown(text));
   static std::atomic<bool> explained = false;  // once is enough, also for a chain of jobs
   if (quiet_ || json_ || !err_is_terminal_) return;
-  const std::string_view code = CodeIn(text);
   if (!code.empty() && !explained.exchange(true))
     PrintError(StrCat("what ", code, " means: mrsubmit help ", code, "\n"));
 }
 
-void Console::Error(std::string_view text, int exit_code, std::string_view looks_like) const {
-  Err(json_ ? ErrorJson(text, exit_code, looks_like) + "\n" : StrCat("mrsubmit: ", text, "\n"));
+void Console::Error(const mr::Error& error, int exit_code, const ErrorDetails& details) const {
+  if (json_) return Err(ErrorJson(error, exit_code, details) + "\n");
+  std::string text = StrCat("mrsubmit: ", ShownText(error), "\n");
+  if (!details.next_line.empty()) text += StrCat(details.next_line, "\n");
+  if (!details.hint.empty()) text += StrCat("try '", details.hint, "'\n");
+  Err(text, CodeOf(error));
 }
 
-void Console::Warn(std::string_view text) const {
-  Err(json_ ? NoteJson("warning", text) + "\n" : StrCat("mrsubmit: ", text, "\n"));
+void Console::Error(std::string text, int exit_code) const {
+  Error(mr::Error{.text = std::move(text)}, exit_code);
+}
+
+void Console::Warn(std::string_view text, std::string_view code) const {
+  Err(json_ ? NoteJson("warning", text) + "\n" : StrCat("mrsubmit: ", text, "\n"), code);
 }
 
 void Console::Note(std::string_view text) const {

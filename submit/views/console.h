@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "submit/config/settings.h"
+#include "submit/errors/error_codes.h"
 
 namespace mr::submit {
 
@@ -50,15 +51,16 @@ class Console {
   bool Out(std::string_view text) const;
   // The same, but unchanged: for data that the user has asked for as it is.
   bool OutBytes(std::string_view bytes) const;
-  // Writes to standard error: for reports and frames that only people read. On a terminal, the
-  // first text with an error code is followed by the command that explains it.
-  void Err(std::string_view text) const;
-  // Reports why the command ends with `exit_code`: "mrsubmit: TEXT" on standard error, or with
-  // --json an object on one line. `looks_like` is the apparent content of a refused input. Only
-  // --json shows it, because the text mentions it too.
-  void Error(std::string_view text, int exit_code, std::string_view looks_like = {}) const;
-  // The same for a problem that does not end the command.
-  void Warn(std::string_view text) const;
+  // Writes to standard error: for reports and frames that only people read. `code` is the error
+  // code that the text shows. On a terminal, the first one is followed by the command that explains
+  // it.
+  void Err(std::string_view text, std::string_view code = {}) const;
+  // Reports why the command ends with `exit_code`: "mrsubmit: TEXT   [CODE]" on standard error, or
+  // with --json an object on one line.
+  void Error(const mr::Error& error, int exit_code, const ErrorDetails& details = {}) const;
+  void Error(std::string text, int exit_code) const;
+  // The same for a problem that does not end the command. `code` is as for Err().
+  void Warn(std::string_view text, std::string_view code = {}) const;
   // Prints an informational line, unless --quiet is given.
   void Note(std::string_view text) const;
   // Prints a hint about what to do next, but only on a terminal.

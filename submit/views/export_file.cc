@@ -31,13 +31,10 @@ Result<std::unique_ptr<ExportFile>> ExportFile::Create(Env& env, const std::stri
   std::string temporary =
       JoinPath(ParentPath(path), StrCat(".", BaseName(path), ".tmp-", RandomSeed()));
   auto file = env.CreateNew(temporary);
-  if (!file) {
-    // The user knows only the other name.
-    Error error = file.error();
-    if (const size_t at = error.text.find(temporary); at != std::string::npos)
-      error.text.replace(at, temporary.size(), path);
-    return Fail(std::move(error));
-  }
+  // The user knows only the final name.
+  if (!file && file.error().errno_value != 0)
+    return FailErrno(file.error().errno_value, StrCat("cannot create ", path));
+  if (!file) return Fail(file.error());
   return std::make_unique<ExportFile>(env, path, std::move(temporary), *std::move(file));
 }
 

@@ -65,22 +65,16 @@ Json SpecValue(const wire::JobSpec& spec) {
 
 }  // namespace
 
-std::string ErrorJson(std::string_view text, int exit_code, std::string_view looks_like) {
-  Json code, hint;
-  constexpr std::string_view kHint = "\ntry '";
-  if (const size_t begin = text.rfind(kHint);
-      begin != std::string_view::npos && text.ends_with('\'')) {
-    hint = text.substr(begin + kHint.size(), text.size() - begin - kHint.size() - 1);
-    text = text.substr(0, begin);
-  }
-  if (const std::string_view found = CodeIn(text); !found.empty()) {
-    code = found;
-    const std::string mark = StrCat("[", found, "]");
-    if (text.ends_with(mark)) text = Trim(text.substr(0, text.size() - mark.size()));
-  }
+std::string ErrorJson(const Error& error, int exit_code, const ErrorDetails& details) {
+  const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
+  std::string message(error.help_page == 0 ? std::string_view(error.text) : Trim(error.text));
+  if (!details.next_line.empty()) message = StrCat(ShownText(error), "\n", details.next_line);
   Json line = JsonLine("error");
-  line.update({{"code", code}, {"message", text}, {"hint", hint}, {"exit_code", exit_code}});
-  if (!looks_like.empty()) line["looks_like"] = looks_like;
+  line.update({{"code", or_null(CodeOf(error))},
+               {"message", message},
+               {"hint", or_null(details.hint)},
+               {"exit_code", exit_code}});
+  if (!details.looks_like.empty()) line["looks_like"] = details.looks_like;
   return DumpJson(line);
 }
 

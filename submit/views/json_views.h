@@ -10,6 +10,7 @@
 #include "common/web/api/pace.h"
 #include "common/wire/control.h"
 #include "submit/config/settings.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/leftovers.h"
 #include "submit/request/sizing.h"
 
@@ -31,9 +32,8 @@ std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix
 std::string LogJson(const wire::GetLogResponse& log);
 std::string EventJson(const wire::JobEvent& event);
 
-// Standard error under --json. `text` is the message as people read it: a code in brackets and a
-// last line "try …" become fields. If `looks_like` is empty, there is no such field.
-std::string ErrorJson(std::string_view text, int exit_code, std::string_view looks_like = {});
+// Standard error under --json.
+std::string ErrorJson(const Error& error, int exit_code, const ErrorDetails& details = {});
 std::string NoteJson(std::string_view type, std::string_view text);
 
 // Results of the other commands: {"v":2,…}.

@@ -434,6 +434,14 @@ std::string PipelineSummary(const PipelineView& pipeline, const PipelineEnd& end
   return text;
 }
 
+std::string_view CodeOfSummary(const PipelineView& pipeline) {
+  std::vector<std::string_view> codes;
+  for (const StageView& stage : pipeline.stages) {
+    for (const wire::Finding& finding : stage.findings) codes.emplace_back(finding.code);
+  }
+  return codes.empty() ? "" : codes[std::min(codes.size(), kSummaryLinesOfAKind) - 1];
+}
+
 std::string PipelineStageJson(const StageView& stage, int64_t now_unix_ms) {
   Json line = JsonLine("pipeline_stage");
   line["time"] = FormatUtc(now_unix_ms);

@@ -93,6 +93,8 @@ struct PipelineEnd {
 // A few lines, each with its newline, however many stages there are.
 std::string PipelineSummary(const PipelineView& pipeline, const PipelineEnd& end,
                             const Style& style);
+// The code of the last finding that the summary shows; empty if there is none.
+std::string_view CodeOfSummary(const PipelineView& pipeline);
 
 // {"type":"pipeline_stage",…}: a job of the stage begins, or the stage has changed its state.
 std::string PipelineStageJson(const StageView& stage, int64_t now_unix_ms);

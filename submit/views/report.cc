@@ -157,12 +157,13 @@ std::string WorkLines(const wire::JobView& job, const Style& style) {
 }
 
 // The findings that matter most, each with its remedy. mrsubmit explain shows all of them.
+constexpr size_t kFindingsShownMax = 3;
+
 std::string FindingLines(const wire::JobView& job) {
-  constexpr size_t kMaxShown = 3;
   std::string text;
   for (const std::string& warning : CountedWarnings(job))
     text += StrCat("  warning   ", warning, "\n");
-  for (size_t i = 0; i < std::min(job.findings.size(), kMaxShown); ++i) {
+  for (size_t i = 0; i < std::min(job.findings.size(), kFindingsShownMax); ++i) {
     const wire::Finding& finding = job.findings[i];
     text += StrCat("  finding   ", WithCode(Printable(finding.text, 1000), finding.code), "\n");
     if (!finding.fix.empty()) text += StrCat("            ", Printable(finding.fix, 1000), "\n");
@@ -485,12 +486,13 @@ std::vector<std::string> CountedWarnings(const wire::JobView& job) {
   return warnings;
 }
 
-std::vector<std::string> DoubtsAboutResult(const wire::JobView& job) {
-  std::vector<std::string> doubts = CountedWarnings(job);
+std::vector<Doubt> DoubtsAboutResult(const wire::JobView& job) {
+  std::vector<Doubt> doubts;
+  for (std::string& warning : CountedWarnings(job)) doubts.push_back({std::move(warning), ""});
   for (const wire::Finding& finding : job.findings) {
     if (finding.code == "MR2014" || finding.code == "MR2015" || finding.code == "MR2016" ||
         finding.code == "MR2019")
-      doubts.push_back(WithCode(Printable(finding.text, 1000), finding.code));
+      doubts.push_back({WithCode(Printable(finding.text, 1000), finding.code), finding.code});
   }
   return doubts;
 }
@@ -592,6 +594,13 @@ std::string EndReport(const wire::JobView& job, const ReportContext& context) {
   if (job.state == wire::JobState::kSucceeded) return SuccessReport(job, context);
   if (job.state == wire::JobState::kKilled) return KilledReport(job, context);
   return FailureReportText(job, context);
+}
+
+std::string_view CodeOfReport(const wire::JobView& job) {
+  if (job.state == wire::JobState::kFailed || job.state == wire::JobState::kPaused)
+    return job.failure ? CodeOf(job.failure->failure.cause) : "";
+  if (job.findings.empty()) return {};
+  return job.findings[std::min(job.findings.size(), kFindingsShownMax) - 1].code;
 }
 
 }  // namespace mr::submit

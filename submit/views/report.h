@@ -45,9 +45,15 @@ std::string PausedReport(const wire::JobView& job, const ReportContext& context)
 std::string KilledReport(const wire::JobView& job, const ReportContext& context);
 // The report on a success, a failure or a kill, according to the job's state.
 std::string EndReport(const wire::JobView& job, const ReportContext& context);
+// The last code that EndReport() or PausedReport() shows; empty if there is none.
+std::string_view CodeOfReport(const wire::JobView& job);
 
+struct Doubt {
+  std::string text;  // ends with the code, if there is one
+  std::string code;
+};
 // Findings which say that the result may be wrong. Even a quiet run shows them.
-std::vector<std::string> DoubtsAboutResult(const wire::JobView& job);
+std::vector<Doubt> DoubtsAboutResult(const wire::JobView& job);
 
 // "4,312" or "0.25"
 std::string ShownCounter(const CounterValue& value);

@@ -113,7 +113,7 @@ std::string JobWatch::HowToContinue() const {
 void JobWatch::OnLost(const Error& error) {
   if (error.code == ErrorCode::kCancelled) return;  // an event: handled at the top of the loop
   if (error.code != ErrorCode::kTimeout && error.code != ErrorCode::kUnavailable) {
-    Stop(ExitCodeOf(error), error.text);
+    Stop(ExitCodeOf(error), error);
     return;
   }
   const Time now = Read().mono;
@@ -125,14 +125,18 @@ void JobWatch::OnLost(const Error& error) {
     if (error.code == ErrorCode::kUnavailable) events_.Wait(kUnavailablePause);
     return;
   }
-  Stop(kExitUnreachable,
-       StrCat(error.text, "\n", Ids(), " may still be running. ", HowToContinue()));
+  Stop(kExitUnreachable, error,
+       {.next_line = StrCat(Ids(), " may still be running. ", HowToContinue())});
 }
 
 void JobWatch::Stop(int exit_code, const std::string& line) {
+  Stop(exit_code, Error{.text = line});
+}
+
+void JobWatch::Stop(int exit_code, const Error& error, const ErrorDetails& details) {
   display_.Clear();
   exit_code_ = exit_code;
-  if (!line.empty()) console_.Error(line, exit_code);
+  if (!error.text.empty()) console_.Error(error, exit_code, details);
 }
 
 void JobWatch::HandleEvents() {
@@ -243,7 +247,7 @@ void JobWatch::Kill() {
     request.job = job.id;
     // Not interruptible: a second Ctrl-C must not cancel the request of the first one.
     const Result<wire::KillResponse> answer = cluster_.Ask<wire::KillResponse>(request);
-    if (!answer) return Stop(ExitCodeOf(answer.error()), answer.error().text);
+    if (!answer) return Stop(ExitCodeOf(answer.error()), answer.error());
   }
 }
 
@@ -253,7 +257,7 @@ void JobWatch::TellPause(Job& job, const wire::JobView& view) {
   if (paused == std::exchange(job.told_pause, paused)) return;
   if (display_.only_json()) return;  // JSON has its own line for each change of state
   if (paused)
-    console_.Err(PausedReport(view, job.report));
+    console_.Err(PausedReport(view, job.report), CodeOfReport(view));
   else if (!wire::IsEnded(view.state))
     display_.Say(StrCat(ToString(job.id), " resumed"));
 }

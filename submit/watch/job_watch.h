@@ -84,6 +84,7 @@ class JobWatch {
   WatchEnd Finish(const Job& job, const wire::JobView& view);
   WatchEnd Abandon(int exit_code);
   void Stop(int exit_code, const std::string& line);
+  void Stop(int exit_code, const Error& error, const ErrorDetails& details = {});
   void OnLost(const Error& error);
   bool CheckTime();
   uint32_t WaitMs() const;

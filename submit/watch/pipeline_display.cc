@@ -75,7 +75,7 @@ void PipelineDisplay::Finish(int exit_code, const std::string& output, size_t ou
                         console_.err_is_terminal()};
   if (tells_json()) JsonLine(PipelineResultJson(pipeline_, end));
   if (!only_json() && (exit_code != kExitDone || !console_.quiet()))
-    console_.Err(PipelineSummary(pipeline_, end, console_.err_style()));
+    console_.Err(PipelineSummary(pipeline_, end, console_.err_style()), CodeOfSummary(pipeline_));
   if (only_json() || !console_.quiet()) return;
   for (const SummaryEntry& entry : pipeline_.summary) {
     if (entry.label == "warning") console_.Warn(SummaryEntryText(entry, 2));
@@ -141,8 +141,8 @@ void PipelineDisplay::Ended(const wire::JobView& job, int exit_code, const Repor
     }
     // The summary has them too, but a quiet run has no summary.
     if (console_.quiet() && !only_json()) {
-      for (const std::string& doubt : DoubtsAboutResult(job))
-        console_.Warn(StrCat("stage ", Printable(stage.name), ": ", doubt));
+      for (const Doubt& doubt : DoubtsAboutResult(job))
+        console_.Warn(StrCat("stage ", Printable(stage.name), ": ", doubt.text));
     }
     return;
   }
@@ -151,8 +151,8 @@ void PipelineDisplay::Ended(const wire::JobView& job, int exit_code, const Repor
   if (stage.state != StageView::State::kFailed) stage.job = job.id;
   SetState(stage, StageView::State::kFailed);
   if (!only_json())
-    console_.Err(
-        StrCat("stage ", JobLabel(stage, known.role), ":\n", EndReport(job, report), "\n"));
+    console_.Err(StrCat("stage ", JobLabel(stage, known.role), ":\n", EndReport(job, report), "\n"),
+                 CodeOfReport(job));
 }
 
 }  // namespace mr::submit

@@ -148,8 +148,9 @@ void ProgressDisplay::Ended(const wire::JobView& job, int exit_code, const Repor
                          : job.state == wire::JobState::kKilled  ? "KILLED"
                                                                  : "FAILED"));
   }
-  if (exit_code != kExitDone || !console_.quiet()) return console_.Err(EndReport(job, report));
-  for (const std::string& doubt : DoubtsAboutResult(job)) console_.Warn(doubt);
+  if (exit_code != kExitDone || !console_.quiet())
+    return console_.Err(EndReport(job, report), CodeOfReport(job));
+  for (const Doubt& doubt : DoubtsAboutResult(job)) console_.Warn(doubt.text);
 }
 
 }  // namespace mr::submit

@@ -14,6 +14,7 @@
 #include "packaging/docgen/reference/json_example.h"
 #include "packaging/docgen/reference/json_samples.h"
 #include "submit/doctor/finding.h"
+#include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/replay/verdict.h"
@@ -99,10 +100,12 @@ std::string PluginJson(const std::string& wordcount) {
 
 // What the console writes to standard error with --json.
 std::vector<std::string> ConsoleLines() {
-  return {submit::ErrorJson("no INPUT given\ntry 'mrsubmit run --help'", submit::kExitUsage),
+  return {submit::ErrorJson({.text = "no INPUT given"}, submit::kExitUsage,
+                            {.hint = "mrsubmit run --help"}),
           submit::ErrorJson(
-              "input /data/a.tsv looks like bzip2, which cannot be read as lines   [MR0313]",
-              submit::kExitRefused, "bzip2"),
+              {.text = "input /data/a.tsv looks like bzip2, which cannot be read as lines",
+               .help_page = submit::kCodeInputContent},
+              submit::kExitRefused, {.looks_like = "bzip2"}),
           submit::NoteJson("warning", "the chain stopped at stage 1 of 2."),
           submit::NoteJson("note", "mrsubmit: the coordinator is back")};
 }

@@ -245,7 +245,6 @@ Result<PluginInfo> DescribePlugin(const PluginCopy& plugin, Sanitized sanitized)
         path, " called exit() while it was being loaded: a global object must not end the process");
   if (text.empty())
     text = StrCat(path, " cannot be used as a plugin (mrtask exit code ", run.exit_code, ")");
-  if (!CodeIn(text).empty()) return Fail(ErrorCode::kInvalidArgument, text);
   return Refuse(kCodePlugin, ErrorCode::kInvalidArgument, text);
 }
 

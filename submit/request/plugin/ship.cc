@@ -66,7 +66,7 @@ Result<std::string> Unpack(Env& env, const std::string& archive) {
       zip ? std::vector<std::string>{program, "-q", archive, "-d", directory}
           : std::vector<std::string>{program, "-xf", archive, "-C", directory};
   const Result<CapturedRun> run = RunCaptured(command, kUnpackTime);
-  if (!run) return Fail(run.error().code, StrCat("--ship-archive: ", run.error().text));
+  if (!run) return Fail(InContext("--ship-archive", run.error()));
   if (run->exit_code == 0 || (zip && WarnsOnlyOfBackslashes(*run))) return directory;
   return Fail(ErrorCode::kInvalidArgument,
               StrCat("--ship-archive: ", program, " cannot unpack ", archive, ": ",
@@ -158,7 +158,7 @@ Result<std::vector<ShippedPath>> ReadShippedPaths(const Settings& settings) {
     for (const std::string& text : settings.All(option)) {
       const size_t hash = text.rfind('#');
       const Result<std::string> path = AbsolutePath(text.substr(0, hash));
-      if (!path) return Fail(path.error().code, StrCat("--", option, ": ", path.error().text));
+      if (!path) return Fail(InContext(StrCat("--", option), path.error()));
       const std::string name = hash == std::string::npos ? BaseName(*path) : text.substr(hash + 1);
       if (name.empty())
         return Fail(ErrorCode::kInvalidArgument,

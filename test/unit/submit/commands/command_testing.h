@@ -82,8 +82,9 @@ class CommandTest : public ::testing::Test {
   }
   // The same without a coordinator.
   Ran RunAlone(const std::vector<std::string>& arguments) {
-    Result<ParsedCommandLine> parsed = ParseCommandLine(Commands(), arguments);
-    if (!parsed) return Stopped(kExitUsage, parsed.error().text);
+    auto parsed = ParseCommandLine(Commands(), arguments);
+    if (!parsed)
+      return Stopped(kExitUsage, StrCat(parsed.error().text, "\ntry '", parsed.error().hint, "'"));
     const ConfigPlaces places{tree_.root(), tree_.Path("home"), tree_.Path("etc/mr.toml")};
     const Variables variables = [&places](const std::string& name) {
       return name == "HOME" ? std::optional(places.home) : std::nullopt;

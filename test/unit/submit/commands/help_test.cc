@@ -41,11 +41,14 @@ TEST_F(HelpCommandTest, EveryTopicHasAText) {
     EXPECT_GT(RunAlone({"help", topic}).out.size(), 200u) << topic;
 }
 
-TEST(CodeIn, FindsOnlyWholeCodes) {
-  EXPECT_EQ(CodeIn("out exists.   [MR0302]\n"), "MR0302");
-  EXPECT_EQ(CodeIn(WithCode("a [MR0301]", "MR0302")), "MR0302");
-  for (const char* text : {"", "MR0302", "[MR03", "[MR0302", "[MR]", "[MR03021]"})
-    EXPECT_EQ(CodeIn(text), "") << text;
+TEST(ShownText, EndsWithTheCodeOfTheHelpPage) {
+  const Error error = Refuse(kCodeOutputExists, ErrorCode::kAlreadyExists, "a [MR0301]").value();
+  EXPECT_EQ(ShownText(InContext("stage 1", error)), "stage 1: a [MR0301]   [MR0302]");
+  EXPECT_EQ(ShownText(Error{.text = "plain"}), "plain");
+  for (const ErrorCodeRow& row : kErrorCodeRows) {
+    const auto page = static_cast<uint16_t>(std::stoi(std::string(row.code.substr(2))));
+    EXPECT_EQ(CodeOf(Error{.text = "", .help_page = page}), row.code);
+  }
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 std::string CommandLineError(const std::vector<std::string>& arguments) {
-  const Result<ParsedCommandLine> parsed = ParseCommandLine(Commands(), arguments);
-  return parsed ? "no error" : parsed.error().text;
+  const auto parsed = ParseCommandLine(Commands(), arguments);
+  return parsed ? "no error" : parsed.error().text + "\ntry '" + parsed.error().hint + "'";
 }
 
 TEST(ParseCommandLine, Run_OptionsBeforeBetweenAndAfterArguments) {

@@ -15,6 +15,7 @@
 #include "common/base/strings.h"
 #include "common/io/parquet_module.h"
 #include "submit/config/config_files.h"
+#include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/pipeline/pipeline_check.h"
 #include "submit/pipeline/references.h"
@@ -100,7 +101,7 @@ class PipelineFileTest : public ::testing::Test {
   // The inputs, side files and parameters of a stage, if every output has `parts` parts.
   std::string Resolved(const std::string& text, size_t index, uint32_t round = 1, int parts = 1) {
     const Result<Pipeline> pipeline = Read(text);
-    if (!pipeline) return Short(pipeline.error().text);
+    if (!pipeline) return Short(ShownText(pipeline.error()));
     ReferenceValues values;
     values.files = [&](const OutputReference& output) -> Result<ReferencedFiles> {
       ReferencedFiles files{{},
@@ -112,7 +113,7 @@ class PipelineFileTest : public ::testing::Test {
       return StrCat("<", pipeline->stages[stage].name, " ", counter, ">");
     };
     const auto options = OptionsOfStage(JobOfRound(pipeline->stages.at(index), round), values);
-    if (!options) return Short(options.error().text);
+    if (!options) return Short(ShownText(options.error()));
     std::vector<std::string> words;
     for (const InputPattern& input : options->inputs)
       words.push_back(StrCat(input.tag, input.tag.empty() ? "" : ":", input.text));
@@ -131,7 +132,7 @@ class PipelineFileTest : public ::testing::Test {
 
   void ExpectRefusal(const std::string& text, int line, const std::string& why) {
     const Result<Pipeline> pipeline = Read(text);
-    const std::string error = pipeline ? "accepted" : Short(pipeline.error().text);
+    const std::string error = pipeline ? "accepted" : Short(ShownText(pipeline.error()));
     EXPECT_TRUE(error.starts_with(StrCat("dir/f.toml:", line, ": ")) &&
                 error.find(why) != error.npos && error.ends_with("]"))
         << "expected line " << line << " and: " << why << "\ngot: " << error << "\nfor:\n"
@@ -398,7 +399,7 @@ TEST_F(PipelineFileTest, BareName_IsFoundAmongTheBundledPipelines) {
   const std::string path = tree_.Write("lib/millrace/plugins/dedup.toml", first_);
   const auto find = [&](const std::string& name) {
     const Result<std::string> found = FindPipeline(PosixEnv(), name, tree_.Path("bin"));
-    return found ? *found : found.error().text;
+    return found ? *found : ShownText(found.error());
   };
   EXPECT_EQ(find("dedup"), path);
   EXPECT_EQ(find("dedup.toml"), path);

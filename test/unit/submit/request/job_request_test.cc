@@ -6,6 +6,7 @@
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/options/job_options.h"
+#include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
 #include "submit/request/csv_splits.h"
 #include "test/unit/submit/temporary_tree.h"
@@ -25,7 +26,7 @@ Settings Make(const std::map<std::string, std::string>& values) {
 std::string ErrorOf(const std::map<std::string, std::string>& values,
                     const std::vector<std::string>& arguments) {
   const auto options = ReadRunOptions(PosixEnv(), Make(values), arguments);
-  return options ? "no error" : options.error().text;
+  return options ? "no error" : ShownText(options.error());
 }
 
 TEST(ReadRunOptions, Values_AreConvertedAndBounded) {
@@ -190,7 +191,7 @@ TEST(CheckOutput, Existing_IsRefusedUnlessOverwriting) {
   EXPECT_TRUE(CheckOutput(PosixEnv(), tree.Path("out"), true).has_value());
   const Status refused = CheckOutput(PosixEnv(), tree.Path("out"), false);
   ASSERT_FALSE(refused.has_value());
-  EXPECT_EQ(refused.error().text,
+  EXPECT_EQ(ShownText(refused.error()),
             tree.Path("out") +
                 " exists and holds 2 files. Choose another -o, or --overwrite to replace it "
                 "when the job succeeds.   [MR0302]");

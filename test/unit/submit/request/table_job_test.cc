@@ -11,6 +11,7 @@
 #include "common/options/job_command.h"
 #include "common/options/job_options.h"
 #include "submit/commands/commands.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/chain.h"
 #include "submit/request/csv_splits.h"
 #include "submit/request/inputs/input_marks.h"
@@ -61,7 +62,7 @@ class TableJobs : public testing::Test {
   }
   static std::string Refusal(const PluginJob& job, const std::string& options) {
     const Result<wire::JobSpec> spec = Spec(job, options);
-    return spec ? "accepted" : spec.error().text;
+    return spec ? "accepted" : ShownText(spec.error());
   }
 
   // The output format of each stage, or the error.
@@ -71,11 +72,11 @@ class TableJobs : public testing::Test {
     std::vector<RunOptions> stages;
     for (uint32_t i = 1; i <= jobs.size(); ++i) stages.push_back(StageRunOptions(whole, i));
     if (const Status connected = ConnectStages(jobs, stages); !connected)
-      return connected.error().text;
+      return ShownText(connected.error());
     std::vector<std::string> formats;
     for (size_t i = 0; i < jobs.size(); ++i) {
       const Result<wire::JobSpec> spec = SpecFrom(jobs[i], stages[i]);
-      if (!spec) return spec.error().text;
+      if (!spec) return ShownText(spec.error());
       const auto texts = TextsOf(JobOptionNamed("output-format"), spec->config);
       formats.push_back(texts.empty() ? "own" : texts.front());
     }
@@ -206,7 +207,7 @@ TEST_F(TableJobs, Inputs_MayBeParquetOfAnyName) {
     std::vector<std::string> warnings;
     const Status judged = JudgeInputs(PosixEnv(), std::nullopt, spec, nullptr, &warnings);
     EXPECT_THAT(warnings, ElementsAre());
-    if (!judged) return judged.error().text;
+    if (!judged) return ShownText(judged.error());
     EXPECT_EQ(spec.inputs.front().compression, Compression::kNone);
     return std::string(spec.config.needs_parquet ? "Parquet" : "text");
   };

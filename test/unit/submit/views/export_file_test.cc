@@ -57,5 +57,10 @@ TEST_F(ExportFileTest, GzByName) {
   EXPECT_EQ(bytes.size(), (*file)->size_bytes());
 }
 
+TEST(ExportFileError, NamesTheFinalPath) {
+  EXPECT_EQ(ExportFile::Create(PosixEnv(), "/dev/null/a.json").error().text,
+            "cannot create /dev/null/a.json: Not a directory");
+}
+
 }  // namespace
 }  // namespace mr::submit

@@ -56,17 +56,24 @@ TEST(JobsJson, IsOneObjectWithAVersion) {
   EXPECT_EQ(CountersJson({{"words", 9}}), R"({"v":2,"user":{"words":9},"engine":{}})");
 }
 
-TEST(ErrorJson, TakesCodeAndHintOutOfTheText) {
+TEST(ErrorJson, HasFieldsForCodeAndHint) {
   EXPECT_EQ(
-      ErrorJson("out exists.   [MR0302]", 6),
+      ErrorJson({.text = "out exists.", .help_page = kCodeOutputExists}, 6),
       R"({"v":2,"type":"error","code":"MR0302","message":"out exists.","hint":null,"exit_code":6})");
   EXPECT_EQ(
-      ErrorJson("no INPUT\ntry 'mrsubmit run --help'", 2),
+      ErrorJson({.text = "no INPUT"}, 2, {.hint = "mrsubmit run --help"}),
       R"({"v":2,"type":"error","code":null,"message":"no INPUT","hint":"mrsubmit run --help","exit_code":2})");
   EXPECT_EQ(
-      ErrorJson("input a looks like bzip2   [MR0313]", 6, "bzip2"),
+      ErrorJson({.text = "input a looks like bzip2", .help_page = kCodeInputContent}, 6,
+                {.looks_like = "bzip2"}),
       R"({"v":2,"type":"error","code":"MR0313","message":"input a looks like bzip2","hint":null,"exit_code":6,"looks_like":"bzip2"})");
-  EXPECT_EQ(ErrorJson("bad \"\xff\"", 1),
+  EXPECT_EQ(
+      ErrorJson({.text = "lost.", .help_page = kCodeUnreachable}, 7, {.next_line = "j1 runs"}),
+      R"({"v":2,"type":"error","code":"MR0401","message":"lost.   [MR0401]\nj1 runs","hint":null,"exit_code":7})");
+  EXPECT_EQ(
+      ErrorJson({.text = "no file [MR0210]"}, 6),
+      R"({"v":2,"type":"error","code":null,"message":"no file [MR0210]","hint":null,"exit_code":6})");
+  EXPECT_EQ(ErrorJson({.text = "bad \"\xff\""}, 1),
             "{\"v\":2,\"type\":\"error\",\"code\":null,\"message\":\"bad "
             "\\\"\xef\xbf\xbd\\\"\",\"hint\":null,\"exit_code\":1}");
 }

@@ -9,6 +9,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_lists.h"
 #include "submit/request/inputs/name_patterns.h"
 #include "test/support/fault_env.h"
@@ -26,7 +27,7 @@ std::vector<std::string> Expand(const TemporaryTree& tree,
   std::vector<InputPattern> inputs;
   for (const std::string& text : patterns) inputs.push_back({tree.Path(text), ""});
   const Result<std::vector<wire::InputFile>> files = ExpandInputs(PosixEnv(), inputs);
-  if (!files) return {"error: " + files.error().text};
+  if (!files) return {"error: " + ShownText(files.error())};
   std::vector<std::string> names;
   for (const wire::InputFile& file : *files)
     names.push_back(file.path.substr(tree.root().size() + 1));

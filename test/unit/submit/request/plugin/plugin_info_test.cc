@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "submit/errors/error_codes.h"
 #include "submit/request/plugin/param_text.h"
 #include "test/unit/submit/temporary_tree.h"
 
@@ -22,7 +23,7 @@ PluginJob WordCount() {
 
 std::string PluginInfoError(const std::vector<std::string>& params) {
   const auto checked = CheckParams(WordCount(), params);
-  return checked ? "no error" : checked.error().text;
+  return checked ? "no error" : ShownText(checked.error());
 }
 
 TEST(CheckParams, Complete_HasDefaults) {
@@ -53,7 +54,7 @@ TEST(CheckParams, ListsAndEnums_AreLookedAtItemByItem) {
                 {"new", "matrix:int", "", ""}};
   const auto text = [&job](const std::string& param) {
     const auto checked = CheckParams(job, {param});
-    return checked ? "" : checked.error().text;
+    return checked ? "" : ShownText(checked.error());
   };
   EXPECT_EQ(text("sizes=1MiB,2"), "");
   EXPECT_EQ(text("sizes="), "") << "an empty list";
@@ -76,7 +77,7 @@ TEST(CheckSideFiles, MissingOrUnknown_IsRefused) {
   wire::JobConfig config;
   const auto text = [&] {
     const Status checked = CheckSideFiles(job, config);
-    return checked ? "" : checked.error().text;
+    return checked ? "" : ShownText(checked.error());
   };
   config.side_files = {{"any", "/a"}};
   EXPECT_EQ(text(), "") << "this job declares none";
