@@ -154,6 +154,26 @@ std::optional<std::string> OptionalValue(const Settings& settings, std::string_v
   return text == "false" || text == "off" || text == "no" ? std::nullopt : std::optional(text);
 }
 
+// In `--local 2`, the option stands alone, and 2 is taken for the plugin or for an input.
+Status CheckNoDetachedValue(Env& env, const Settings& settings,
+                            const std::vector<std::string>& arguments) {
+  for (const JobOption& row : JobOptions()) {
+    const Option& option = row.option;
+    if (option.kind != OptionKind::kOptionalValue || settings.Get(option.name) != "auto") continue;
+    for (size_t i = 0; i < arguments.size(); ++i) {
+      const std::string& word = arguments[i];
+      // A plugin may well be named like a choice, and need not be in this directory.
+      const bool is_value = option.choices.empty() ? ParseNumber(option.range, word).has_value()
+                                                   : i > 0 && IsChoice(option.choices, word);
+      if (!is_value || env.Exists(word)) continue;
+      return Fail(ErrorCode::kNotFound,
+                  StrCat("there is no file '", word, "'. If that is the value of --", option.name,
+                         ", write --", option.name, "=", word));
+    }
+  }
+  return {};
+}
+
 // Copies numbers, words and flags into the configuration. Paths and pairs have rules of their own.
 Status ReadNumbers(const Settings& settings, wire::JobConfig& config) {
   for (const JobOption& row : JobOptions()) {
@@ -303,6 +323,7 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
     return Fail(ErrorCode::kInvalidArgument,
                 "no PLUGIN was given: mrsubmit run PLUGIN[:JOB] INPUT… -o OUTPUT");
   }
+  MR_RETURN_IF_ERROR(CheckNoDetachedValue(env, settings, arguments));
   MR_RETURN_IF_ERROR(ReadInputs(env, settings, arguments, options));
   options.output = settings.Get("output");
   options.params = settings.All("param");

@@ -84,6 +84,17 @@ TEST(ReadRunOptions, SchedulingAndSurroundings) {
   EXPECT_THAT(settings.at("output-format").values, ElementsAre("jsonl"));
 }
 
+TEST(ReadRunOptions, ValueAfterASpace_SuggestsTheEqualsSign) {
+  const auto error = [](const std::string& name, const std::vector<std::string>& arguments) {
+    return ErrorOf({{"output", "o"}, {name, "auto"}}, arguments);
+  };
+  EXPECT_THAT(error("local", {"2", "p", "i"}), HasSubstr("write --local=2"));
+  EXPECT_THAT(error("local", {"p", "i", "2"}), HasSubstr("write --local=2"));
+  EXPECT_THAT(error("tie", {"p", "5m", "i"}), HasSubstr("write --tie=5m"));
+  EXPECT_THAT(error("echo", {"p", "i", "failed"}), HasSubstr("write --echo=failed"));
+  EXPECT_EQ(error("local", {"p", "i"}), "no error");
+}
+
 TEST(ReadRunOptions, SchedulingAndSurroundings_Wrong) {
   const auto error = [](const std::string& name, const std::string& value) {
     return ErrorOf({{"output", "o"}, {name, value}}, {"p", "i"});
