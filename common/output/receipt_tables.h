@@ -10,6 +10,7 @@
 //                   begins with the column, and has "~" for the items of a list
 //   "filter"        true if the parts have rows of the input as the input has them
 //   "input_schema"  filter on text: its "columns" are those that the job has read
+//   "kept_columns"  filter without "columns": those that the directories of its parts give
 //   "header"        csv: the header row, without quotes
 //   "csv"           filter on text: "separator", "null", "decimal_comma" and "date_format"
 //   "parts_differ"  true, instead of "format", "columns" and "header", if the parts do not agree

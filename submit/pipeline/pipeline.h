@@ -51,7 +51,7 @@ struct StageJob {
   std::vector<CounterParam> counters = {};
   // ConnectPipeline() sets these.
   RowReading reading = RowReading::kNone;
-  bool infers_columns = false;
+  bool needs_partition_types = false;
 };
 
 struct StageRepeat {

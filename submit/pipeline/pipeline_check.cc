@@ -355,7 +355,7 @@ Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline) 
       MR_RETURN_IF_ERROR(CheckStageSideFiles(stages[i], jobs[i], *job, side_files));
       MR_RETURN_IF_ERROR(CheckStageTags(stages[i], jobs[i], *job));
       job->reading = RowReadingOf(jobs[i], job->options.config);
-      job->infers_columns = InfersColumns(jobs[i]);
+      job->needs_partition_types = NeedsPartitionTypes(jobs[i], job->options.config);
     }
     MR_RETURN_IF_ERROR(StageConnector(jobs, stages).Connect(i));
   }

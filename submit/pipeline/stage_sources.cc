@@ -281,7 +281,7 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
   if (const std::string text = TellSkippedInputs(skipped); !text.empty())
     config.labels[kSkippedInputsLabel] = text;
   // For all batches together, so that they agree.
-  if (job.infers_columns)
+  if (job.needs_partition_types)
     DecidePartitionTypes(env_, InputFilesOf(resolved.inputs), skipped, config);
   for (const StageSideFile& side : job.side_files) {
     const auto path = config.side_files.find(side.name);

@@ -1,6 +1,7 @@
 #include "submit/request/input_selection.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,20 +10,26 @@
 
 #include "common/base/strings.h"
 #include "common/json/json.h"
+#include "common/options/option.h"
 #include "common/output/directory_kinds.h"
 #include "common/output/receipt_tables.h"
 #include "common/wire/output_name.h"
 #include "submit/errors/error_codes.h"
+#include "submit/request/inputs/lake_tables.h"
 #include "submit/request/table_tool.h"
 
 namespace mr::submit {
 namespace {
+
+using ValueForm = where::Reading::Form;
 
 // Removes the conditions that directories cannot decide, because the files have that column too.
 Status DropOverriddenConditions(const wire::JobConfig& config, SelectedInputs& selected,
                                 std::vector<where::Condition>& conditions) {
   std::map<std::string, std::vector<wire::InputFile>> by_tag;
   for (const wire::InputFile& file : selected.files) by_tag[file.tag].push_back(file);
+  std::optional<Error> refusal;
+  bool fits_a_tag = false;
   for (auto& [tag, files] : by_tag) {
     // The check compares the first partitioned file with its directories. It should be one that
     // the job reads.
@@ -31,27 +38,94 @@ Status DropOverriddenConditions(const wire::JobConfig& config, SelectedInputs& s
     });
     const std::string which = tag.empty() ? "" : StrCat("input ", tag, ": ");
     const Result<ConditionReport> report = CheckConditions({config, std::move(files)});
-    if (!report) return Fail(WithPrefix(which, report.error()));
+    if (!report) {
+      if (!refusal) refusal = WithPrefix(which, report.error());
+      continue;
+    }
+    fits_a_tag = true;
     for (const std::string& warning : report->warnings)
       selected.warnings.push_back(which + warning);
     std::erase_if(conditions, [&](const where::Condition& condition) {
       return std::ranges::count(report->overridden, condition.column) > 0;
     });
   }
-  return {};
+  if (!refusal) return {};
+  if (fits_a_tag && refusal->code == ErrorCode::kInvalidArgument) {
+    refusal->text +=
+        ". --where applies to the inputs of all tags. To select from one of them, give its "
+        "partitions as a pattern, such as 'TABLE/day=2026-01-*', or as TABLE/./day=2026-01-31. A "
+        "join can also define keep_left or keep_right";
+  }
+  return Fail(*refusal);
+}
+
+// For a column of a receipt or of a lake table. None if its values do not compare as any form does.
+std::optional<ValueForm> FormOfColumn(const Json& column) {
+  const Json member = column.value("format", Json());  // in the Arrow C Data Interface
+  const std::string format = member.is_string() ? member.get<std::string>() : "";
+  if (format == "u" || format == "U") return ValueForm::kText;
+  if (format == "b") return ValueForm::kBool;
+  if (format.starts_with("td") || format.starts_with("ts")) return ValueForm::kTime;
+  if (format.starts_with("d:") || IsChoice("c|C|s|S|i|I|l|L|g", format)) return ValueForm::kNumber;
+  return std::nullopt;
+}
+
+// The first value of the condition that a column of this form cannot have. Null if there is none.
+const where::Literal* FindMisfitLiteral(const where::Condition& condition, ValueForm form) {
+  for (const where::Literal& literal : condition.values) {
+    if (form != ValueForm::kText && literal.reading.form != form) return &literal;
+  }
+  return nullptr;
+}
+
+// Whether the value of a partition satisfies the condition as it would in a typed column, for which
+// quotes and spelling make no difference.
+Result<bool> HoldsAsForm(where::Condition condition, ValueForm form, const std::string& value) {
+  for (where::Literal& literal : condition.values) literal.is_quoted = true;
+  const bool is_text = form == ValueForm::kText;
+  return where::Holds(condition, is_text ? where::Source::kUntyped : where::Source::kJsonScalar,
+                      value, value);
+}
+
+// where::RulesOut() for a file of a lake table, whose `schema` has the types of its partition.
+bool RulesOutLakeFile(const std::vector<where::Condition>& conditions, const Json& schema,
+                      std::string_view partition) {
+  const std::vector<wire::PartitionValue> values = wire::ParsePartitionPath(partition);
+  return std::ranges::any_of(conditions, [&](const where::Condition& condition) {
+    const wire::PartitionValue* const given = where::FindPartitionValue(values, condition.column);
+    if (given == nullptr) return false;
+    if (!given->value) return true;
+    for (const Json& column : schema) {
+      if (column.value("name", "") != given->name) continue;
+      const std::optional<ValueForm> form = FormOfColumn(column);
+      // In all other cases, the reader of the file decides.
+      return form && FindMisfitLiteral(condition, *form) == nullptr &&
+             !HoldsAsForm(condition, *form, *given->value).value_or(true);
+    }
+    return false;
+  });
 }
 
 // The first partitioned file of a tag stays if no other does, to show the columns.
 void DropRuledOutFiles(const std::vector<where::Condition>& conditions, SelectedInputs& selected) {
+  wire::JobConfig lakes;
+  SetTableSchemas(selected.files, lakes);
+  std::map<std::string, Json> schemas;
+  for (const auto& [table, text] : lakes.table_schemas) schemas[table] = ParseJson(text);
   std::set<std::string> partitioned_tags;
-  std::map<std::string, bool> is_ruled_out;  // by partition
+  std::map<std::pair<std::string, std::string>, bool> is_ruled_out;  // by table and partition
   for (const wire::InputFile& file : selected.files) {
-    const auto [known, is_new] = is_ruled_out.try_emplace(file.partition);
-    if (is_new) known->second = where::RulesOut(conditions, file.partition);
+    const auto [known, is_new] = is_ruled_out.try_emplace({file.table, file.partition});
+    if (is_new) {
+      known->second = file.table.empty()
+                          ? where::RulesOut(conditions, file.partition)
+                          : RulesOutLakeFile(conditions, schemas[file.table], file.partition);
+    }
     if (!known->second && !file.partition.empty()) partitioned_tags.insert(file.tag);
   }
   std::erase_if(selected.files, [&](const wire::InputFile& file) {
-    if (!is_ruled_out.at(file.partition) || partitioned_tags.insert(file.tag).second) return false;
+    if (!is_ruled_out.at({file.table, file.partition}) || partitioned_tags.insert(file.tag).second)
+      return false;
     ++selected.skipped.files;
     selected.skipped.bytes += file.size_bytes;
     if (file.table.empty()) selected.skipped.partitions.push_back(file.partition);
@@ -86,7 +160,9 @@ std::map<std::string, Json> RecordedPartitionColumns(Env& env,
       if (is_new) {
         const Json formats = ReadOutputFormats(env, directory).value_or(Json::object());
         known->second = !formats.empty();
-        for (const Json& column : TableOfOutput(formats, name).value("columns", Json::array())) {
+        const Json table = TableOfOutput(formats, name);
+        const char* const member = table.contains("columns") ? "columns" : "kept_columns";
+        for (const Json& column : table.value(member, Json::array())) {
           if (!column.is_object() || !column.contains("name") || !column["name"].is_string())
             continue;
           Json& first =
@@ -101,48 +177,81 @@ std::map<std::string, Json> RecordedPartitionColumns(Env& env,
   return recorded;
 }
 
-// A directory is compared as a number if the condition has one. That would be a guess for a column
-// that was written as text, so the answer must then be the same for text. A receipt shows that a
-// column is text, and so does a leading zero in any of its values.
-Status CheckComparesAlikeAsText(Env& env, const where::Condition& condition,
-                                const std::set<std::string_view>& partitions,
-                                const std::vector<wire::InputFile>& files) {
-  where::Condition as_text = condition;
-  std::string number;  // the first one of the condition
-  for (where::Literal& literal : as_text.values) {
-    if (literal.is_quoted || literal.reading.form != where::Reading::kNumber) continue;
-    literal.is_quoted = true;
-    if (number.empty()) number = literal.text;
+// The form that the directories of one column show. None if they disagree.
+std::optional<ValueForm> FormOfDirectories(const std::set<std::string>& values) {
+  std::set<ValueForm> forms;
+  for (const std::string& value : values) {
+    const where::Reading reading = where::Reading::Of(value);
+    const bool has_leading_zero =
+        value.size() > 1 && value[0] == '0' && value[1] >= '0' && value[1] <= '9';
+    if (has_leading_zero && reading.form != ValueForm::kTime) return ValueForm::kText;
+    // "nan" and "inf" are also words.
+    forms.insert(std::isfinite(reading.number) ? reading.form : ValueForm::kText);
   }
-  if (number.empty()) return {};
-  std::optional<wire::PartitionValue> differing;
-  bool is_text = false;
+  return forms.size() == 1 ? std::optional(*forms.begin()) : std::nullopt;
+}
+
+const char* NounOfForm(ValueForm form) {
+  return form == ValueForm::kNumber ? "a number"
+         : form == ValueForm::kTime ? "a date or time"
+                                    : "a truth value";
+}
+
+// A task sees one directory, so it compares as the condition's value suggests. The answer must be
+// the same for the type of the column, which a receipt shows, or else all directories together.
+Status CheckComparesAsItsType(Env& env, const where::Condition& condition,
+                              const std::set<std::string_view>& partitions,
+                              const std::vector<wire::InputFile>& files) {
+  std::string name;
+  std::set<std::string> values;
   for (const std::string_view partition : partitions) {
-    const std::vector<wire::PartitionValue> values = wire::ParsePartitionPath(partition);
-    const wire::PartitionValue* const given = where::FindPartitionValue(values, condition.column);
+    const std::vector<wire::PartitionValue> all = wire::ParsePartitionPath(partition);
+    const wire::PartitionValue* const given = where::FindPartitionValue(all, condition.column);
     if (given == nullptr || !given->value) continue;
-    const std::string& value = *given->value;
-    is_text |= value.size() > 1 && value[0] == '0' && value[1] >= '0' && value[1] <= '9';
+    name = given->name;
+    values.insert(*given->value);
+  }
+  if (values.empty()) return {};
+  const std::map<std::string, Json> recorded = RecordedPartitionColumns(env, files);
+  const auto column = recorded.find(Lowercase(name));
+  const bool is_recorded = column != recorded.end();
+  // The values of a recorded number, time or truth value have that form anyway.
+  const bool is_recorded_text = is_recorded && FormOfColumn(column->second) == ValueForm::kText;
+  const std::optional<ValueForm> form =
+      is_recorded_text ? std::optional(ValueForm::kText) : FormOfDirectories(values);
+  if (!form) return {};
+  const bool is_text = *form == ValueForm::kText;
+  // Codes may all look like numbers, so quotes can say that such a column is text.
+  const bool may_be_text = !is_text && !is_recorded && *form != ValueForm::kTime;
+  if (may_be_text && std::ranges::any_of(condition.values, &where::Literal::is_quoted)) return {};
+  const auto refuse = [&](const std::string& why, const where::Literal& literal) {
+    const std::string quoting = StrCat(", or put quotes inside the condition to compare text: ",
+                                       Printable(where::Quoted(literal.text), 80));
+    return where::RefuseCondition(condition, is_text || may_be_text ? why + quoting : why);
+  };
+  if (const where::Literal* const misfit = FindMisfitLiteral(condition, *form)) {
+    return refuse(StrCat("each directory of the column has ", NounOfForm(*form),
+                         ", which cannot be compared with '", Printable(misfit->text, 80),
+                         "'. Spell the value as in ",
+                         Printable(wire::PartitionDirectory({name, *values.begin()}))),
+                  *misfit);
+  }
+  const auto literal = std::ranges::find_if(condition.values, [&](const where::Literal& each) {
+    return each.reading.form != ValueForm::kText && !(is_text && each.is_quoted);
+  });
+  if (literal == condition.values.end()) return {};
+  for (const std::string& value : values) {
     // The reader of a file reports a value that cannot be compared.
-    const Result<bool> holds = where::HoldsForPartition(condition, values);
-    if (!differing && holds && holds != where::HoldsForPartition(as_text, values))
-      differing = *given;
+    const Result<bool> holds = where::Holds(condition, where::Source::kUntyped, value, value);
+    if (!holds || holds == HoldsAsForm(condition, *form, value)) continue;
+    return refuse(StrCat("the column is ", is_text ? "text" : NounOfForm(*form),
+                         ", and the directory ", Printable(wire::PartitionDirectory({name, value})),
+                         " compares differently as text and as ", NounOfForm(literal->reading.form),
+                         ". Spell the value as the directories do, ",
+                         is_text ? "with any leading zeros" : "without quotes"),
+                  *literal);
   }
-  if (!differing) return {};
-  if (!is_text) {
-    const std::map<std::string, Json> recorded = RecordedPartitionColumns(env, files);
-    const auto column = recorded.find(Lowercase(differing->name));
-    if (column == recorded.end()) return {};
-    const Json format = column->second.value("format", Json());
-    if (format != "u" && format != "U") return {};
-  }
-  return where::RefuseCondition(
-      condition,
-      StrCat("the column is text, and the directory ",
-             Printable(wire::PartitionDirectory(*differing)),
-             " compares differently as text and as a number. Spell the value as the directories "
-             "do, with any leading zeros, or put quotes inside the condition to compare text: ",
-             Printable(where::Quoted(number), 80)));
+  return {};
 }
 
 // The partitions that only the names of directories describe. A lake table's schema has the types
@@ -202,7 +311,7 @@ Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
     selected.skipped.partitions.push_back(partition);
   const std::set<std::string_view> partitions = UntypedPartitions(selected.files, selected.skipped);
   for (const where::Condition& condition : conditions)
-    MR_RETURN_IF_ERROR(CheckComparesAlikeAsText(env, condition, partitions, selected.files));
+    MR_RETURN_IF_ERROR(CheckComparesAsItsType(env, condition, partitions, selected.files));
   DropRuledOutFiles(conditions, selected);
   return selected;
 }

@@ -41,7 +41,7 @@ using InputLister = std::function<Result<std::vector<wire::InputFile>>(
 
 // The files that may have rows for config.where. If no partitioned file of a tag can, one stays to
 // show the columns. Errors: those of `list`, which may be called twice, and of CheckConditions();
-// kInvalidArgument if a number would select other directories of a text column than its text.
+// kInvalidArgument if a condition does not fit the type of a column that directories give.
 Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
                                     const InputLister& list);
 

@@ -17,9 +17,13 @@ namespace {
 std::string WhyNotPartitioned(const RunOptions& options, const PluginJob& job) {
   if (options.output == "-") return "standard output has no directories; give -o DIR";
   if (job.keeps_rows) {
-    return StrCat("job ", job.name,
-                  " is a filter, which writes rows as its input has them. With --layout dataset, "
-                  "it keeps the partitions of its input");
+    return StrCat(
+        "job ", job.name,
+        " is a filter, which writes rows as its input has them. Partition its output in "
+        "a second step: mrsubmit make shuffle OUTPUT -o DIR --partition-by ",
+        ShellWord(Printable(options.config.partition_by)),
+        ". With --layout dataset, a filter keeps the directories NAME=VALUE of its input, "
+        "unless that is a Delta Lake or Iceberg table");
   }
   if (!WritesRows(job)) {
     return StrCat("job ", job.name,

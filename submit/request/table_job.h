@@ -21,6 +21,11 @@ inline bool WritesRows(const PluginJob& job) { return job.output_format == "rows
 inline bool InfersColumns(const PluginJob& job) {
   return ReadsRows(job) && job.input_columns.empty() && job.input_tags.empty();
 }
+// Whether the job needs JobConfig::partition_types. A filter that keeps the directories of its
+// input passes their types on to its receipt.
+inline bool NeedsPartitionTypes(const PluginJob& job, const wire::JobConfig& config) {
+  return InfersColumns(job) || (job.keeps_rows && config.dataset_layout);
+}
 // Earlier releases would read nulls for the columns that directories give.
 inline void NeedPartitionColumns(wire::JobConfig& config) {
   config.needs_minor = std::max(config.needs_minor, 2u);

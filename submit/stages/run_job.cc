@@ -176,7 +176,7 @@ Result<TableCheck> CheckColumnsOf(const RunSite& site, const RunOptions& options
   wire::JobConfig& config = spec.config;
   if (const std::string skipped = TellSkippedInputs(inputs.skipped); !skipped.empty())
     config.labels[kSkippedInputsLabel] = skipped;
-  if (InfersColumns(job)) {
+  if (NeedsPartitionTypes(job, config)) {
     // That job may have seen more partitions than its files show.
     if (site.like && std::ranges::equal(site.like->spec.inputs, spec.inputs, {},
                                         &wire::InputFile::path, &wire::InputFile::path))

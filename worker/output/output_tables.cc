@@ -126,8 +126,8 @@ Result<table::Column> UniteColumns(const std::vector<SchemaGroup>& groups,
 // The parts of a filter lack the columns that the directories of its input have given.
 void AddKeptColumns(const wire::JobConfig& config, Json& table) {
   const Json given = ParseJson(config.partition_types);
-  if (!table.contains("columns") || !given.is_array()) return;
-  Json& columns = table["columns"];
+  if (!given.is_array()) return;
+  Json& columns = table[table.contains("columns") ? "columns" : "kept_columns"];
   for (const Json& column : given) {
     const auto is_same = [&](const Json& own) {
       return own.value("name", "") == column.value("name", "");

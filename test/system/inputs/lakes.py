@@ -116,6 +116,23 @@ class Delta(Case):
         self.refuses("a b@v0", "is missing")
         self.refuses("a b@v99", "deltalake cannot read it")
 
+    def test_partitions_compare_as_their_types(self) -> None:
+        columns = {
+            "id": [0, 1, 2],
+            "v": ["2", "2", "2.0"],
+            "n": [1, 2, 10],
+            "ok": [False, True, True],
+        }
+        rows = pa.table(columns)
+        write_delta("typed", rows, partition_by=["v", "n", "ok"])
+        for condition, ids in (
+            ("v!=2", [2]),
+            ("n>='2'", [1, 2]),
+            ("n=01,02", [0, 1]),
+            ("ok=1", [1, 2]),
+        ):
+            self.reads("typed", rows.take(ids), "--where", condition)
+
     def test_mapped_columns(self) -> None:
         for mode in ("name", "id"):
             configuration = {"delta.columnMapping.mode": mode}

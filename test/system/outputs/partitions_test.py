@@ -126,6 +126,21 @@ class Types(Case):
         self.assertEqual(selected("text", "zip>'5'"), [0])
         self.assertEqual(selected("padded", "zip>08"), [1])
         self.assertEqual(selected("numbers", "zip>8"), [1])
+        for condition in ("zip>'8'", "zip=07"):
+            self.assertIn("differently as text and as a number", cat("numbers", condition).stderr)
+        self.assertIn("cannot be compared with 'ten'", cat("numbers", "zip='ten'").stderr)
+        self.assertEqual(selected("numbers", "zip='10'"), [1])
+        self.assertEqual(selected("text", "zip!=ten"), [0, 1])
+
+    def test_filter_keeps_the_types_of_partition_columns(self):
+        rows = [{"text": "a", "ver": "1", "ok": True}, {"text": "b", "ver": "2", "ok": False}]
+        for form in FORMATS:
+            options = {"output": form, "output_format": form, "partition_by": "ver,ok"}
+            tasks_yield(Rows, repr(rows), **options)
+            dedup = ["make", "--local=1", "dedup", form, "-Pmatch=exact", "--layout=dataset"]
+            subprocess.run(["mrsubmit", *dedup, "-o", form + "-kept"], check=True)
+            printed = subprocess.check_output(["mrsubmit", "cat", form + "-kept"])
+            self.assertCountEqual(map(json.loads, printed.splitlines()), rows, form)
 
     def test_with_a_reduce_and_a_schema(self):
         Path("in.txt").write_text("a\nb\na\n")

@@ -73,6 +73,7 @@ case_refusals() {
   expect 6 mr run --local=1 wordcount in.jsonl -o out --output-format csv
   expect 6 mr run --local=1 "$plugins/table_outputs.so:Large" in.jsonl -o out --partition-by host
   says 'is a filter'
+  says 'shuffle OUTPUT'
   visits '"a"' '""'
   refused 1 host "column 'host' has the value ''"
   visits "\"$(printf '%01000d' 0)\""

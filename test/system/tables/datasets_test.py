@@ -33,6 +33,12 @@ def cat(*arguments):
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
+def refusal_of(*arguments):
+    done = subprocess.run(["mrsubmit", "cat", *arguments], capture_output=True, text=True)
+    assert done.returncode != 0, (arguments, done.stdout)
+    return " ".join(done.stderr.split())
+
+
 def by_number(rows):
     return sorted(rows, key=lambda row: row["n"])
 
@@ -100,6 +106,13 @@ class Years(millrace.Job):
         yield row
 
 
+class Pairs(millrace.Join):
+    on = "n"
+
+    def join(self, left, right):
+        yield right
+
+
 SCRIPT = """
 import millrace
 class Show(millrace.Job):
@@ -142,6 +155,23 @@ class Jobs(Case):
         millrace.make(Copies, "all.parquet", "t", local=1, partition_by="zip")
         self.assertEqual(by_number(cat("t")), rows)
         self.assertEqual(rows_of(Copies, "t", where="zip=99999"), rows[1:])
+
+    def test_values_must_fit_the_directories(self):
+        rows = [{**row, "ok": row["n"] == 0} for row in ROWS[:2]]
+        parquet.write_to_dataset(pyarrow.Table.from_pylist(rows), "t", ["year", "day", "ok"])
+        dates = "day>=2026-1-31", "day=2026-01", "day>='01/31/2026'", "day=20260131"
+        for condition in (*dates, "year>=20x5", "year=2025,two", "ok=1"):
+            self.assertIn("cannot be compared with", refusal_of("t", "--where", condition))
+        for condition in ("day>='2026-01-31'", "year>2025.5", "year!='2025','two'", "ok=False"):
+            self.assertEqual([row["n"] for row in cat("t", "--where", condition)], [1], condition)
+
+    def test_partitions_of_one_side_of_a_join(self):
+        parquet.write_table(pyarrow.table({"n": [0, 1]}), "left.parquet")
+        parquet.write_to_dataset(pyarrow.Table.from_pylist(ROWS[:2]), "t", ["day"])
+        with self.assertRaisesRegex(Exception, r"TABLE/\./day="):
+            rows_of(Pairs, {"left": "left.parquet", "right": "t"}, where="day>2026-01-30")
+        for right in ("t/./day=2026-01-31", "t/day=2026-*-31"):
+            self.assertEqual(rows_of(Pairs, {"left": "left.parquet", "right": right}), ROWS[1:2])
 
 
 LONG = "p" * 300
