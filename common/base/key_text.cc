@@ -2,6 +2,7 @@
 
 #include <bit>
 #include <charconv>
+#include <cmath>
 #include <cstdint>
 #include <mr/calendar.hpp>
 #include <utility>
@@ -62,6 +63,91 @@ std::string KeyTimestampText(int64_t micros, bool is_utc) {
                      calendar::PutTimestamp(text, micros, calendar::kMicrosPerSecond, is_utc));
 }
 
+template <class Float>
+std::string KeyRealText(Float value) {
+  char digits[32];
+  return std::string(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
+}
+
+// Removes `digits` digits from the front of `text`.
+std::optional<uint64_t> TakeKeyDigits(std::string_view& text, size_t digits, int base = 16) {
+  uint64_t number = 0;
+  if (text.size() < digits) return std::nullopt;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + digits, number, base);
+  if (error != std::errc() || end != text.data() + digits) return std::nullopt;
+  text.remove_prefix(digits);
+  return number;
+}
+
+// The nearest double, and then the number's text, or its difference from that double: '~' or '!'
+// for the sign, its size, its bytes, and the digits of a fraction. After '!', bits are inverted.
+std::optional<std::string> PythonNumberText(std::string_view code) {
+  constexpr uint64_t kSign = uint64_t{1} << 63;
+  const std::optional<uint64_t> bits = TakeKeyDigits(code, 16);
+  if (!bits || code.empty()) return std::nullopt;
+  const bool is_less = code.starts_with('!');
+  if (!is_less && !code.starts_with('~')) return std::string(code);
+  code.remove_prefix(1);
+  const auto nearest = std::bit_cast<double>((*bits & kSign) != 0 ? *bits ^ kSign : ~*bits);
+  const uint64_t inversion = is_less ? 0xffffffff : 0;
+  const uint64_t size = TakeKeyDigits(code, 8).value_or(inversion) ^ inversion;
+  const auto rest = size <= 4 ? TakeKeyDigits(code, 2 * size) : std::nullopt;
+  if (!rest || !code.empty() || !(std::abs(nearest) < 1e38))
+    return StrCat("about ", KeyRealText(nearest));
+  const __int128 difference = *rest ^ (inversion >> (32 - 8 * size));
+  const __int128 number = static_cast<__int128>(nearest) + (is_less ? -difference : difference);
+  return StrCat(number < 0 ? "-" : "", PaddedKeyNumber(number < 0 ? -number : number, 1));
+}
+
+// Replaces each escape, which is the byte 1 and a byte from `first` to `last`, with the distance
+// of the latter from `first`.
+std::string UnescapedPythonKey(std::string_view code, char first, char last) {
+  std::string text;
+  for (size_t i = 0; i < code.size(); ++i) {
+    const bool is_escape =
+        code[i] == 1 && i + 1 < code.size() && code[i + 1] >= first && code[i + 1] <= last;
+    text += is_escape ? static_cast<char>(code[++i] - first) : code[i];
+  }
+  return text;
+}
+
+// The first letter gives the type. `depth`: the number of tuples and lists around the key.
+std::optional<std::string> PythonKeyText(std::string_view code, int depth) {
+  constexpr int64_t kOrdinalOf1970 = 719163, kMicrosPerDay = 86'400'000'000;
+  if (code.empty()) return std::nullopt;
+  const char type = code.front();
+  code.remove_prefix(1);
+  if (type == 'a') return "None";
+  if (type == 'n') return PythonNumberText(code);
+  if (type == 'x') return StrCat("0x", code);
+  if (type == 's') {
+    const std::string_view quote = depth > 0 ? "\"" : "";
+    return StrCat(quote, UnescapedPythonKey(code, 0x10, 0x1a), quote);
+  }
+  if (type == 'y') {
+    const std::optional<uint64_t> ordinal = TakeKeyDigits(code, 7, 10);
+    if (!ordinal) return std::nullopt;
+    return KeyDateText(static_cast<int64_t>(*ordinal) - kOrdinalOf1970);
+  }
+  if (type == 'z' && code.starts_with('4')) return std::string(code.substr(1));  // a UUID
+  if (type == 'z' && (code.starts_with("0n") || code.starts_with("1n"))) {
+    const auto micros = ParseAs<int64_t>(PythonNumberText(code.substr(2)).value_or(""));
+    if (!micros || *micros < 0) return std::nullopt;
+    return KeyTimestampText(*micros - (kOrdinalOf1970 - 1) * kMicrosPerDay, code.front() == '1');
+  }
+  // At a greater depth, the ends of inner and outer parts have the same bytes.
+  if ((type != 't' && type != 'u') || depth > 1) return std::nullopt;
+  std::string parts;
+  while (!code.empty()) {
+    const size_t end = code.find('\0');
+    const auto part = PythonKeyText(UnescapedPythonKey(code.substr(0, end), 1, 1), depth + 1);
+    if (end == std::string_view::npos || !part) return std::nullopt;
+    code.remove_prefix(end + 1);
+    parts += StrCat(*part, code.empty() ? "" : ", ");
+  }
+  return type == 't' ? StrCat("(", parts, ")") : StrCat("[", parts, "]");
+}
+
 // Decodes the parts of one key from left to right. Functions return false if they cannot continue.
 // Their argument `last` means that no other part follows, so that a string has no end mark.
 class KeyDecoder {
@@ -73,6 +159,7 @@ class KeyDecoder {
     if (name == "tuple") return Parts(type, type.arguments.size(), last);
     if (type.arguments.size() == 1) return Wrapped(name, type.arguments.front(), last);
     if (name == "string" || name == "binary") return Text(last);
+    if (name == "python") return PythonKey(last);
     if (name == "decimal" && type.arguments.size() == 2) return Decimal(type.arguments);
     int64_t time = 0;
     if (name == "date") return TakeSigned(4, time) && Add(KeyDateText(time));
@@ -173,18 +260,34 @@ class KeyDecoder {
     return false;
   }
 
-  bool Text(bool last) {
-    if (last) return AddText(std::exchange(rest_, {}), true);
-    std::string text;
+  // Returns whether the string is whole.
+  bool TakeText(bool last, std::string& text) {
+    if (last) {
+      text = std::exchange(rest_, {});
+      return true;
+    }
     for (uint64_t byte = 0; Take(1, byte);) {
       if (byte == 0) {
         uint64_t escape = 0;
         if (!Take(1, escape)) break;
-        if (escape != 0xff) return AddText(text, escape == 1);
+        if (escape != 0xff) return escape == 1;
       }
       text += static_cast<char>(byte);
     }
-    return AddText(text, false);
+    return false;
+  }
+
+  bool Text(bool last) {
+    std::string text;
+    const bool is_whole = TakeText(last, text);
+    return AddText(text, is_whole);
+  }
+
+  // A key without a readable form, such as a duration, is shown as its code.
+  bool PythonKey(bool last) {
+    std::string code;
+    const bool is_whole = TakeText(last, code);
+    return Add(PythonKeyText(code, 0).value_or(code)) && is_whole;
   }
 
   bool FixedBytes(size_t size) {
@@ -222,8 +325,7 @@ class KeyDecoder {
     if (!Take(sizeof(Bits), taken)) return false;
     const auto bits = static_cast<Bits>(taken);
     const auto value = std::bit_cast<Float>((bits & kSign) != 0 ? bits ^ kSign : ~bits);
-    char digits[32];
-    return Add(std::string(digits, std::to_chars(digits, digits + sizeof digits, value).ptr));
+    return Add(KeyRealText(value));
   }
 
   std::string_view rest_;

@@ -15,7 +15,11 @@ inline bool IsStreamingJob(std::string_view job_name) {
 
 inline std::string KeyTypeOf(const JobConfig& config) {
   if (config.job_name == "stream_by_fields") return "ordered";
-  return TermOf(config.plugin_build, term::kKeys);
+  std::string type = TermOf(config.plugin_build, term::kKeys);
+  if (config.plugin_name != "python.so") return type;
+  // The plugin names the layout of its keys in its contract, on which stored jobs depend.
+  if (type == "tuple<bytes1,string>") return "python";
+  return type == "tuple<tuple<bytes1,string>,uint32>" ? "tuple<python,uint32>" : type;
 }
 
 inline std::string GroupTypeOf(const JobConfig& config) {

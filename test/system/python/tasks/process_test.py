@@ -106,7 +106,7 @@ class Failures(JobTest):
         report = self.fails("in", "-r", "1")
         self.assertIn("at the key '2000'", self.line(report, "error"))
         self.assertEqual(self.line(report, "key"), "")  # rather than that of a later group
-        self.assertRegex(self.line(self.fails("in", "-r", "1", attempts=3), "key"), '"2000"')
+        self.assertRegex(self.line(self.fails("in", "-r", "1", attempts=3), "key"), r"key +2000 ")
         self.job(body + "\n            combine = reduce")
         report = self.fails("in", "--split-size", "1M")
         self.assertIn("at the key '2000'", self.line(report, "error"))

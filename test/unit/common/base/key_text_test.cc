@@ -46,6 +46,25 @@ TEST(DecodeKey, Group_HasOnlyTheFirstParts) {
   EXPECT_EQ(DecodeKey("first 2 of tuple<uint8,string>", "\7x"), R"((7, "x"))");
 }
 
+TEST(DecodeKey, PythonKeys) {
+  EXPECT_EQ(DecodeKey("python", "nc04500000000000042"s), "42");
+  EXPECT_EQ(DecodeKey("python", "n4007ffffffffffff-1.5"s), "-1.5");
+  EXPECT_EQ(DecodeKey("python", "nc3e0000000000000!fffffffefe"s), "9223372036854775807");
+  EXPECT_EQ(DecodeKey("python", "n3c4fffffffffffff!fffffffefe"s), "-1152921504606846977");
+  EXPECT_EQ(DecodeKey("python", "nc3b0000000000000~0000000101"s), "1152921504606846977");
+  EXPECT_EQ(
+      DecodeKey("python",
+                "nc033fd70a3d70a3d~00000000000000000000001563194018672220408916473388671875"s),
+      "about 19.99");
+  EXPECT_EQ(DecodeKey("python", "stea"s), "tea");
+  EXPECT_EQ(DecodeKey("python", "tsa\000ta\001\001sb\001\001\000xff\000"s),
+            "(\"a\", (None, \"b\"), 0xff)");
+  EXPECT_EQ(DecodeKey("python", "y0739647"s), "2026-01-31");
+  EXPECT_EQ(DecodeKey("python", "z0nc36c61352f24cc00~0000000101"s), "2026-01-31T08:00:00.000001");
+  EXPECT_EQ(DecodeKey("first 1 of tuple<python,uint32>", "tsa\0\xff\0\1"s), R"(("a"))");
+  EXPECT_EQ(DecodeKey("python", "nc045"), "nc045");
+}
+
 TEST(DecodeKey, CutKey_ShowsItsBeginning) {
   EXPECT_EQ(DecodeKey("tuple<uint8,string,int64>", "\7long", true), R"((7, "long…)");
   EXPECT_EQ(DecodeKey("string", "long", true), "long…");
