@@ -47,10 +47,7 @@ class Attempt {
   void Map(const mr_records& in, mr_sink* sink) {
     if (in.count == 0) return;
     OpenOutput(sink);
-    if (held_.count > 0 && held_.tag != mr::detail::ToView(in.input_tag)) {
-      Call(Kind::kEndBatch, 0);
-      held_.count = 0;
-    }
+    if (held_.tag != mr::detail::ToView(in.input_tag)) MapHeldRows();
     if (encoder_.EncodeNewInput(in, child_->payload())) Call(Kind::kInput, 0);
     const Kind kind = encoder_.Encode(in, where_, child_->payload());
     PointAtRecord(in, kNowhere, where_);
@@ -84,6 +81,7 @@ class Attempt {
     if (!child_ && !RunsWithoutRecords()) return;
     OpenOutput(sink);
     SendGroups();
+    MapHeldRows();
     Call(Kind::kFinish, 0);
     EmitSums();
     for (const std::string& name : encoder_.AbsentColumns()) {
@@ -268,6 +266,15 @@ class Attempt {
     in.hold(in.host, count);
     held_.host = in.host;
     held_.blame = in.blame_held;
+  }
+
+  // Ends a batch that is not full. A failure is that of map_batch(), even during Finish().
+  void MapHeldRows() {
+    if (held_.count == 0) return;
+    const std::uint32_t phase = std::exchange(where_.phase, MR_PHASE_MAP);
+    Call(Kind::kEndBatch, 0);
+    where_.phase = phase;
+    held_.count = 0;
   }
 
   bool LeaveOut(std::uint32_t index, View why) {

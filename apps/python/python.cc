@@ -24,7 +24,7 @@ constexpr mr_param_def kParams[] = {
     Param("mr_mixed", "", "text: the job may itself convert a column that has numbers and words"),
     Param("mr_tags", "", "the parameters above for the inputs of each tag, as JSON"),
     Param("mr_lookups", "", "the same for each side table"),
-    Param("mr_batch_size", "", "the rows of a batch; mrsubmit sizes tasks by it"),
+    Param("mr_batch_size", "", "for map_batch(): the rows of a batch, or 0 for any number"),
     Param("job", nullptr, "main:FILE, script:FILE:CLASS, module:MODULE:CLASS or pickle:FILE"),
     Param("python", "python3", "the interpreter; a relative path is one among the shipped files"),
     Param("path", "", "further directories with modules, as a JSON list"),
@@ -118,7 +118,7 @@ class PythonJob final : public mr::detail::JobEntry {
     def_.flags = flags;
     def_.name = name;
     def_.help = help;
-    def_.key_type = "tuple<bytes1,string>";  // for reports: a letter for the type, and the key
+    def_.key_type = "tuple<bytes1,string>";  // common/wire/key_types.h knows both types
     def_.value_type = "string";
     def_.input_format = input;
     def_.output_format = output;

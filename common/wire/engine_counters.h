@@ -49,6 +49,8 @@ inline constexpr EngineCounter kEngineCounters[] = {
     {"mr.reduce_input_groups", "Groups passed to reduce()."},
     {"mr.reduce_input_records", "Records read by reduce tasks."},
     {"mr.skipped_records", "Records and groups left out because of --skip-bad-records."},
+    {"mr.skipped_groups", "The groups among them: keys that a reduce left out with all values."},
+    {"mr.skipped_group_records", "Records of these groups, after combining."},
     {"mr.output_records",
      "Records written to the output; in text formats, lines; in tables, rows."},
     {"mr.output_bytes", "Output written, before compression; Parquet counts as it is stored."},

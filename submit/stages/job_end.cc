@@ -11,6 +11,7 @@
 #include "common/base/user_name.h"
 #include "common/io/marked_directory.h"
 #include "common/output/place_mark.h"
+#include "common/wire/python_jobs.h"
 #include "submit/local/child_process.h"
 #include "submit/request/kept_plan.h"
 #include "submit/views/output_reader.h"
@@ -133,6 +134,7 @@ ReportContext ReportContextOf(const Console& console, const wire::JobConfig& con
   report.max_attempts = config.skip_bad_records > 0 ? 0 : config.max_attempts;
   report.keeps_work = !config.kept_name.empty();
   report.skip_limit = config.skip_bad_records;
+  report.maps_batches = wire::MapsBatches(config);
   report.output = config.output_dir;
   report.hints = console.err_is_terminal();
   return report;

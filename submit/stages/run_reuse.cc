@@ -8,6 +8,7 @@
 #include "submit/pipeline/stored_output.h"
 #include "submit/request/leftovers.h"
 #include "submit/stages/run_job.h"
+#include "submit/views/report.h"
 
 namespace mr::submit {
 namespace {
@@ -38,7 +39,8 @@ void TellLeftOut(const Invocation& invocation, const RunOptions& options,
       skipped != counters.end() && skipped->second > 0) {
     invocation.console.Note(
         StrCat("skipped ", FormatCounted(static_cast<uint64_t>(skipped->second), "bad record"),
-               ", listed in ", Printable(JoinPath(options.output, "_bad"), 4096)));
+               ", listed in ", Printable(JoinPath(options.output, "_bad"), 4096),
+               SkippedGroupsNote(counters)));
   }
   if (!options.config.skip_damaged_files) return;
   if (const std::string damaged = TellDamagedFilesOf(invocation.env, output.directory);

@@ -211,7 +211,8 @@ std::string StageTroubleLines(const PipelineView& pipeline, const Style& style) 
           stage.skipped_in.empty()
               ? "; --clean has removed this stage's list, so run without it to see them"
               : StrCat(", see ", InOneLine(stage.skipped_in), "/_bad");
-      skipped.push_back(StrCat(name, FormatCounted(stage.skipped_records, "bad record"), where));
+      skipped.push_back(StrCat(name, FormatCounted(stage.skipped_records, "bad record"), where,
+                               SkippedGroupsNote(stage.skipped_groups)));
     }
     if (stage.warnings > 0) {
       warnings.push_back(
@@ -289,6 +290,8 @@ void AddEndedJob(StageView& stage, const JobRole& role, const wire::JobView& job
       skipped != job.counters.end() && skipped->second > 0) {
     stage.skipped_records += static_cast<uint64_t>(skipped->second);
     stage.skipped_in = job.output_dir;
+    for (const char* name : {"mr.skipped_groups", "mr.skipped_group_records"})
+      stage.skipped_groups[name] += static_cast<int64_t>(CountIn(job.counters, name));
   }
   stage.failed_tasks += job.map.failed + job.reduce.failed;
   stage.warnings += job.warnings.size();

@@ -45,7 +45,8 @@ struct StageView {
   wire::Counters counters = {};  // of the newest job that succeeded, except for a copy
   uint64_t skipped_records = 0;  // this and the following: of all its jobs in this command
   std::string skipped_in = {};   // the newest output with skipped records; empty once it is removed
-  uint64_t failed_tasks = 0;     // that jobs have continued without
+  wire::Counters skipped_groups = {};  // the counters for SkippedGroupsNote()
+  uint64_t failed_tasks = 0;           // that jobs have continued without
   uint64_t warnings = 0;
   std::string last_warning = {};
   std::vector<wire::Finding> findings = {};  // the first of each code

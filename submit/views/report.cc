@@ -12,6 +12,7 @@
 #include "common/wire/engine_counters.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/key_types.h"
+#include "common/wire/python_jobs.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/input_selection.h"
 #include "submit/views/progress.h"
@@ -104,7 +105,7 @@ std::string SkippedLine(const wire::JobView& job, const ReportContext& context) 
           ? std::string()
           : StrCat(", listed in ", output, output.ends_with('/') ? "" : "/", "_bad");
   return StrCat("  ", context.style.Red("skipped"), "   ", FormatCounted(count, "bad record"),
-                where, "\n");
+                where, SkippedGroupsNote(job.counters), "\n");
 }
 
 // What --where and --columns left out.
@@ -297,7 +298,8 @@ std::string WhereLine(const wire::JobView& job, const wire::Failure& failure,
     const std::string owner =
         IsPythonJob(job) ? StrCat(job.name, ", in Python")
                          : StrCat(job.job_name, ", ", job.plugin_name, BuildNote(context.build));
-    text = StrCat(Label("in"), failure.function, "() of job ", owner, "\n");
+    text = StrCat(Label("in"), wire::ShownFunction(failure.function, context.maps_batches),
+                  "() of job ", owner, "\n");
   }
   const std::string frames =
       FrameLines(Label("stack"), failure.stack) + FrameLines("  thrown at ", failure.thrown_at);
@@ -471,6 +473,7 @@ std::string FailureBody(const wire::JobConfig& config, const wire::Failure& fail
   job.plugin_name = config.plugin_name;
   job.failure.emplace().failure = failure;
   ReportContext context;
+  context.maps_batches = wire::MapsBatches(config);
   context.style = style;
   context.build = config.plugin_build;
   return FailureBody(job, context);
@@ -502,6 +505,14 @@ std::string ShownCounter(const CounterValue& value) {
   if (whole == nullptr) return CounterText(value);
   const auto bits = static_cast<uint64_t>(*whole);
   return *whole < 0 ? "-" + FormatCount(-bits) : FormatCount(bits);
+}
+
+std::string SkippedGroupsNote(const wire::Counters& counters) {
+  const uint64_t groups = CountIn(counters, "mr.skipped_groups");
+  if (groups == 0) return "";
+  return StrCat("; a reduce skipped ", FormatCounted(groups, "key"), " with all ",
+                groups == 1 ? "its" : "their", " values (",
+                FormatCounted(CountIn(counters, "mr.skipped_group_records"), "record"), ")");
 }
 
 std::string UserCounters(const wire::Counters& counters, const Style& style) {

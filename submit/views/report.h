@@ -26,7 +26,12 @@ struct ReportContext {
   bool of_pipeline = false;      // the job belongs to a stage of `make`
   uint32_t skip_limit = 0;       // JobConfig::skip_bad_records
   bool keeps_work = false;       // its finished tasks stay in the output directory
+  bool maps_batches = false;     // wire::MapsBatches()
 };
+
+// What a count of bad records does not tell, as the end of a line: "; a reduce skipped 1 key with
+// all its values (1,001 records)". Empty if no group was skipped.
+std::string SkippedGroupsNote(const wire::Counters& counters);
 
 // "TEXT: 12" for each of the job's counters in the group `warning` that is not zero.
 std::vector<std::string> CountedWarnings(const wire::JobView& job);

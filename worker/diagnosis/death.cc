@@ -12,6 +12,7 @@
 #include "common/base/strings.h"
 #include "common/io/processor.h"
 #include "common/wire/key_types.h"
+#include "common/wire/python_jobs.h"
 #include "worker/process/limits.h"
 #include "worker/process/task_link.h"
 #include "worker/userjob/black_box.h"
@@ -188,7 +189,8 @@ void AddGroupText(const wire::JobConfig& config, wire::Failure& failure) {
   failure.key_text = DecodeKey(wire::GroupTypeOf(config), failure.excerpt, is_cut).value_or("");
 }
 
-wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillReason>& reason) {
+wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillReason>& reason,
+                             bool maps_batches) {
   wire::Failure failure;
   failure.function = FunctionName(death.phase);
   failure.log_tail = death.log_tail;
@@ -196,7 +198,8 @@ wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillR
     failure.cause = reason->cause;
     failure.message = reason->message;
     if (!failure.function.empty() && reason->cause == wire::FailureCause::kTimeout) {
-      failure.message = StrCat(failure.function, "() ", failure.message);
+      failure.message =
+          StrCat(wire::ShownFunction(failure.function, maps_batches), "() ", failure.message);
     }
   } else if (death.sanitizer) {
     ExplainSanitizer(*death.sanitizer, failure);

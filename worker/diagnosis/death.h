@@ -84,6 +84,8 @@ std::string LogTail(std::string_view log);
 // The attempt's failure. Once user code is loaded, a crash in the engine's own code counts against
 // the user too: damaged memory shows up late, and an uncounted failure would be retried forever. A
 // kill from outside does not count while the engine's code runs.
-wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillReason>& reason);
+// `maps_batches`: wire::MapsBatches() of the job.
+wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillReason>& reason,
+                             bool maps_batches = false);
 
 }  // namespace mr::worker

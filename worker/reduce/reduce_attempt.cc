@@ -98,6 +98,13 @@ wire::BadRecord LeftOut(wire::BadRecord bad, std::string_view key, uint64_t numb
   return bad;
 }
 
+// Reads the group to its end.
+int64_t CountRecordsOf(mr_group& group) {
+  int64_t count = 0;
+  for (mr_bytes key{}, value{}; group.next(group.host, &key, &value) > 0;) ++count;
+  return count;
+}
+
 // Called after the last record: sets progress to complete and runs the user's finish().
 Attempted<void> Conclude(AttemptContext& context, UserJob& job, OutputSinks& sinks, uint64_t groups,
                          uint64_t records) {
@@ -165,6 +172,7 @@ Attempted<std::vector<wire::BadRecord>> ReduceGroups(AttemptContext& context, Us
     box.where.record_no = number;
     if (const wire::BadRecord* bad = FindBad(skip, groups.name(), number)) {
       skipped.push_back(LeftOut(*bad, groups.name(), number));
+      context.counters["mr.skipped_group_records"] += CountRecordsOf(groups.abi());
       continue;
     }
     if (!gate.AdmitGroup(number, groups.name())) continue;
@@ -180,8 +188,10 @@ Attempted<std::vector<wire::BadRecord>> ReduceGroups(AttemptContext& context, Us
     }
   }
   if (groups.failed()) return tl::unexpected(MergeFailure(merger));
-  if (!skipped.empty())
-    context.counters["mr.skipped_records"] += static_cast<int64_t>(skipped.size());
+  if (!skipped.empty()) {
+    for (const char* name : {"mr.skipped_records", "mr.skipped_groups"})
+      context.counters[name] += static_cast<int64_t>(skipped.size());
+  }
   auto concluded =
       Conclude(context, job, sinks, groups.groups() - skipped.size(), groups.records());
   if (!concluded) return fail(concluded);

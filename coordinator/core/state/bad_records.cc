@@ -15,6 +15,7 @@
 #include "common/wire/file_cuts.h"
 #include "common/wire/key_types.h"
 #include "common/wire/output_name.h"
+#include "common/wire/python_jobs.h"
 #include "coordinator/core/state/describe.h"
 
 namespace mr::coordinator {
@@ -185,8 +186,10 @@ std::string WhyNoMoreSkips(const wire::JobConfig& config, const BadRecords& bad)
 
 std::string WhyShareIsExceeded(const JobEntry& job, Phase phase) {
   const wire::JobConfig& config = job.spec.config;
-  if (config.skip_bad_permille == 0) return "";
   const bool is_map = phase == Phase::kMap;
+  const bool has_share = config.skip_bad_permille > 0;
+  if (!has_share && !(is_map && config.skip_bad_records > 0 && wire::MapsBatches(config)))
+    return "";
   uint64_t skipped = 0, all = 0;
   std::string example;
   for (const TaskEntry& task : is_map ? job.maps : job.reduces) {
@@ -202,12 +205,18 @@ std::string WhyShareIsExceeded(const JobEntry& job, Phase phase) {
     example = StrCat("; the first", is_map ? " is in " : "", first.input_path, ": ", first.error);
   }
   if (skipped * 1000 <= all * config.skip_bad_permille) return "";
-  const auto needed = static_cast<uint32_t>((skipped * 1000 + all - 1) / all);
   constexpr char kOfBatch[] = "mr.batch";  // kBatchLabel, whose header the core may not include
   const char* const scope =
       config.labels.contains(kOfBatch)
           ? "; the stage is incremental, so only the new or changed files of this batch count"
           : "";
+  if (!has_share) {
+    if (skipped < all) return "";
+    return StrCat("every record was skipped as bad (", FormatCount(skipped), " of ",
+                  FormatCount(all), "), so map_batch() or its model may be broken ",
+                  "(--skip-bad-records 100% allows this)", scope, example);
+  }
+  const auto needed = static_cast<uint32_t>((skipped * 1000 + all - 1) / all);
   return StrCat(FormatCount(skipped), " of ", FormatCounted(all, is_map ? "record" : "group"),
                 skipped == 1 ? " is" : " are", " bad, more than --skip-bad-records ",
                 wire::FormatPermille(config.skip_bad_permille), " allows (",

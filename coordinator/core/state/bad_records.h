@@ -42,7 +42,8 @@ size_t CountPlaces(const std::vector<wire::BadRecord>& skipped);
 std::string WhyNoMoreSkips(const wire::JobConfig& config, const BadRecords& bad);
 
 // Why the job must fail, if the completed tasks of the phase have skipped more than the share that
-// it allows. Otherwise empty. Call it when the phase is done, so that splits make no difference.
+// it allows. Without a share, only a job with map_batch() has such a limit: it may not skip all of
+// its records. Otherwise empty. Call it when the phase is done, so that splits make no difference.
 std::string WhyShareIsExceeded(const JobEntry& job, Phase phase);
 
 // Shortens a map's list of skipped records to what the job's finish task has room for, if the job

@@ -7,6 +7,7 @@
 #include "common/abi/mr_abi.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/wire/python_jobs.h"
 #include "worker/process/limits.h"
 
 namespace mr::worker {
@@ -381,7 +382,7 @@ void Attempts::On(const TaskDied& event) {
       // The task process has only waited for the interpreter, whose own stack is in the log.
       if (slot.kill_reason && death.phase != MR_PHASE_NONE && HasInterpreter(*slot.config))
         death.stack.clear();
-      outcome.failure = FailureOfDeath(death, slot.kill_reason);
+      outcome.failure = FailureOfDeath(death, slot.kill_reason, wire::MapsBatches(*slot.config));
       AddGroupText(*slot.config, *outcome.failure);
     }
     Conclude(event.slot, std::move(outcome));

@@ -19,6 +19,7 @@
 #include "common/base/output.h"
 #include "common/base/strings.h"
 #include "common/io/linux_calls.h"
+#include "common/wire/python_jobs.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/plugin/sanitizer.h"
 #include "worker/process/limits.h"
@@ -200,7 +201,7 @@ wire::Failure ForkedProcess::Explain(const End& end, const std::string& program,
   death.peak_memory_bytes = end.peak_memory_bytes;
   death.memory_limit_bytes = memory_bytes;
   death.memory_asked_bytes = assignment.config.memory_limit_bytes;
-  wire::Failure failure = FailureOfDeath(death, end.killed);
+  wire::Failure failure = FailureOfDeath(death, end.killed, wire::MapsBatches(assignment.config));
   AddGroupText(assignment.config, failure);
   return failure;
 }

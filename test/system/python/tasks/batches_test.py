@@ -130,7 +130,7 @@ class Batches(JobTest):
 
     def test_held_rows_are_named_and_left_out(self):
         self.assertRegex(self.failure(Embed(bad=[6])), r"a\.parquet.* row 7\b")
-        self.assertRegex(self.failure(Embed(bad=[13])), r"(?s)map\(\).*c\.parquet.* row 5\b")
+        self.assertRegex(self.failure(Embed(bad=[13])), r"(?s)map_batch\(\).*c\.parquet.* row 5\b")
         result = self.make(Embed(bad=[0, 6, 8, 13]), skip_bad_records=4)
         self.assertEqual(result.to_arrow()["id"].to_pylist(), [1, 2, 3, 4, 5, 7, 9, 10, 11, 12])
         text = "".join(each.read_text() for each in Path("out/_bad").iterdir())
@@ -163,6 +163,25 @@ class Batches(JobTest):
     def test_a_batch_is_not_skipped_whole(self):
         report = self.failure(Embed(bad=[4, 5, 6, 7]), skip_bad_records=100)
         self.assertIn("each of the batch's 4 rows", report)
+
+    def test_a_job_does_not_skip_all_of_its_rows(self):
+        class Unsized(Embed):
+            batch_size = None
+
+        for job in Embed(bad=[7, 8]), Unsized(bad=[7, 8]):
+            report = self.failure(job, "in/b.parquet", skip_bad_records=3)
+            self.assertRegex(report, r"(?s)every record was skipped as bad \(2 of 2\).*damaged")
+        result = self.make(Embed(bad=[7, 8]), "in/b.parquet", skip_bad_records="100%")
+        self.assertEqual(result.counters["mr.skipped_records"], 2)
+        result = self.make(Embed(bad=[7, 8]), where="id>99", skip_bad_records=3)
+        self.assertEqual(result.to_arrow().num_rows, 0)
+
+    def test_the_last_batch_fails_in_map_batch(self):
+        report = self.failure(OnlyTogether, "in/b.parquet")
+        self.assertIn("map_batch() of job", self.line(report, "in"))
+        self.job('batch_size = 4\ndef map_batch(self, batch): __import__("time").sleep(100)')
+        report = self.fails("in/b.parquet", "--task-timeout", "5s")
+        self.assertIn("map_batch() made no progress", self.line(report, "error"))
 
     def test_the_time_out_names_status(self):
         self.job('def map(self, line): __import__("time").sleep(100)')

@@ -61,6 +61,15 @@ class Joins(SchemaTest):
                 self.assertEqual(self.parts_of_the_hot_key(), 3)
                 self.assertEqual(pairs(self.inline(*SIDES)), expected)
 
+    def test_a_bad_pair_costs_its_key(self):
+        self.join("INNER")
+        bad = Path("job.py").read_text().replace("right['b']}", "1 // right['b']}")
+        self.write("job.py", bad)
+        self.submit(*SIDES, "-r", "1", "--skip-bad-records", "1", attempts=2)
+        self.assertIn("skipped 1 key with all its values (1,003 records)", self.report)
+        (listed,) = Path("out/_bad").iterdir()
+        self.assertEqual(json.loads(listed.read_text())["key_text"], "7")
+
     def test_the_sample_finds_hot_keys(self):
         self.join("FULL")
         for search, parts in ("on", 3), ("off", 1):

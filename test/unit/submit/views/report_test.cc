@@ -256,6 +256,10 @@ TEST(SuccessReport, SkippedRecords_AreCountedAndFound) {
               HasSubstr("  skipped   1,234 bad records, listed in out/_bad\n"));
   context.output = "-";
   EXPECT_THAT(SuccessReport(job, context), HasSubstr("  skipped   1,234 bad records\n"));
+  job.counters["mr.skipped_groups"] = 1;
+  job.counters["mr.skipped_group_records"] = 1001;
+  EXPECT_THAT(SuccessReport(job, context),
+              HasSubstr("records; a reduce skipped 1 key with all its values (1,001 records)\n"));
 }
 
 TEST(SuccessReport, NullValues_AreMentioned) {

@@ -128,6 +128,8 @@ TEST_F(JobTest, BadGroup_IsNamedAndLeftOutWhenAsked) {
   ASSERT_EQ(result->skipped.size(), 1u);
   EXPECT_EQ(result->skipped[0], (wire::BadRecord{"", 0, 1, 3, "bad", "e"}));
   EXPECT_EQ(reduce_->context.counters["mr.skipped_records"], 1);
+  EXPECT_EQ(reduce_->context.counters["mr.skipped_groups"], 1);
+  EXPECT_EQ(reduce_->context.counters["mr.skipped_group_records"], 2);
   EXPECT_EQ(reduce_->context.counters["mr.reduce_input_groups"], 2);
 }
 

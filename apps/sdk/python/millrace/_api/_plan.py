@@ -96,8 +96,8 @@ class Plan:
             tables = {name: self.parameters_of(columns) for name, columns in lookups.items()}
             parameters["mr_lookups"] = json.dumps(tables)
         batch_size = getattr(self._job, "batch_size", None)
-        if self.method == "map_batch" and isinstance(batch_size, int):
-            parameters["mr_batch_size"] = str(batch_size)
+        if self.method == "map_batch":
+            parameters["mr_batch_size"] = str(batch_size) if isinstance(batch_size, int) else "0"
         return self._as_options(parameters)
 
     def inline_options(self) -> list[str]:

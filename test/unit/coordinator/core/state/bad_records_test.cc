@@ -163,6 +163,20 @@ JobEntry JobWithSkipped() {
   return job;
 }
 
+TEST(WhyShareIsExceeded, OnlyAJobWithBatches_MayNotSkipEverything) {
+  JobEntry job = JobWithSkipped();
+  EXPECT_EQ(WhyShareIsExceeded(job, Phase::kMap), "");
+  job.spec.config.params["mr_batch_size"] = "0";
+  EXPECT_THAT(WhyShareIsExceeded(job, Phase::kMap),
+              testing::StartsWith("every record was skipped as bad (2 of 2)"));
+  EXPECT_EQ(WhyShareIsExceeded(job, Phase::kReduce), "");
+  job.maps[0].completion->counters["mr.map_input_records"] = 1;
+  EXPECT_EQ(WhyShareIsExceeded(job, Phase::kMap), "");
+  job.maps[1].completion.reset();
+  job.maps[0].completion->counters.clear();
+  EXPECT_EQ(WhyShareIsExceeded(job, Phase::kMap), "") << "there were no records";
+}
+
 TEST(BadRecordFiles, TasksThatLeftSomethingOut_HaveOneEach) {
   const JobEntry job = JobWithSkipped();
   const std::vector<wire::BadRecordFile> files = BadRecordFiles(job);
