@@ -18,6 +18,7 @@
 #include "byte_vector.hpp"
 #include "param_range.hpp"
 #include "report_text.hpp"
+#include "row_hash.hpp"
 #include "shuffle_order.hpp"
 #include "text_hash.hpp"
 
@@ -67,6 +68,11 @@ void AppendEntries(View bytes, std::vector<uint64_t>& entries) {
   std::memcpy(entries.data() + entries.size() - count, bytes.data(), count * sizeof(uint64_t));
 }
 
+// The reader of web archives obeys this parameter. Plan and Write must get the same rows.
+struct WithoutWarcinfo {
+  mr::Param<std::string> warcinfo{"mr_warcinfo", "omit: warcinfo records are no rows", "omit"};
+};
+
 // ---- plan
 
 // The key is a source and the first position of a piece. The value has its entries, in which 1 copy
@@ -86,6 +92,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
                        "which set to write",
                        {{"train", Set::kTrain}, {"validation", Set::kValidation}},
                        Set::kTrain};
+  WithoutWarcinfo reading;
   mr::Counter rows{"rows"};
 
   Plan() {
@@ -123,8 +130,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
     if (!entries_.empty() && BlockOf(entries_[0]) != position >> kBlockBits) finish(emit);
     // The content decides, so that equal rows are never on both sides.
     const bool is_held_out =
-        *validation > 0 &&
-        mr::Rng(validation_seed_ ^ HashText(row.bytes()).low).uniform() < *validation;
+        *validation > 0 && mr::Rng(validation_seed_ ^ hasher_.Hash(row)).uniform() < *validation;
     entries_.push_back(position << kCopyBits | (is_held_out ? 0 : 1));
   }
 
@@ -214,6 +220,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
   std::map<std::string, TagCounts> tags_;
   uint64_t validation_seed_ = 0, sample_seed_ = 0, numbers_ = 0;
   mr::Rng sample_{0};
+  RowHasher hasher_;
   std::string path_, source_;
   uint64_t next_record_ = 0;
   std::vector<uint64_t> entries_;
@@ -238,6 +245,7 @@ struct Write : mr::Job<uint64_t, View> {
   mr::Param<uint64_t> seed{"seed", "decides the order", 0};
   mr::Param<uint64_t> rows{"rows", "the counter of Plan"};
   mr::SideRows<Piece> plan{"plan", "the output of Plan"};
+  WithoutWarcinfo reading;
 
   void setup(Task& task) {
     order_ = std::make_unique<Permutation>(*seed, *rows);

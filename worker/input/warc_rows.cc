@@ -35,7 +35,9 @@ class WarcRows final : public TableReader {
       : TableReader(split.file.path, table::FileFormat::kWarc),
         env_(env),
         split_(split),
-        body_bytes_max_(std::min(config.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)) {}
+        body_bytes_max_(std::min(config.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)),
+        omits_info_(config.params.contains("mr_warcinfo") &&
+                    config.params.at("mr_warcinfo") == "omit") {}
 
   Result<table::Column> FindColumns() override { return table::WarcColumns(); }
 
@@ -67,7 +69,7 @@ class WarcRows final : public TableReader {
          .wants_body = stores_all || wanted.Find("body") != nullptr,
          .wants_text = stores_all || wanted.Find("text") != nullptr,
          .fills_url = refuses_null("url"),
-         .omits_info = refuses_null("text")},
+         .omits_info = omits_info_ || refuses_null("text")},
         [this] { return buffer_ ? NextWarcPiece(*buffer_) : std::string_view(); });
     MR_ASSIGN_OR_RETURN(converter_,
                         table::BatchConverter::Create(columns(), parser_->columns(), path_));
@@ -117,6 +119,7 @@ class WarcRows final : public TableReader {
   Env& env_;
   const wire::Split split_;
   const uint64_t body_bytes_max_;
+  const bool omits_info_;  // for a job that reads any columns, and so cannot require `text`
   std::unique_ptr<InputBuffer> buffer_;  // null if the split has no rows
   std::unique_ptr<table::WarcParser> parser_;
   std::unique_ptr<table::BatchConverter> converter_;

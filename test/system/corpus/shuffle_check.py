@@ -166,6 +166,53 @@ def tables() -> None:
     ]
 
 
+def held_out() -> None:
+    """Equal rows are held out alike, whatever their format and the other files."""
+    import pyarrow as pa
+    import pyarrow.parquet as pq
+
+    def held(inputs: str) -> set[int]:
+        shuffle(f"{inputs} -o held --overwrite -P validation=0.3 -P write=validation -P parts=1")
+        return {int(row["n"]) for row in rows_of("held", "--columns", "n")} - {-1}
+
+    def store(path: str, rows: list[Row], **types: Any) -> None:
+        pq.write_table(pa.Table.from_pylist(rows, pa.schema(types)), path)
+
+    count = 400
+    flat: list[Row] = [{"n": n, "text": f"é {n}", "ok": True, "price": 1.5} for n in range(count)]
+    rows = [{**row, "meta": {"sizes": [row["n"], None]}} for row in flat]
+    write("a.jsonl", rows)
+    expected = held("a.jsonl")
+    assert is_near(len(expected), 0.3 * count, 0.21 * count)
+    write("b.jsonl", [{"more": None, **dict(reversed(row.items()))} for row in rows])
+    assert held("b.jsonl") == expected
+
+    sizes = pa.list_(pa.int16())
+    common = {"text": pa.large_string(), "ok": pa.bool_(), "n": pa.int32()}
+    store("a.parquet", rows, **common, price=pa.float32(), meta=pa.struct({"sizes": sizes}))
+    meta = pa.struct({"more": pa.string(), "sizes": pa.list_(pa.int64())})
+    store("0.parquet", [{"n": -1}], score=pa.float64(), n=pa.int64(), price=pa.float64(), meta=meta)
+    exact = [{**row, "price": Decimal("1.50")} for row in rows]
+    common["text"] = pa.dictionary(pa.int32(), pa.string())
+    store("b.parquet", exact, **common, price=pa.decimal128(9, 2), meta=pa.map_(pa.string(), sizes))
+    for inputs in "a.parquet", "0.parquet a.parquet", "0.parquet a.jsonl", "b.parquet":
+        assert held(inputs) == expected, inputs
+
+    write("flat.jsonl", flat)
+    lines = [f"{n},é {n},true,1.50,\n" for n in range(count)]
+    Path("flat.csv").write_text("n,text,ok,price,more\n" + "".join(lines))
+    write("text.jsonl", [{"n": "-1"}])  # makes that column of CSV text
+    assert held("flat.jsonl") == held("flat.csv") == held("flat.csv text.jsonl") != expected
+
+    times = [{"n": n, "at": datetime.datetime(2026, 1, 1, 0, n % 60)} for n in range(count)]
+    store("ms.parquet", times, n=pa.int64(), at=pa.timestamp("ms"))
+    store("ns.parquet", [{"n": -1}], n=pa.int64(), at=pa.timestamp("ns"))
+    assert held("ms.parquet") == held("ms.parquet ns.parquet")
+
+    Path("odd.jsonl").write_text('{"a":[1,,]}\n{"a":' + "[" * 500 + "]" * 500 + "}\n")
+    assert "2 rows: " in shuffle("odd.jsonl -o odd -P validation=0.3 -P parts=1")
+
+
 def readers() -> None:
     import datasets
     import duckdb

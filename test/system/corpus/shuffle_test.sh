@@ -26,6 +26,7 @@ case_weights_and_validation() { check weights; }
 case_json_lines_stay_as_they_are() { check json_lines; }
 case_partitions() { check partitions; }
 case_tables() { check tables pyarrow; }
+case_held_out_by_content() { check held_out pyarrow; }
 case_other_readers() { check readers datasets datatrove duckdb; }
 
 case_same_bytes_anywhere() {

@@ -183,7 +183,7 @@ PYTHON
 }
 
 # Its files begin with a warcinfo record, which has no text.
-case_dedup_reads_wet() {
+case_corpus_tools_read_wet() {
   [[ -e $build_dir/lib/millrace/parquet/parquet.so ]] || skip 'there is no Parquet module'
   with_records <<'PYTHON'
 info = record(b"software: none", "info", "warcinfo")
@@ -194,6 +194,9 @@ PYTHON
   same <(mr cat clean --columns url) <(printf '{"url":"http://a.example/%s"}\n' 0 1)
   says '3 documents: 2 kept, 1 removed'
   same <(mr cat clean/_work/decide --columns position,kept_position) <(echo '{"position":4,"kept_position":1}')
+  expect 0 mr make --local shuffle a.warc.wet.gz -o shuffled -P parts=1
+  says '3 rows: 3 written'
+  same <(mr cat shuffled --columns url | sort) <(printf '{"url":"http://a.example/%s"}\n' 0 1 2)
 }
 
 run_cases

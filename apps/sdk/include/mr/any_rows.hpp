@@ -99,6 +99,12 @@ class AnyRow {
     return bytes_;
   }
 
+  // The row is at index() in batch(), a struct of the Arrow C Data Interface. schema() is null for
+  // JSON lines that stay text: bytes() is then the line.
+  const ArrowSchema* schema() const { return encoder_ ? schema_ : nullptr; }
+  const ArrowArray* batch() const { return batch_; }
+  std::uint32_t index() const { return index_; }
+
   // For the SDK: calls visit(*this) for each row of the batch.
   template <class Visit>
   void Each(const mr_records& in, Task& task, bool is_written, Visit visit) {
@@ -108,6 +114,7 @@ class AnyRow {
     encoder_.reset();
     if (has_columns) encoder_.emplace(*in.schema);
     partition_ = detail::ToView(in.head);
+    schema_ = in.schema;
     batch_ = in.batch;
     mr_where& where = *task.abi()->where;
     for (index_ = 0; index_ < in.count; ++index_) {
@@ -131,6 +138,7 @@ class AnyRow {
   }
 
   std::optional<RowBytes> encoder_;  // none for JSON lines that stay text
+  const ArrowSchema* schema_ = nullptr;
   const ArrowArray* batch_ = nullptr;
   std::uint32_t index_ = 0;
   View line_;
