@@ -63,6 +63,9 @@ struct Sign : mr::MapOnly {
   mr::Param<bool> fold_digits{"fold_digits", "all numbers count as the same word", false};
   mr::Param<bool> keep_symbols{"keep_symbols",
                                "symbols are words, and marks and case count, as in code", false};
+  // The engine obeys this parameter.
+  mr::Param<std::string> where_exempt{"mr_where_exempt", "a tag that --where does not apply to",
+                                      ""};
 
   Sign() {
     DeclareRange(words, "1.." + std::to_string(kMaxShingleWords));

@@ -115,7 +115,11 @@ Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Spl
                                                        const wire::JobConfig& config,
                                                        std::optional<uint64_t> task_bytes) {
   MR_ASSIGN_OR_RETURN(auto reader, OpenByFormat(env, split, config, task_bytes));
-  MR_ASSIGN_OR_RETURN(reader->conditions_, where::ParseConditions(config.where));
+  // A stage of a pipeline may exempt the inputs of one tag from the conditions.
+  const auto exempt = config.params.find("mr_where_exempt");
+  if (split.file.tag.empty() || exempt == config.params.end() || exempt->second != split.file.tag) {
+    MR_ASSIGN_OR_RETURN(reader->conditions_, where::ParseConditions(config.where));
+  }
   if (!split.file.partition.empty()) {
     reader->partition_ = wire::ParsePartitionPath(split.file.partition);
     MR_ASSIGN_OR_RETURN(reader->partition_types_,

@@ -151,6 +151,13 @@ case_against() {
   says 'dedup   600 documents'
 }
 
+case_where_exempts_against() {
+  printf '{"day":%s,"text":"%s"}\n' 2 'an old page' 2 'a new page' 3 'a late page' >in.jsonl
+  echo '{"day":1,"text":"an old page"}' >old.jsonl
+  expect 0 dedup in.jsonl -I against=old.jsonl --where day=2 -o out
+  same out/part-* <(echo '{"day":2,"text":"a new page"}')
+}
+
 # killed_in_each_stage ARGUMENT…: runs on a cluster, one of whose two workers dies in each stage.
 killed_in_each_stage() {
   local stage count=0
