@@ -15,7 +15,9 @@ Row = dict[str, Any]
 
 
 def mrsubmit(*arguments: str) -> subprocess.CompletedProcess[str]:
-    done = subprocess.run(["mrsubmit", *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        ["mrsubmit", *arguments], capture_output=True, text=True, check=False
+    )
     assert done.returncode == 0, done.stderr
     return done
 
@@ -51,7 +53,9 @@ def order() -> None:
     count = 40_003
     write("in/0.jsonl", [{"n": n} for n in range(15_000)])
     write("in/1.jsonl", [{"n": n} for n in range(15_000, count)])
-    assert "7 with 5,714 or 5,715 rows" in shuffle("in -o a -P parts=7 --split-size 50Ki")
+    assert "7 with 5,714 or 5,715 rows" in shuffle(
+        "in -o a -P parts=7 --split-size 50Ki"
+    )
     shuffle("in -o b -P seed=1")
     sizes = [len(rows_of(str(part))) for part in Path("a").glob("part-*")]
     assert sorted(sizes) == [5714] * 2 + [5715] * 5, sizes
@@ -63,7 +67,9 @@ def order() -> None:
     # Origin and place; neighbours in the output; neighbours in the input; two seeds.
     for xs, ys in (places, a), (a, a[1:]), (moved, moved[1:]), (a, b):
         pairs = list(zip(xs, ys, strict=False))
-        assert is_uniform(Counter((x * 20 // count, y * 20 // count) for x, y in pairs), 400)
+        assert is_uniform(
+            Counter((x * 20 // count, y * 20 // count) for x, y in pairs), 400
+        )
         assert is_uniform(Counter((x % 16, y % 16) for x, y in pairs), 256)
     rises = sum(x < y for x, y in zip(a, a[1:], strict=False))
     assert is_near(rises, count / 2, count / 12)
@@ -83,7 +89,9 @@ def weights() -> None:
     held = Counter((row["tag"], row["n"]) for row in rows_of("held"))
     assert not train.keys() & held.keys()
     assert is_near(len(held), 0.3 * count, 0.27 * count)
-    assert all(copies == (2 if tag == "twins" else 1) for (tag, _), copies in held.items())
+    assert all(
+        copies == (2 if tag == "twins" else 1) for (tag, _), copies in held.items()
+    )
     for tag, weight in ("web", 0.3), ("books", 2.5), ("twins", 2):
         copies = [train[tag, n] for n in range(count) if (tag, n) not in held]
         assert set(copies) == {math.floor(weight), math.ceil(weight)}
@@ -93,7 +101,9 @@ def weights() -> None:
 
     listed: dict[str, Counter[Any]] = {"weight": Counter(), "validation": Counter()}
     left_out = rows_of("_train.work/plan", "--named", "left_out")
-    texts = {name: Path(name).read_text() for name in {entry["file"] for entry in left_out}}
+    texts = {
+        name: Path(name).read_text() for name in {entry["file"] for entry in left_out}
+    }
     for entry in left_out:
         row, _ = json.JSONDecoder().raw_decode(texts[entry["file"]], entry["position"])
         listed[entry["reason"]][row["tag"], row["n"]] += 1
@@ -106,8 +116,12 @@ def weights() -> None:
 def json_lines() -> None:
     """No schema fits these rows, and the odd ones lie beyond any sample."""
     odd = [{"n": "text", "more": {"a": [1, None]}}, {}, {"n": 10**30, "text": None}]
-    lines = write("in/0.jsonl", [{"n": n, "text": "x" * 999} for n in range(2500)] + odd)
-    Path("in/1.jsonl.gz").write_bytes(gzip.compress(b'{ "a":1.50 }\r\n\n{"b":"\\u00e9"}'))
+    lines = write(
+        "in/0.jsonl", [{"n": n, "text": "x" * 999} for n in range(2500)] + odd
+    )
+    Path("in/1.jsonl.gz").write_bytes(
+        gzip.compress(b'{ "a":1.50 }\r\n\n{"b":"\\u00e9"}')
+    )
     shuffle("in -o out --split-size 300Ki")
     found = "".join(path.read_text() for path in Path("out").glob("part-*.jsonl"))
     lines += ['{ "a":1.50 }\n', '{"b":"\\u00e9"}\n']
@@ -150,10 +164,14 @@ def tables() -> None:
         name: pa.array([value if n % (i + 2) else None for n in range(count)], kind)
         for i, (name, (kind, value)) in enumerate(values.items())
     }
-    pq.write_table(pa.table({"n": range(count), **columns}), "in.parquet", row_group_size=3000)
+    pq.write_table(
+        pa.table({"n": range(count), **columns}), "in.parquet", row_group_size=3000
+    )
     shuffle("in.parquet -o out -P parts=3 --split-size 30Ki")
     expected = pq.read_table("in.parquet")
-    expected = expected.set_column(len(values), "lang", expected["lang"].cast(pa.string()))
+    expected = expected.set_column(
+        len(values), "lang", expected["lang"].cast(pa.string())
+    )
     found = pq.read_table("out").sort_by("n")
     assert found.equals(expected), (found.schema, expected.schema)
 
@@ -172,14 +190,18 @@ def held_out() -> None:
     import pyarrow.parquet as pq
 
     def held(inputs: str) -> set[int]:
-        shuffle(f"{inputs} -o held --overwrite -P validation=0.3 -P write=validation -P parts=1")
+        shuffle(
+            f"{inputs} -o held --overwrite -P validation=0.3 -P write=validation -P parts=1"
+        )
         return {int(row["n"]) for row in rows_of("held", "--columns", "n")} - {-1}
 
     def store(path: str, rows: list[Row], **types: Any) -> None:
         pq.write_table(pa.Table.from_pylist(rows, pa.schema(types)), path)
 
     count = 400
-    flat: list[Row] = [{"n": n, "text": f"é {n}", "ok": True, "price": 1.5} for n in range(count)]
+    flat: list[Row] = [
+        {"n": n, "text": f"é {n}", "ok": True, "price": 1.5} for n in range(count)
+    ]
     rows = [{**row, "meta": {"sizes": [row["n"], None]}} for row in flat]
     write("a.jsonl", rows)
     expected = held("a.jsonl")
@@ -189,12 +211,31 @@ def held_out() -> None:
 
     sizes = pa.list_(pa.int16())
     common = {"text": pa.large_string(), "ok": pa.bool_(), "n": pa.int32()}
-    store("a.parquet", rows, **common, price=pa.float32(), meta=pa.struct({"sizes": sizes}))
+    store(
+        "a.parquet",
+        rows,
+        **common,
+        price=pa.float32(),
+        meta=pa.struct({"sizes": sizes}),
+    )
     meta = pa.struct({"more": pa.string(), "sizes": pa.list_(pa.int64())})
-    store("0.parquet", [{"n": -1}], score=pa.float64(), n=pa.int64(), price=pa.float64(), meta=meta)
+    store(
+        "0.parquet",
+        [{"n": -1}],
+        score=pa.float64(),
+        n=pa.int64(),
+        price=pa.float64(),
+        meta=meta,
+    )
     exact = [{**row, "price": Decimal("1.50")} for row in rows]
     common["text"] = pa.dictionary(pa.int32(), pa.string())
-    store("b.parquet", exact, **common, price=pa.decimal128(9, 2), meta=pa.map_(pa.string(), sizes))
+    store(
+        "b.parquet",
+        exact,
+        **common,
+        price=pa.decimal128(9, 2),
+        meta=pa.map_(pa.string(), sizes),
+    )
     for inputs in "a.parquet", "0.parquet a.parquet", "0.parquet a.jsonl", "b.parquet":
         assert held(inputs) == expected, inputs
 
@@ -202,9 +243,16 @@ def held_out() -> None:
     lines = [f"{n},é {n},true,1.50,\n" for n in range(count)]
     Path("flat.csv").write_text("n,text,ok,price,more\n" + "".join(lines))
     write("text.jsonl", [{"n": "-1"}])  # makes that column of CSV text
-    assert held("flat.jsonl") == held("flat.csv") == held("flat.csv text.jsonl") != expected
+    assert (
+        held("flat.jsonl")
+        == held("flat.csv")
+        == held("flat.csv text.jsonl")
+        != expected
+    )
 
-    times = [{"n": n, "at": datetime.datetime(2026, 1, 1, 0, n % 60)} for n in range(count)]
+    times = [
+        {"n": n, "at": datetime.datetime(2026, 1, 1, 0, n % 60)} for n in range(count)
+    ]
     store("ms.parquet", times, n=pa.int64(), at=pa.timestamp("ms"))
     store("ns.parquet", [{"n": -1}], n=pa.int64(), at=pa.timestamp("ns"))
     assert held("ms.parquet") == held("ms.parquet ns.parquet")
@@ -220,14 +268,18 @@ def readers() -> None:
 
     write("in.jsonl", [{"text": f"page {n}"} for n in range(200)])
     for form, reader in ("jsonl", JsonlReader), ("parquet", ParquetReader):
-        shuffle(f"in.jsonl -o {form}-out -P parts=3 -P validation=0.2 --output-format {form}")
+        shuffle(
+            f"in.jsonl -o {form}-out -P parts=3 -P validation=0.2 --output-format {form}"
+        )
         out = f"{form}-out"
         texts = [row["text"] for row in rows_of(out)]
         assert 140 < len(texts) < 180
         loaded = datasets.load_dataset(out)
         assert list(loaded) == ["train"]
         assert list(loaded["train"]["text"]) == texts
-        assert [row[0] for row in duckdb.sql(f"from '{out}/*.{form}'").fetchall()] == texts
+        assert [
+            row[0] for row in duckdb.sql(f"from '{out}/*.{form}'").fetchall()
+        ] == texts
         assert [each.text for each in reader(out, glob_pattern="part-*")()] == texts
 
 
