@@ -30,6 +30,39 @@ Error WithRemedy(Error error) {
   return error;
 }
 
+// Whether the leader's log, which has `term` at `index`, differs from what is committed here.
+bool ContradictsCommitted(const raft::RaftCore& core, raft::Index index, raft::Term term) {
+  if (index > core.commit()) return false;
+  const raft::EntryLog& log = core.log();
+  // The terms of compacted entries are unknown, but terms never decrease along a log.
+  return index < log.base() ? term > *log.TermAt(log.base()) : !log.Has(index, term);
+}
+
+bool ContradictsCommitted(const raft::RaftCore& core, const raft::Message& message) {
+  if (const auto* part = std::get_if<raft::SnapshotPart>(&message.body))
+    return ContradictsCommitted(core, part->meta.index, part->meta.term);
+  const auto* append = std::get_if<raft::AppendRequest>(&message.body);
+  if (append == nullptr) return false;
+  for (const raft::EntryPtr& entry : append->entries) {
+    if (ContradictsCommitted(core, entry->index, entry->term)) return true;
+  }
+  return ContradictsCommitted(core, append->prev_index, append->prev_term);
+}
+
+// The commit index is not stored, so a member that has restarted cannot tell whether the entries
+// that a leader replaces were committed. It can only warn.
+void StepAndWarnOfDroppedEntries(raft::RaftCore& core, const raft::Message& message) {
+  const raft::Index last = core.log().last();
+  const raft::Term last_term = core.log().last_term();
+  core.Step(message);
+  if (last < core.log().base() || core.log().Has(last, last_term)) return;
+  LOG(WARNING) << "dropped the end of this member's log, up to entry " << last.value << " of term "
+               << last_term.value << ", because the leader, member " << message.from.value
+               << ", does not have it. This is harmless after a leader has failed. But if a member "
+                  "was started from a backup, the group has forgotten jobs or their results "
+                  "(docs/guide/replication.md)";
+}
+
 }  // namespace
 
 // ---- the thread ---------------------------------------------------------------------------------
@@ -130,7 +163,7 @@ Status Replica::Take(PeerMessage message) {
   if (const auto* of_raft = std::get_if<raft::Message>(&message.body)) {
     if (!IsTermPossible(*of_raft)) return {};
     MR_RETURN_IF_ERROR(CheckNothingIsLost(*of_raft));
-    core_->Step(*of_raft);
+    StepAndWarnOfDroppedEntries(*core_, *of_raft);
   } else if (auto* hello = std::get_if<PeerHello>(&message.body)) {
     silent_disks_.erase(message.from);
     const bool newer = hello->workers.counted_in > workers_.counted_in;
@@ -164,13 +197,21 @@ bool Replica::IsTermPossible(const raft::Message& message) const {
   return false;
 }
 
-// A heartbeat commits only entries that this member has acknowledged. If one is missing, the core
-// would abort the process; this error explains what to do.
+// The core relies on two facts that hold only while no disk loses data: a leader has every
+// committed entry, and a heartbeat commits only entries that this member has acknowledged.
 Status Replica::CheckNothingIsLost(const raft::Message& message) const {
+  if (message.term < core_->term()) return {};
+  if (ContradictsCommitted(*core_, message)) {
+    return Fail(ErrorCode::kDataLoss,
+                StrCat("member ", message.from.value, " leads without log entries that member ",
+                       options_.self.value,
+                       " knows to be committed: a member was started from a backup, or its disk "
+                       "lost data. This member stops to keep them. Do not restart it: stop all "
+                       "members, run 'mrcoordinator export' on this one, then 'mrcoordinator "
+                       "restore' on all (docs/guide/replication.md)"));
+  }
   const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body);
-  if (heartbeat == nullptr || message.term < core_->term() ||
-      heartbeat->commit <= core_->log().last())
-    return {};
+  if (heartbeat == nullptr || heartbeat->commit <= core_->log().last()) return {};
   return Fail(
       ErrorCode::kDataLoss,
       StrCat(

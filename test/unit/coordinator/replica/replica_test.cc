@@ -12,6 +12,7 @@
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "coordinator/replica/disk_book.h"
+#include "test/support/log_lines.h"
 #include "test/support/memory_env.h"
 
 namespace mr::coordinator {
@@ -545,6 +546,51 @@ TEST_F(ReplicaGroup, LostData_EndsTheMember) {
   Start(wiped);
   ASSERT_TRUE(Run([&] { return lost_data_.contains(wiped); }));
   EXPECT_EQ(LeaderNode(), leader) << "the others continue";
+}
+
+// Member 1 gets and commits entry 2 in term 2. The leader of term 3 lacks that entry.
+class ReplicaRolledBack : public ReplicaGroup {
+ protected:
+  void SetUp() override {
+    for (const uint64_t node : {1, 2}) Bootstrap(node);
+    Start(1, /*election_ticks=*/100'000);
+    const auto disk = DiskBook::Open(members_[2].env, "/coord");
+    auto links = PeerLinks::Open(context_, group_, {2}, GroupIdOf("", group_, ""), (*disk)->own());
+    ASSERT_TRUE(links.has_value()) << links.error().text;
+    leader_ = std::move(*links);
+    ASSERT_TRUE(Run([&] {
+      Lead({2});
+      return members_[1].replica->applied() == raft::Index{2};
+    }));
+  }
+  // Sends a no-op of this term as entry 2.
+  void Lead(raft::Term term) {
+    const auto entry =
+        std::make_shared<const raft::Entry>(raft::Entry{{2}, term, raft::EntryKind::kNoOp, ""});
+    (void)leader_->Send({1}, PeerHello{});
+    (void)leader_->Send({1},
+                        raft::Message{{2}, {1}, term, raft::AppendRequest{{1}, {1}, {entry}, {2}}});
+  }
+
+  std::unique_ptr<PeerLinks> leader_;
+};
+
+TEST_F(ReplicaRolledBack, MemberThatKnowsTheEntryIsCommitted_Ends) {
+  EXPECT_TRUE(Run([&] {
+    Lead({3});
+    return lost_data_.contains(1);
+  }));
+}
+
+TEST_F(ReplicaRolledBack, MemberThatHasRestarted_Warns) {
+  members_[1].replica.reset();
+  const test::LogLines log;
+  Start(1, /*election_ticks=*/100'000);
+  ASSERT_TRUE(Run([&] {
+    Lead({3});
+    return lost_data_.contains(1) || members_[1].replica->applied() == raft::Index{2};
+  }));
+  EXPECT_THAT(log.text(), HasSubstr("log, up to entry 2 of term 2, because the leader, member 2"));
 }
 
 // Elections add one to the term, and nothing takes it back.
