@@ -57,7 +57,21 @@ void LeaderFinder::Learn(const std::vector<std::string>& members) {
   }
 }
 
+// `term`: the one that current() has named.
+void LeaderFinder::ForgetTermsIfGroupIsNew(uint64_t term) {
+  if (term == 0 || term >= newest_epoch_) return;
+  // Only the addresses in members_ count: given_ may have a second name for the same member.
+  const std::string member = SplitServerKey(current_).endpoint;
+  if (Contains(members_, member) && !Contains(behind_, member)) behind_.push_back(member);
+  // Without members_, the epoch came from a standalone coordinator, which is its own majority.
+  if (!members_.empty() && 2 * behind_.size() <= members_.size()) return;
+  newest_epoch_ = newest_term_ = 0;
+  behind_.clear();
+  silent_.clear();
+}
+
 void LeaderFinder::OnNotLeader(const std::string& leader, uint64_t term, Time now) {
+  ForgetTermsIfGroupIsNew(term);
   const bool fresh = term >= newest_term_;
   newest_term_ = std::max(newest_term_, term);
   ask_at_ = now;
@@ -84,6 +98,7 @@ void LeaderFinder::OnSilence() {
 
 bool LeaderFinder::OnAnswer(uint64_t epoch, const std::vector<std::string>& members) {
   if (epoch == 0) return true;  // the sender does not know its epoch
+  ForgetTermsIfGroupIsNew(epoch);
   const bool alone = members.empty();
   if (!alone && epoch < newest_epoch_) return false;
   newest_epoch_ = epoch;
@@ -92,6 +107,7 @@ bool LeaderFinder::OnAnswer(uint64_t epoch, const std::vector<std::string>& memb
   tried_ = 0;
   hops_ = 0;
   backoff_ = kFirstPause;
+  behind_.clear();
   silent_.clear();
   return true;
 }

@@ -12,6 +12,10 @@
 //     next member, so that two members that name each other cannot trap it.
 // Refusals come at once, so the pauses after them grow from 50 ms to 500 ms, with jitter: an
 // election takes no longer. A timeout needs no further pause.
+//
+// A leader's term is stored by a majority, and a member's term never decreases. So if a majority
+// names older terms than a leader that has answered, the group was set up again, and the known
+// terms are forgotten.
 #pragma once
 
 #include <cstdint>
@@ -52,6 +56,7 @@ class LeaderFinder {
  private:
   void Shuffle(std::vector<std::string>& endpoints);
   void Learn(const std::vector<std::string>& members);
+  void ForgetTermsIfGroupIsNew(uint64_t term);
   void Next();
   void Pause(Time now);
 
@@ -68,6 +73,8 @@ class LeaderFinder {
   // has no leader.
   uint64_t newest_term_ = 0;
   uint64_t newest_epoch_ = 0;
+  // The members_ that have named a term before newest_epoch_ since the last accepted answer.
+  std::vector<std::string> behind_;
   // The member that did not answer, and the newest term known at that time. Other members name it
   // as the leader until they notice.
   std::string silent_;

@@ -175,6 +175,35 @@ TEST_F(LeaderFinderTest, AnswerOfADeposedLeaderIsNotBelieved) {
   EXPECT_TRUE(finder.OnAnswer(6, kThree));
 }
 
+TEST_F(LeaderFinderTest, GroupThatWasSetUpAgainIsBelievedOnceAMajorityIsBehind) {
+  auto finder = Make(kThree);
+  ASSERT_TRUE(finder.OnAnswer(6, kThree));
+  const std::string leader = finder.current();
+  EXPECT_FALSE(finder.OnAnswer(2, kThree));
+  EXPECT_FALSE(finder.OnAnswer(2, kThree)) << "one member counts once";
+  finder.OnSilence();
+  finder.OnNotLeader(leader, 2, now_);
+  EXPECT_EQ(finder.current(), leader);
+  EXPECT_TRUE(finder.OnAnswer(2, kThree));
+}
+
+TEST_F(LeaderFinderTest, MemberWithTwoNamesIsNoMajority) {
+  auto finder = Make({"tcp://alias-of-a:1"});
+  ASSERT_TRUE(finder.OnAnswer(6, kThree));
+  EXPECT_FALSE(finder.OnAnswer(5, kThree));
+  finder.OnSilence();
+  ASSERT_EQ(finder.current(), "tcp://a:1");
+  EXPECT_FALSE(finder.OnAnswer(5, kThree));
+}
+
+TEST_F(LeaderFinderTest, NewGroupInPlaceOfACoordinatorAloneIsBelieved) {
+  auto finder = Make({"tcp://a:1"});
+  ASSERT_TRUE(finder.OnAnswer(1000, {}));
+  finder.OnNotLeader("tcp://b:1", 2, now_);
+  EXPECT_EQ(finder.current(), "tcp://b:1");
+  EXPECT_TRUE(finder.OnAnswer(2, kThree));
+}
+
 // The member may have campaigned without success while it was cut off. The leader of the older term
 // still leads.
 TEST_F(LeaderFinderTest, TermThatNobodyLeadsDoesNotSilenceTheLeader) {
