@@ -32,10 +32,10 @@ Result<std::unique_ptr<DataServer>> DataServer::Bind(NetContext& context,
   impl->max_ask_bytes = max_ask_bytes;
   impl->endpoint = bound.front();
   const Security& security = context.impl().security;
-  if (security.own) {
-    impl->endpoint += StrCat("#", security.own->public_key);
-    MR_ASSIGN_OR_RETURN(impl->doorkeeper, zmq_internal::Doorkeeper::Start(context, impl->socket));
-  }
+  if (security.own) impl->endpoint += StrCat("#", security.own->public_key);
+  MR_ASSIGN_OR_RETURN(
+      impl->doorkeeper,
+      zmq_internal::Doorkeeper::Start(context, impl->socket, kMaxConnectionsOfHost, Domain::kPeer));
   return std::make_unique<DataServer>(std::move(impl));
 }
 

@@ -72,10 +72,11 @@ class Duplicate {
 }  // namespace
 
 Result<std::unique_ptr<Doorkeeper>> Doorkeeper::Start(NetContext& context, zmq::socket_t& socket,
-                                                      size_t max_of_host) {
+                                                      size_t max_of_host, Domain domain) {
   const bool has_keys = context.impl().security.own.has_value();
-  const int events =
-      ZMQ_EVENT_ACCEPT_FAILED | (has_keys ? ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED : 0);
+  const int events = ZMQ_EVENT_ACCEPT_FAILED |
+                     (has_keys ? ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED : 0) |
+                     (domain == Domain::kPeer ? ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL : 0);
   MR_ASSIGN_OR_RETURN(auto waker, Waker::Create());
   MR_ASSIGN_OR_RETURN(zmq::socket_t monitor, Monitor(context, socket, events));
   return std::make_unique<Doorkeeper>(socket, std::move(monitor), std::move(waker), max_of_host);
@@ -137,9 +138,24 @@ void Doorkeeper::HearEvents() {
     } else if (event->kind == ZMQ_EVENT_DISCONNECTED) {
       for (ConnectionOwners* owners : {&users_, &workers_, &hosts_})
         owners->Close(static_cast<int>(event->value));
+    } else if (event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) {
+      OnFailedHandshake(event->value);
     } else {
       Admit({static_cast<int>(event->value), "", "", now});
     }
+  }
+}
+
+// The event does not say who the peer was.
+void Doorkeeper::OnFailedHandshake(uint32_t protocol_error) {
+  if (protocol_error != ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC &&
+      protocol_error != ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH)
+    return;
+  if (const auto more = log_pace_.Next("keys")) {
+    LOG(WARNING) << "a handshake on the port for members has failed, probably because this member "
+                    "and another one have different keys, or one has none: check --key-file and "
+                    "--auth on all members"
+                 << *more;
   }
 }
 

@@ -3,7 +3,8 @@
 // libzmq limits how long a handshake may take, but not how much the peer may send in it: each
 // message may be as large as any other. So a thread looks at the connections that were accepted,
 // and breaks off the handshakes that exceed the limits of handshakes.h. It does the same with
-// connections from hosts that have too many.
+// connections from hosts that have too many. On the port for members, it also logs handshakes that
+// fail because of the keys: such a peer never gets as far as the check of its public key.
 #pragma once
 
 #include <memory>
@@ -29,7 +30,8 @@ class Doorkeeper {
  public:
   // The limits apply only if the context has keys, and only to TCP. Errors: of the system.
   static Result<std::unique_ptr<Doorkeeper>> Start(NetContext& context, zmq::socket_t& socket,
-                                                   size_t max_of_host = kMaxConnectionsOfHost);
+                                                   size_t max_of_host = kMaxConnectionsOfHost,
+                                                   Domain domain = Domain::kControl);
   // Call it before the socket is closed.
   ~Doorkeeper();
 
@@ -49,6 +51,7 @@ class Doorkeeper {
   void Run();
   bool Wait();
   void HearEvents();
+  void OnFailedHandshake(uint32_t protocol_error);
   void Admit(Handshake handshake);
   bool IsOpen(const Handshake& handshake);
   void BreakOff(const Handshake& handshake, std::string_view why);

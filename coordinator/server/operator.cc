@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <memory>
 
 #include "common/base/exit_codes.h"
@@ -125,6 +126,16 @@ Result<Group> GroupOf(const OperatorOptions& options) {
   return group;
 }
 
+// The shell or service that starts the member may not have this one's environment.
+std::string StartCommand(const OperatorOptions& options) {
+  std::string command = StrCat("mrcoordinator --state-dir ", options.state_dir, " --node ",
+                               options.node, " --peers ", options.peers);
+  if (!options.cluster.empty()) command += StrCat(" --cluster ", options.cluster);
+  const char* key_file = std::getenv("MR_KEY_FILE");
+  if (key_file != nullptr && *key_file != '\0') command += StrCat(" --key-file ", key_file);
+  return command;
+}
+
 // ---- the commands -------------------------------------------------------------------------------
 
 Status Bootstrap(Env& env, const OperatorOptions& options) {
@@ -155,8 +166,8 @@ Status Bootstrap(Env& env, const OperatorOptions& options) {
   MR_RETURN_IF_ERROR(log->Append(std::span(&first, 1)));
   MR_RETURN_IF_ERROR(log->Sync());
   Print(StrCat("member ", options.node, " of group ", HexOf(log->identity().cluster),
-               " is ready in ", stopped.directory, "\nstart it with: mrcoordinator --state-dir ",
-               options.state_dir, " --node ", options.node, " --peers ", options.peers, "\n"));
+               " is ready in ", stopped.directory, "\nstart it with: ", StartCommand(options),
+               "\n"));
   return {};
 }
 

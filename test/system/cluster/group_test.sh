@@ -222,6 +222,8 @@ case_wrong_options() {
   says '\-\-node'
   expect 2 "$bin/mrcoordinator" bootstrap --state-dir s --peers "$peers" --node 9
   says '\-\-node 9 is not in --peers'
+  expect 0 env MR_KEY_FILE=cluster.key "$bin/mrcoordinator" bootstrap --state-dir keyed --peers "$peers" --node 1 --cluster blue
+  says 'start it with: .* --cluster blue --key-file cluster.key$' out.txt
   expect 6 "$bin/mrcoordinator" inspect --state-dir nothing
   says "there is no coordinator state in .*/nothing"
   expect 6 "$bin/mrcoordinator" export --state-dir nothing -o file

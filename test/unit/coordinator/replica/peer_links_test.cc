@@ -4,8 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <string_view>
 #include <thread>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "test/support/owner_keys.h"
@@ -68,6 +71,29 @@ TEST_F(PeerLinksTest, Receive_BelievesAMemberOnlyWithItsOwnKey) {
   EXPECT_EQ(first.links->dropped(), 1u);
   EXPECT_FALSE(Convinces(*first.links, client_, 2)) << "a client poses as member 2";
   EXPECT_EQ(first.links->dropped(), 1u) << "it cannot even connect";
+}
+
+// Counts the warnings about keys, which another thread logs.
+struct KeyWarnings final : google::LogSink {
+  KeyWarnings() { google::AddLogSink(this); }
+  ~KeyWarnings() override { google::RemoveLogSink(this); }
+  void send(google::LogSeverity, const char*, const char*, int, const google::LogMessageTime&,
+            const char* message, size_t length) override {
+    if (std::string_view(message, length).find("check --key-file") != std::string_view::npos)
+      ++count;
+  }
+  std::atomic<int> count{0};
+};
+
+TEST_F(PeerLinksTest, MemberWithAnotherKeyFile_IsLoggedOnceByEachSide) {
+  KeyWarnings warnings;
+  Group shared = group_;  // each member expects its own key of the others
+  for (GroupMember& member : shared.members) member.endpoint.erase(member.endpoint.find('#'));
+  const Member first = Start(shared, 1, keys_[0]);
+  const Member second = Start(shared, 2, keys_[1]);
+  for (int tries = 0; tries < 30'000 && warnings.count < 2; ++tries)
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  EXPECT_EQ(warnings.count.load(), 2);
 }
 
 TEST_F(PeerLinksTest, Open_ComparesItsKeyWithTheGroup) {
