@@ -65,6 +65,10 @@ std::string AgentCore::StateText() const {
                   std::chrono::duration_cast<std::chrono::seconds>(scratch_silent_for_).count(),
                   " s");
   }
+  if (scratch_full() && !scratch_failure_.empty()) {
+    return StrCat("no new tasks: a scratch directory is missing or broken (", scratch_failure_,
+                  "); repair it, or restart the worker");
+  }
   if (scratch_full())
     return "no new tasks: every scratch directory is down to its --scratch-reserve";
   if (!registered_) return "not registered with a coordinator";
@@ -125,8 +129,10 @@ Time AgentCore::NextDeadline() const {
 
 void AgentCore::On(const ScratchObserved& event) {
   scratch_free_bytes_ = event.free_bytes;
+  scratch_failure_ = event.failure;
   if (event.free_bytes == 0 && !scratch_warned_) {
-    Do(Note{true, "out of scratch space: taking no work until some is free"});
+    Do(Note{true, event.failure.empty() ? "out of scratch space: taking no work until some is free"
+                                        : StateText()});
   }
   scratch_warned_ = event.free_bytes == 0;
 }

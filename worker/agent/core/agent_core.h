@@ -143,7 +143,8 @@ class AgentCore {
   uint32_t stuck_slots_ = 0;  // held by processes that survive SIGKILL
 
   std::optional<uint64_t> scratch_free_bytes_;
-  bool reported_full_ = false;  // the last report said that there is no scratch space
+  bool reported_full_ = false;   // the last report said that there is no scratch space
+  std::string scratch_failure_;  // as in ScratchObserved
   bool scratch_warned_ = false;
   Duration scratch_silent_for_{};
   std::optional<wire::ResourceSample> resources_;  // for the next report

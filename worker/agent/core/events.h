@@ -129,6 +129,7 @@ struct TaskOutgrewLimit {  // its memory limit
 };
 struct ScratchObserved {
   uint64_t free_bytes = 0;  // in all scratch directories together, less the reserves
+  std::string failure{};    // why one of them could not be checked; empty if all could
 };
 // How long the current operation in the scratch directories has taken; fed before each heartbeat.
 struct ScratchSilent {

@@ -168,8 +168,10 @@ void ScratchFiles::Observe() {
 
 void ScratchFiles::OnSpace(const std::vector<Result<SpaceInfo>>& spaces) {
   asks_for_space_ = false;
+  std::string failure;
   for (size_t i = 0; i < spaces.size(); ++i) {
     const Result<SpaceInfo>& space = spaces[i];
+    if (!space) failure = space.error().text;
     if (!disks_.Observe(i, space ? std::optional(space->free_bytes) : std::nullopt)) continue;
     const ScratchDisks::Disk& disk = disks_.disks()[i];
     if (disk.usable) {
@@ -183,7 +185,7 @@ void ScratchFiles::OnSpace(const std::vector<Result<SpaceInfo>>& spaces) {
                            : space.error().text);
     }
   }
-  feed_(ScratchObserved{disks_.room_bytes()});
+  feed_(ScratchObserved{disks_.room_bytes(), std::move(failure)});
 }
 
 }  // namespace mr::worker

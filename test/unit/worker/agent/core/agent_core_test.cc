@@ -451,6 +451,15 @@ TEST_F(AgentCoreTest, Scratch_FullIsSaidAndWorkOnItsWayIsHandedBack) {
   EXPECT_TRUE(core_.takes_work());
 }
 
+TEST_F(AgentCoreTest, Scratch_MissingIsNotCalledFull) {
+  Register();
+  Step(ScratchObserved{0, "/s: No such file or directory"});
+  EXPECT_FALSE(core_.takes_work());
+  EXPECT_THAT(core_.StateText(), HasSubstr("missing or broken (/s: No such file or directory)"));
+  Step(ScratchObserved{0});
+  EXPECT_THAT(core_.StateText(), HasSubstr("--scratch-reserve"));
+}
+
 TEST_F(AgentCoreTest, Scratch_FullAsksForFinishTasksOnceItHasSaidSo) {
   Register();
   Step(ScratchObserved{0});
