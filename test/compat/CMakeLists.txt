@@ -16,4 +16,5 @@ foreach(LINE IN LISTS LINES)
 endforeach()
 
 add_test(NAME compat_rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
-set_tests_properties(compat_rules PROPERTIES TIMEOUT 60)
+add_test(NAME compat_formats COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/formats_test.py)
+set_tests_properties(compat_rules compat_formats PROPERTIES TIMEOUT 60)
