@@ -80,7 +80,9 @@ class Table(unittest.TestCase):
         cls.constants = constants()
 
     def test_ends_with_this_release(self):
-        project = re.search(r"project\(millrace VERSION (\S+)", (SOURCE / "CMakeLists.txt").read_text())
+        project = re.search(
+            r"project\(millrace VERSION (\S+)", (SOURCE / "CMakeLists.txt").read_text()
+        )
         self.assertEqual(self.head[-1], project[1], "add a column for the new version")
 
     def test_has_the_numbers_of_the_code(self):

@@ -5,11 +5,11 @@ import re
 # Fields that are null until a worker has measured them, and on machines that cannot measure them.
 MEASURED = re.compile(
     r"(^|\.)(resources|time_use)$|(^|\.)resources\.|^history\.\w+\[\]$"
-    r"|^(cpu|memory)(_total)?_(millicores|bytes)$"
+    r"|^(cpu|memory)(_total)?_(millicores|bytes)$|(^|\.)rows_per_s$"
 )
 # Entries that depend on the kernel or on the time since the start, and labels that are internal.
 INCIDENTAL_FIELDS = re.compile(
-    r"sandbox\.(active|missing)\[\]|(^|\.)labels\.mr\."
+    r"sandbox\.(active|missing)\[\]|(^|\.)labels\.mr\.|packed_maps$"
     r"|^history\.(unix_ms|slots_\w+|tasks_\w+|\w+_bps|\w+_percent)\[\]"
 )
 # For the notes whose names match the key, the lines of "has" that are no promise.

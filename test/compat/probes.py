@@ -13,7 +13,11 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import corpus_tools
+import datasets
 import dedup
+import kept_work
+import lakes
 import pipelines
 import python_jobs
 import routes
@@ -711,6 +715,10 @@ def observe(build, source, notes):
         tables.unpack_plugin()
         work = [(tables.source_plugin,)] + work + python_jobs.work()
         work += [(probe,) for m in (tables, pipelines, dedup, routes) for probe in m.PROBES]
+    if (ROOT / "plugins/datasets").exists():  # since 0.2.0
+        datasets.unpack_plugin()
+        work = [(datasets.source_plugin,)] + work
+        work += [(probe,) for m in (kept_work, datasets, corpus_tools, lakes) for probe in m.PROBES]
     work += [(local_runs,), (outputs,), (settings,), (snapshots,), (history,), (starts,)]
     work += [(calls, listed[n::4]) for n in range(4)]
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 from world import ROOT
 
-# Where scripts/setup --tests installs pyarrow, pandas and cloudpickle.
+# Where scripts/setup --tests installs pyarrow, pandas, cloudpickle, deltalake and pyiceberg.
 TOOLS = Path(__file__).resolve().parents[2] / "build/tools"
-PACKAGE_DIRS = [str(TOOLS / "python"), str(TOOLS / "python-jobs")]
+PACKAGE_DIRS = [str(TOOLS / name) for name in ("python", "python-jobs", "python-lakes")]
 
 # With a bare name for the workers' interpreter, the receipt has no path of this machine.
 MAKE_STORED = [sys.executable, "plugins/python/stored.py", "python3"]
@@ -21,11 +21,11 @@ def search(sh):
     return {"PYTHONPATH": os.pathsep.join([f"{sh.build}/share/millrace/python", *PACKAGE_DIRS])}
 
 
-def missing_packages(script):
-    """The packages in the script's comment "imports: …" that are not installed."""
-    names = " ".join(re.findall(r"(?m)^# imports: (.*)$", script.read_text())).split()
+def lack_of(packages):
+    """A sentence, or None if all of the packages are installed."""
     find = importlib.machinery.PathFinder.find_spec
-    return [name for name in names if not find(name, PACKAGE_DIRS + sys.path)]
+    missing = ", ".join(name for name in packages if not find(name, PACKAGE_DIRS + sys.path))
+    return f"Python lacks {missing}; scripts/setup --tests gets them" if missing else None
 
 
 def store(sh):
@@ -47,8 +47,8 @@ def script(sh, notes, path):
     name = f"plugin python/{path.name}"
     if not notes.wants_any(name):
         return
-    if missing := missing_packages(path):
-        notes.unable[name] = f"Python lacks {', '.join(missing)}; scripts/setup --tests gets them"
+    if lack := lack_of(" ".join(re.findall(r"(?m)^# imports: (.*)$", path.read_text())).split()):
+        notes.unable[name] = lack
         return
     result = sh.run([sys.executable, str(path), str(sh.dir)], env=search(sh))
     if not notes.result(f"{name} runs", result):

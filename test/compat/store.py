@@ -9,7 +9,11 @@ import signal
 import tarfile
 from pathlib import Path
 
+import corpus_tools
+import datasets
 import dedup
+import kept_work
+import lakes
 import pipelines
 import python_jobs
 import tables
@@ -104,8 +108,10 @@ def sources(source):
             continue
         if not name.endswith(".py") or (source / "apps/sdk/python").exists():
             write(name, content)
-    # Only `mrsubmit make` uses copy.cc; it is no example for authors.
-    bundled = [path for path in sorted((source / "apps").glob("*.cc")) if path.name != "copy.cc"]
+    # Only mrsubmit itself uses these; they are no examples for authors.
+    internal = ("check.cc", "copy.cc")
+    bundled = [path for path in sorted((source / "apps").glob("*.cc")) if path.name not in internal]
+    shutil.copytree(source / "apps/pattern", ROOT / "plugins/bundled/pattern")  # for grep.cc
     for path in bundled:
         shutil.copyfile(path, ROOT / "plugins/bundled" / path.name)
     write(
@@ -256,9 +262,14 @@ def store(build, source):
     inputs(source)
     tables.inputs(sh)
     dedup.inputs(source)
+    datasets.inputs()
+    lakes.inputs(sh)
+    corpus_tools.inputs()
+    kept_work.inputs()
     sources(source)
     small = "-Os -s -fvisibility=hidden"
-    for name, flags in (("stored", small), ("tables/rows", small), ("breadth", "-O0")):
+    stored = ("stored", "tables/rows", "datasets/jobs")
+    for name, flags in (*((name, small) for name in stored), ("breadth", "-O0")):
         target = f"run/{Path(name).name}.so"
         if (result := sh.compile(f"plugins/{name}.cpp", target, flags)).code != 0:
             raise SystemExit(result.err)
@@ -266,6 +277,6 @@ def store(build, source):
         more = {"XDG_STATE_HOME": f"{ROOT}/stored/history"} if action is history else {}
         with Shell(RUN / "release", action.__name__, **more) as sh:
             action(sh)
-    for subject in (tables, pipelines, dedup, python_jobs):
+    for subject in (tables, pipelines, dedup, python_jobs, datasets, corpus_tools, kept_work):
         with Shell(RUN / "release", subject.__name__) as sh:
             subject.store(sh)

@@ -50,6 +50,12 @@ VALUES = {
     "requester-pays": True,
     "encryption": "aws:kms",
     "kms-key": "alias/millrace",
+    "where": "lang=en",
+    "csv-null": "NA",
+    "date-format": "%d.%m.%Y",
+    "partition-by": "lang",
+    "copy-dir": "@/run",
+    "gpus": "0",
 }
 GROUP = ["--state-dir", "%/unused"]
 COMPANY = {
@@ -130,7 +136,7 @@ def survey(sh, source):
             return
         words = set(re.findall(r"[a-z][a-z0-9]*", text))
         if any(works(call(number)) for number in NUMBERS):
-            words &= {"auto", "never", "off"}
+            words &= {"all", "auto", "never", "none", "off"}
         elif not re.search(r",| or ", text):
             words &= {VALUES.get(flag[2:])}
         for word in sorted(words):

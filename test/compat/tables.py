@@ -133,30 +133,34 @@ def rows_of(sh, output):
     return keep
 
 
-def run_samples(sh, notes, name, plugin):
-    runs = re.findall(r"(?m)^// run: (.*)$", (ROOT / "plugins/tables/rows.cpp").read_text())
+def run_samples(sh, notes, name, plugin, sample):
+    runs = re.findall(r"(?m)^// run: (.*)$", (ROOT / f"plugins/{sample}.cpp").read_text())
     for number, run in enumerate(runs):
         out = sh.dir / f"out{number}"
         line = f"mrsubmit run --local=2 {plugin}:{run} -o {out}"
         notes.command(sh, f"{name}: {run}", line, keep=rows_of(sh, out))
 
 
-def source_plugin(sh, notes):
+def sample_with_test(sh, notes, sample):
     # The test includes the jobs, so one object file serves as the plugin and as its test.
-    name, plugin, test = "plugin tables/rows.cpp", f"{sh.dir}/rows.so", f"{sh.dir}/rows_test"
+    name, plugin, test = f"plugin {sample}.cpp", f"{sh.dir}/rows.so", f"{sh.dir}/rows_test"
     if not notes.wants_any(name):
         return
-    built = sh.compile("plugins/tables/rows_test.cpp", plugin)
+    built = sh.compile(f"plugins/{sample}_test.cpp", plugin)
     built = built if built.code != 0 else sh.run(["g++", f"{plugin}.o", "-o", test])
     if not notes.result(f"{name} compiles", built):
         return notes.blocked.append(name)
     notes.command(sh, f"{name}: its test", [test], keep="same")
     notes.command(sh, f"{name}: describe", f"mrsubmit describe {plugin} --json", keep="fields")
-    run_samples(sh, notes, name, plugin)
+    run_samples(sh, notes, name, plugin, sample)
+
+
+def source_plugin(sh, notes):
+    sample_with_test(sh, notes, "tables/rows")
 
 
 def compiled_plugin(sh, notes):
-    run_samples(sh, notes, "stored plugin with rows", PLUGIN)
+    run_samples(sh, notes, "stored plugin with rows", PLUGIN, "tables/rows")
 
 
 def commands(sh, notes):
@@ -184,6 +188,11 @@ def commands(sh, notes):
         notes.job(sh, f"tables: {line}", f"mrsubmit {line} --local=2 -o {out}", out)
 
 
+def reuse_verdict(text):
+    lines = map(json.loads, text.splitlines())
+    return {"same": [f"up to date: {v['up_to_date']}" for v in lines if v["type"] == "reuse"]}
+
+
 def outputs(sh, notes):
     for path in sorted((ROOT / "stored/tables").iterdir()):
         name, out = f"stored table {path.name}", f"stored/tables/{path.name}"
@@ -205,14 +214,10 @@ def outputs(sh, notes):
         keep=lambda _: {"same": parts(out)},
     )
 
-    def verdict(text):
-        lines = map(json.loads, text.splitlines())
-        return {"same": [f"up to date: {v['up_to_date']}" for v in lines if v["type"] == "reuse"]}
-
     name = "stored output of --reuse"
-    notes.command(sh, f"{name}: is up to date", f"{REUSED} --json", keep=verdict)
+    notes.command(sh, f"{name}: is up to date", f"{REUSED} --json", keep=reuse_verdict)
     notes.command(sh, "tables: run --reuse --json", f"{REUSED} --json", keep="fields")
-    notes.command(sh, f"{name}: is replaced", f"{REUSED} --json --env LANG=C", keep=verdict)
+    notes.command(sh, f"{name}: is replaced", f"{REUSED} --json --env LANG=C", keep=reuse_verdict)
 
 
 def state(sh, notes):

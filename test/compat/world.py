@@ -238,7 +238,7 @@ class Shell:
         self.env["MR_COORDINATOR"] = f"file:{file}"
         return daemon
 
-    def worker(self, name, options="", as_root=True):
+    def worker(self, name, options="", as_root=True, slots=2):
         port = free_port()
         if (
             as_root
@@ -247,7 +247,7 @@ class Shell:
         ):
             options += " --allow-root-tasks"
         daemon = self.start(
-            f"mrworker --name {name} --slots 2 --scratch-reserve 1Mi --drain-timeout 1s "
+            f"mrworker --name {name} --slots {slots} --scratch-reserve 1Mi --drain-timeout 1s "
             f"--http 127.0.0.1:{port} {options}",
             name,
         )
