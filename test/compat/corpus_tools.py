@@ -83,7 +83,9 @@ def new_work(sh, notes):
             continue
         line = f"mrsubmit cat {sh.dir}/_{pipeline}.work/{listing}"
         notes.command(sh, f"{name}: its list", line, keep="same")
-        notes.note(f"{name}: fields of the receipt", fields=fields((out / "_SUCCESS").read_text()))
+        receipt = fields((out / "_SUCCESS").read_text())
+        counters = {path: kind for path, kind in receipt.items() if ".corpus." in path}
+        notes.note(f"{name}: counters of the receipt", fields=counters)
 
 
 PROBES = (stored_work, new_work)

@@ -38,7 +38,7 @@ QUEUED = {
     "filter": "Measure in/visits in/flawed/odd.jsonl --layout dataset --skip-bad-records 50%",
     "files": "Files in/stop.txt in/stanzas.txt --input-format files",
     "divided": "Distinct in/tables/orders.parquet --split-lines 2 -r 1",
-    "hot": "Owned -I left=in/owners.csv -I right=in/visits -f owners=in/owners.csv "
+    "hot": "Owned -I left=in/owners.csv -I right=in/busy.csv -f owners=in/owners.csv "
     "-P find_hot=on -r 3",
     "delta": "Distinct in/lakes/delta -r 1",
     "gpus": "Devices in/stop.txt --gpus 0.25",
@@ -58,6 +58,7 @@ def inputs():
     }.items():
         write(f"in/visits/{partition}/0.jsonl", visits(*rows))
     write("in/owners.csv", "host,name,words\na.example,ada,1\nb.example,bob,2\nz.example,zoe,3\n")
+    write("in/busy.csv", "host,bytes\n" + "a.example,1\n" * 300 + "b.example,2\n")  # a hot key
     # Without the receipt, a reader would take the directories zip=7 and zip=10001 for numbers.
     write("in/payments/de.csv", "zip;day;amount\n10001;31.01.2026;1,5\n7;01.02.2026;NA\n")
     write("in/flawed/odd.jsonl", visits(("d", 70, 1.0), ("d", "many", 1.0), ("d", 80, 1.0)))
@@ -96,7 +97,9 @@ def files_and_rows(sh, output):
     def keep(_):
         directories = {str(p.parent.relative_to(ROOT / output)) for p in parts_below(output)}
         kinds = {p.name.partition(".")[2] for p in parts_below(output)}
-        rows = set(sh.run(f"mrsubmit cat {output}").out.splitlines())  # each CSV part has a header
+        rows = sh.run(f"mrsubmit cat {output}").out.splitlines()
+        if "csv" in kinds:  # each part has a header
+            rows = set(rows)
         return {"same": sorted(directories) + sorted(kinds) + sorted(rows)}
 
     return keep

@@ -13,7 +13,7 @@ import python_jobs
 from datasets import PLUGIN
 from notes import checksums
 from tables import rows_of
-from world import ROOT, RUN, until, write
+from world import ROOT, RUN, Refused, until, write
 
 KEPT, STATE, HISTORY = "stored/kept", "stored/copy-state", "stored/merged-history"
 MAPS = 6  # besides the one that waits or fails; enough for a merged run
@@ -28,8 +28,8 @@ def upgrade(name):
 
 
 def local_job(output):
-    job = stamped(output, f"{KEPT}/input")
-    return f"mrsubmit run --local=2 --reuse {job} -r 0 --per-file -o {KEPT}/{output}"
+    pipeline = "plugins/datasets/kept.toml in/lines in/last/wait.txt"
+    return f"mrsubmit make --local=2 {pipeline} -o {KEPT}/{output}"
 
 
 PYTHON_JOB = [sys.executable, "plugins/python-stored/interrupted.py"]
@@ -57,10 +57,6 @@ def interrupt(sh, line, output):
 
 
 def store_tasks(sh):
-    # Kept tasks are valid only for the same inodes, which no archive keeps, unless their input is
-    # the output of a job.
-    lines = "in/lines in/last/wait.txt"
-    sh.must(f"mrsubmit stream --local=2 {lines} --map cat --reduce none --per-file -o {KEPT}/input")
     for output in ("local", "abandoned"):
         interrupt(sh, local_job(output), output)
     sh.env.update(python_jobs.search(sh))
@@ -111,9 +107,15 @@ def store(sh):
     store_merged_run(sh)
 
 
+def require_reuse(notes, name):
+    """freeze must not record a run that has repeated all maps: it would accept any later build."""
+    if notes.expected is None and "line 0\trelease" not in notes.seen.get(name, {}).get("same", ()):
+        raise Refused(f"{name}: the release does not use its own work")
+
+
 def tasks(sh, notes):
     # Unpacking has changed the parts after their receipt, which makes them count as touched.
-    receipt = ROOT / KEPT / "input/_SUCCESS"
+    receipt = ROOT / KEPT / "local/_work/lines/_SUCCESS"
     receipt.chmod(receipt.stat().st_mode)
 
     def rows_and_remains(output):
@@ -126,12 +128,13 @@ def tasks(sh, notes):
     name = "stored finished tasks"
     upgrade("local")
     notes.command(sh, f"{name}: are used", local_job("local"), keep=rows_and_remains("local"))
+    require_reuse(notes, f"{name}: are used")
     sh.coordinator("--worker-timeout 60s")  # gc asks the one that the shell names
     notes.command(
         sh,
         f"{name}: gc removes them",
         f"mrsubmit gc {KEPT}/abandoned",
-        keep=lambda _: {"same": checksums(f"{KEPT}/abandoned")},
+        keep=lambda _: {"same": checksums(f"{KEPT}/abandoned/.millrace")},
     )
     # The module is a part of the recipe, so a later build may run these tasks again.
     upgrade("python")
@@ -159,6 +162,7 @@ def copies(sh, notes):
     for job in COPIED:
         line = f"mrsubmit wait {ids[job]} --timeout 5m"
         notes.command(sh, f"{name}: {job}", line, keep=rows_of(sh, f"{STATE}-out/{job}"))
+        require_reuse(notes, f"{name}: {job}")
     left = checksums(f"{STATE}-copies") + [
         line for line in checksums(f"{STATE}-out") if ".millrace" in line
     ]

@@ -126,6 +126,11 @@ MR_JOB(Owned);
 
 // ---- jobs that are interrupted
 
+struct Lines : mr::MapOnly {
+  void map(View line, Out& out) { out.line(line); }
+};
+MR_JOB(Lines);
+
 // Writes each line with the build that has mapped it, so the output shows which maps ran again.
 // A line WAIT holds its task back for the later build. With a line FAIL, a reduce fails.
 // run: Stamped in/stop.txt -P upgraded=/ -r 2

@@ -16,4 +16,5 @@ if __name__ == "__main__":
     params = {"upgraded": os.path.abspath("run/upgraded-python")}
     # With a bare name for the workers' interpreter, nothing stored has a path of this machine.
     options = {"local": 2, "per_file": True, "python": "python3"}
-    millrace.make(Upper, "stored/kept/input", "stored/kept/python", params=params, **options)
+    inputs = ["in/lines", "in/last/wait.txt"]
+    millrace.make(Upper, inputs, "stored/kept/python", params=params, **options)
