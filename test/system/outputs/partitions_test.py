@@ -191,6 +191,8 @@ class Inferred(Case):
         for name, options in {"flat": {}, "deep": {"partition_by": "k"}}.items():
             tasks_yield(Rows, repr(rows), output=name, output_format="csv", **options)
             self.assertEqual(repr(rows_of(make(Copies, name, name + "-copy"))), repr(rows))
+            printed = subprocess.check_output(["mrsubmit", "cat", name, "--columns", "zip,k"])
+            self.assertEqual(json.loads(printed), {"zip": "10001", "k": "7"})
 
     def test_csv_without_partitions(self):
         result = tasks_yield(Rows, *self.TEXTS, output_format="csv")

@@ -13,6 +13,7 @@
 #include "worker/table/text/field_kinds.h"
 #include "worker/table/text/json_members.h"
 #include "worker/table/text/text_columns.h"
+#include "worker/task/tools/recorded_columns.h"
 
 namespace mr::worker {
 namespace {
@@ -241,11 +242,23 @@ class JsonLinesAsJson final : public JsonRows {
 
 using CsvKinds = std::map<std::string, table::Kind>;  // by the name of a column
 
-// A column has numbers or truth values if the first rows of the first file have. Any field that
-// such a value would change is printed as text.
+// Empty unless receipts have the columns of all files.
+CsvKinds RecordedCsvKinds(const TableFiles& tables) {
+  CsvKinds kinds;
+  const auto is_csv = [&](const auto& file) { return wire::IsCsvTable(tables.config, file.path); };
+  if (!std::ranges::all_of(tables.files, is_csv)) return kinds;
+  const std::optional<table::Column> recorded = FindRecordedColumns(tables, {}).common;
+  if (!recorded) return kinds;
+  for (const table::Column& column : recorded->children)
+    kinds[column.name] = column.kind == table::Kind::kBinary ? table::Kind::kText : column.kind;
+  return kinds;
+}
+
+// Without a receipt, a column has numbers or truth values if the first rows of the first file have.
+// Any field that such a value would change is printed as text.
 class CsvAsJson final : public JsonRows {
  public:
-  // `kinds`: of the columns; the first file sets them.
+  // `kinds`: of the columns; the first file sets those that are missing.
   static Result<std::unique_ptr<JsonRows>> Open(const TableFiles& tables, size_t index,
                                                 std::unique_ptr<TableReader> reader,
                                                 const std::vector<std::string>& names,
@@ -340,7 +353,7 @@ Result<std::unique_ptr<JsonRows>> OpenAsJson(const TableFiles& tables, size_t in
 Status PrintTableFiles(const TableFiles& tables, const std::vector<std::string>& names,
                        uint64_t rows_max, const std::function<bool(std::string_view)>& print) {
   std::string text;
-  CsvKinds csv_kinds;
+  CsvKinds csv_kinds = RecordedCsvKinds(tables);
   for (size_t index = 0; index < tables.files.size() && rows_max > 0; ++index) {
     MR_ASSIGN_OR_RETURN(const std::unique_ptr<JsonRows> rows,
                         OpenAsJson(tables, index, names, csv_kinds));
