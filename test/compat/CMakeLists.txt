@@ -18,3 +18,11 @@ endforeach()
 add_test(NAME compat_rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
 add_test(NAME compat_formats COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/formats_test.py)
 set_tests_properties(compat_rules compat_formats PROPERTIES TIMEOUT 60)
+
+# This build must pass the check of its own corpus, or it cannot be released.
+add_test(NAME compat_freeze COMMAND bash -ec [[
+  out=$(mktemp -d)
+  trap 'rm -r "$out"' EXIT
+  test/compat/freeze "$MR_BUILD" . "$out"
+  test/compat/check "$out"/*.tar.gz]] WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(compat_freeze PROPERTIES TIMEOUT 1800 RESOURCE_LOCK compat ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})

@@ -11,6 +11,7 @@ slow(simulation_members simulation_members_long)
 slow(simulation_random_kills_2
   simulation_random_kills_2_long simulation_random_kills_3_long simulation_random_kills_4_long)
 slow(raft_simulation_fresh raft_simulation_fresh_long)
+slow(compat_rules compat_freeze)
 slow(bench.main_rows bench.all_rows)
 slow(system_new_wordcount
   system_new_chain system_new_csv system_new_empty system_new_join system_new_sort)
