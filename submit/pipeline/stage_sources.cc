@@ -85,7 +85,11 @@ Result<std::vector<wire::InputFile>> StageSources::Expand(
 
 Result<StageSources::Listing*> StageSources::List(const std::vector<InputPattern>& patterns,
                                                   const StageJob& job) {
-  const wire::JobConfig& config = job.options.config;
+  wire::JobConfig config = job.options.config;
+  // The patterns have one tag. TableReader::Open() exempts the rows of its files.
+  const std::string& tag = patterns.front().tag;
+  if (!tag.empty() && std::ranges::count(job.options.params, StrCat("mr_where_exempt=", tag)) > 0)
+    config.where.clear();
   for (Listing& listing : lists_) {
     if (listing.patterns == patterns && listing.where == config.where) return &listing;
   }

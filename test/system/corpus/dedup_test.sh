@@ -152,10 +152,18 @@ case_against() {
 }
 
 case_where_exempts_against() {
+  local old
   printf '{"day":%s,"text":"%s"}\n' 2 'an old page' 2 'a new page' 3 'a late page' >in.jsonl
   echo '{"day":1,"text":"an old page"}' >old.jsonl
   expect 0 dedup in.jsonl -I against=old.jsonl --where day=2 -o out
   same out/part-* <(echo '{"day":2,"text":"a new page"}')
+  mkdir -p days/day={1,2}
+  echo '{"text":"another page"}' >days/day=2/a.jsonl
+  echo '{"text":"an old page"}' | tee days/day=1/a.jsonl >undated.jsonl
+  for old in days undated.jsonl; do
+    expect 0 dedup in.jsonl -I "against=$old" --where day=2 -o "out-$old"
+    same "out-$old"/part-* out/part-*
+  done
 }
 
 # killed_in_each_stage ARGUMENT…: runs on a cluster, one of whose two workers dies in each stage.
