@@ -7,6 +7,7 @@ import itertools
 import json
 import os
 import sys
+from typing import overload
 
 from .._api import _once, _slips, _typed
 from .._api._job import Job
@@ -23,7 +24,7 @@ from ._submission import option_values
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-    from typing import Any
+    from typing import Any, Literal
 
 _BATCH_RECORDS = 4096
 _REDUCE_SEED = 1 << 32  # that of a map task is its index
@@ -165,6 +166,26 @@ def _line_of(row: Any) -> bytes:
     return bytes(row) + b"\n"
 
 
+@overload
+def run(
+    job: Job | type[Job],
+    lines: Any,
+    *,
+    params: Mapping[str, object] | None = None,
+    files: Mapping[str, str | os.PathLike[str]] | None = None,
+    tasks: int = 1,
+    as_table: Literal[False] = False,
+) -> list[str]: ...
+@overload
+def run(
+    job: Job | type[Job],
+    lines: Any,
+    *,
+    params: Mapping[str, object] | None = None,
+    files: Mapping[str, str | os.PathLike[str]] | None = None,
+    tasks: int = 1,
+    as_table: bool,
+) -> Any: ...
 def run(
     job: Job | type[Job],
     lines: Any,
