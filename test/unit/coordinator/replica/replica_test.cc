@@ -584,7 +584,7 @@ TEST_F(ReplicaRolledBack, MemberThatKnowsTheEntryIsCommitted_Ends) {
 
 TEST_F(ReplicaRolledBack, MemberThatHasRestarted_Warns) {
   members_[1].replica.reset();
-  const test::LogLines log;
+  const mr::test::LogLines log;
   Start(1, /*election_ticks=*/100'000);
   ASSERT_TRUE(Run([&] {
     Lead({3});
