@@ -41,13 +41,13 @@ mr_room(mr_submit_streaming
   DEPS mr_submit_plugin)
 mr_room(mr_submit_request
   SOURCES request/chain.cc request/copy_dir.cc request/failing_input.cc request/input_selection.cc request/csv_options.cc request/csv_splits.cc
-    request/even_cuts.cc request/hot_keys.cc request/job_request.cc request/kept_plan.cc request/leftovers.cc request/output_factor.cc
+    request/even_cuts.cc request/hot_keys.cc request/job_request.cc request/job_request_spec.cc request/kept_plan.cc request/leftovers.cc request/output_factor.cc
     request/output_hold.cc request/partitioned_output.cc request/sample_plan.cc request/sampling.cc request/shell_text.cc request/sizing.cc request/slow_records.cc request/table_job.cc request/table_requests.cc request/table_tool.cc
   DEPS mr_submit_inputs mr_submit_plugin mr_common_output
   PRIVATE mr_sdk)
 
 mr_room(mr_submit_views
-  SOURCES views/byte_progress.cc views/console.cc views/export_file.cc views/hot_key_text.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/pipeline_view.cc views/planning_progress.cc views/progress.cc views/redaction.cc views/report.cc views/saved_job.cc views/stack_text.cc
+  SOURCES views/byte_progress.cc views/console.cc views/counter_text.cc views/export_file.cc views/hot_key_text.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/pipeline_view.cc views/planning_progress.cc views/progress.cc views/redaction.cc views/report.cc views/saved_job.cc views/stack_text.cc
           views/table.cc views/top_screen.cc views/top_workers.cc views/trace.cc
   DEPS mr_submit_request mr_common_api mr_common_charts mr_common_codec mr_common_json
   PRIVATE mr_common_gzip)

@@ -1,7 +1,7 @@
 // Result<T>: the return type of every function that can fail for external reasons.
 //
-// Broken invariants use CHECK (logging.h) instead. An Error's fields tell the caller what to do. Its
-// text is only for people: one sentence with the object, the limit and the next step.
+// Broken invariants use CHECK (logging.h) instead. An Error's fields tell the caller what to do.
+// Its text is only for people: one sentence with the object, the limit and the next step.
 #pragma once
 
 #include <cstdint>

@@ -3,6 +3,7 @@
 
 #include "common/base/strings.h"
 #include "submit/commands/commands.h"
+#include "submit/views/counter_text.h"
 #include "submit/views/json_views.h"
 #include "submit/views/report.h"
 #include "submit/views/table.h"

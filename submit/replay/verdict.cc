@@ -5,6 +5,7 @@
 
 #include "common/base/strings.h"
 #include "common/json/views.h"
+#include "submit/views/counter_text.h"
 #include "submit/views/report.h"
 
 namespace mr::submit {

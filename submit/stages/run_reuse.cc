@@ -8,6 +8,7 @@
 #include "submit/pipeline/stored_output.h"
 #include "submit/request/leftovers.h"
 #include "submit/stages/run_job.h"
+#include "submit/views/counter_text.h"
 #include "submit/views/report.h"
 
 namespace mr::submit {

@@ -12,6 +12,7 @@
 #include "common/json/json.h"
 #include "submit/errors/error_codes.h"
 #include "submit/errors/exit_codes.h"
+#include "submit/views/counter_text.h"
 #include "submit/views/report.h"
 
 namespace mr::submit {

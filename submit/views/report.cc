@@ -15,6 +15,7 @@
 #include "common/wire/python_jobs.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/input_selection.h"
+#include "submit/views/counter_text.h"
 #include "submit/views/progress.h"
 #include "submit/views/stack_text.h"
 
@@ -23,8 +24,7 @@ namespace {
 
 constexpr size_t kPreviewBytes = 64;
 constexpr size_t kTextPreviewBytes = 200;
-constexpr std::string_view kWarningGroup = "warning.";  // of counters
-constexpr std::string_view kIndent = "           ";     // under the labels of a failure report
+constexpr std::string_view kIndent = "           ";  // under the labels of a failure report
 
 int64_t WallMs(const wire::JobView& job) { return ElapsedMs(job, 0); }
 
@@ -479,16 +479,6 @@ std::string FailureBody(const wire::JobConfig& config, const wire::Failure& fail
   return FailureBody(job, context);
 }
 
-std::vector<std::string> CountedWarnings(const wire::JobView& job) {
-  std::vector<std::string> warnings;
-  for (const auto& [name, value] : ValuesOfCounters(job.counters)) {
-    if (!name.starts_with(kWarningGroup) || IsZero(value)) continue;
-    warnings.push_back(
-        StrCat(Printable(name.substr(kWarningGroup.size()), 1000), ": ", ShownCounter(value)));
-  }
-  return warnings;
-}
-
 std::vector<Doubt> DoubtsAboutResult(const wire::JobView& job) {
   std::vector<Doubt> doubts;
   for (std::string& warning : CountedWarnings(job)) doubts.push_back({std::move(warning), ""});
@@ -498,31 +488,6 @@ std::vector<Doubt> DoubtsAboutResult(const wire::JobView& job) {
       doubts.push_back({WithCode(Printable(finding.text, 1000), finding.code), finding.code});
   }
   return doubts;
-}
-
-std::string ShownCounter(const CounterValue& value) {
-  const int64_t* whole = std::get_if<int64_t>(&value);
-  if (whole == nullptr) return CounterText(value);
-  const auto bits = static_cast<uint64_t>(*whole);
-  return *whole < 0 ? "-" + FormatCount(-bits) : FormatCount(bits);
-}
-
-std::string SkippedGroupsNote(const wire::Counters& counters) {
-  const uint64_t groups = CountIn(counters, "mr.skipped_groups");
-  if (groups == 0) return "";
-  return StrCat("; a reduce skipped ", FormatCounted(groups, "key"), " with all ",
-                groups == 1 ? "its" : "their", " values (",
-                FormatCounted(CountIn(counters, "mr.skipped_group_records"), "record"), ")");
-}
-
-std::string UserCounters(const wire::Counters& counters, const Style& style) {
-  std::string text;
-  for (const auto& [name, value] : ValuesOfCounters(counters)) {
-    if (wire::IsEngineCounter(name) || name.starts_with(kWarningGroup)) continue;
-    if (!text.empty()) text += StrCat(" ", style.dot(), " ");
-    text += StrCat(name, " ", ShownCounter(value));
-  }
-  return text;
 }
 
 std::string RecordPreview(std::string_view excerpt, uint64_t record_bytes) {

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/counter_values.h"
 #include "common/wire/control.h"
 #include "submit/views/console.h"
 
@@ -28,13 +27,6 @@ struct ReportContext {
   bool keeps_work = false;       // its finished tasks stay in the output directory
   bool maps_batches = false;     // wire::MapsBatches()
 };
-
-// What a count of bad records does not tell, as the end of a line: "; a reduce skipped 1 key with
-// all its values (1,001 records)". Empty if no group was skipped.
-std::string SkippedGroupsNote(const wire::Counters& counters);
-
-// "TEXT: 12" for each of the job's counters in the group `warning` that is not zero.
-std::vector<std::string> CountedWarnings(const wire::JobView& job);
 
 // Several lines, each with its newline.
 std::string SuccessReport(const wire::JobView& job, const ReportContext& context);
@@ -59,12 +51,6 @@ struct Doubt {
 };
 // Findings which say that the result may be wrong. Even a quiet run shows them.
 std::vector<Doubt> DoubtsAboutResult(const wire::JobView& job);
-
-// "4,312" or "0.25"
-std::string ShownCounter(const CounterValue& value);
-// "words 4,312,998,120 · lines_skipped 17": the user's counters on one line; empty if there are
-// none.
-std::string UserCounters(const wire::Counters& counters, const Style& style);
 
 // The first bytes of a record: as text, or in hexadecimal if they are not valid UTF-8.
 std::string RecordPreview(std::string_view excerpt, uint64_t record_bytes);

@@ -95,7 +95,7 @@ Result<InputSchema> InputSchema::FromText(std::string_view text) {
 }
 
 std::string SchemaTextOfInput(const std::string& all, const std::string& tag) {
-  // This runs for each input file, so it avoids parsing. mrsubmit writes "tags" as the first member.
+  // This runs for each input file, so it avoids parsing. mrsubmit writes "tags" first.
   if (!all.starts_with(R"({"tags")")) return all;
   // For an unknown tag, FromText() reports the whole text as malformed.
   const std::string own = InnerSchemaText(all, "tags", tag);

@@ -126,7 +126,8 @@ Result<ColumnCondition> ColumnCondition::Create(const where::Condition& conditio
         condition, StrCat("the column has the type ", Printable(TypeText(result.column_)), " in ",
                           file, ", which cannot be compared with '", Printable(literal.text), "'"));
   }
-  // RangeMayHold() needs a value for an order. Only an equality leaves out one that no row can have.
+  // RangeMayHold() needs a value for an order. Only an equality leaves out one that no row can
+  // have.
   DCHECK(!condition.orders() || !result.bytes_.empty() || !result.keys_.empty());
   std::ranges::sort(result.bytes_);
   std::sort(result.keys_.begin(), result.keys_.end());

@@ -29,7 +29,7 @@ mr_test(unit_coordinator_server
 mr_test(unit_coordinator_replica
   SOURCES replica/command_parts_test.cc replica/disk_watch_test.cc replica/group_test.cc replica/member_store_test.cc
     replica/peer_links_test.cc replica/peer_message_test.cc
-    replica/replica_limits_test.cc replica/replica_test.cc
+    replica/replica_alone_test.cc replica/replica_limits_test.cc replica/replica_test.cc
   DEPS mr_coordinator_replica mr_test_memory_group mr_test_support)
 mr_test(unit_coordinator_web
   SOURCES web/activity_test.cc web/answer_cache_test.cc web/core_client_test.cc web/health_test.cc web/http_server_test.cc web/job_mirrors_test.cc

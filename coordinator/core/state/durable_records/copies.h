@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/logging.h"
 #include "coordinator/core/state/durable_records/rules.h"
 
 namespace mr::coordinator {
@@ -28,9 +27,7 @@ inline Status RequireOutputs(const State& state, const std::vector<AttemptId>& m
 }
 
 inline void ForgetCopy(JobEntry& job, TaskEntry& map) {
-  if (map.copy.empty()) return;
-  DCHECK_GT(job.maps_copied, 0u) << ToString(job.id) << " has not counted a copy";
-  --job.maps_copied;
+  if (!map.copy.empty()) --job.maps_copied;
   map.copy.clear();
 }
 

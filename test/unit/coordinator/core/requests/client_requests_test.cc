@@ -108,7 +108,9 @@ TEST_F(ClientRequestsTest, Submit_ResumingAJobWithoutPacks_StillKeepsWork) {
   spec.config.resume_from = first;
   spec.config.pack_shuffle = true;
   spec.config.kept_name = "kept";
-  const wire::JobConfig& accepted = Entry(parts_.Submit(spec)).spec.config;
+  const wire::SubmitJobRequest request{spec, false, 1};
+  const JobId second = parts_.Send<wire::SubmitJobResponse>(request).job;
+  const wire::JobConfig& accepted = Entry(second).spec.config;
   EXPECT_FALSE(accepted.pack_shuffle);
   EXPECT_EQ(accepted.kept_name, "kept");
 }

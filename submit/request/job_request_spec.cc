@@ -1,0 +1,188 @@
+// The second half of job_request.h: makes a job's spec from its options, its plugin and its inputs.
+#include <algorithm>
+#include <utility>
+
+#include "common/base/content.h"
+#include "common/base/location.h"
+#include "common/base/strings.h"
+#include "common/codec/byte_source.h"
+#include "common/io/paths.h"
+#include "common/options/input_format.h"
+#include "common/options/job_options.h"
+#include "common/wire/tables.h"
+#include "submit/config/store_settings.h"
+#include "submit/request/csv_options.h"
+#include "submit/request/inputs/lake_tables.h"
+#include "submit/request/job_request.h"
+#include "submit/request/output_factor.h"
+#include "submit/request/partitioned_output.h"
+#include "submit/request/slow_records.h"
+#include "submit/request/table_job.h"
+
+namespace mr::submit {
+namespace {
+
+// The plugin decides whether the engine or the job's own code formats keys and values.
+Status SetOutputFormat(const RunOptions& options, const PluginJob& job, wire::JobConfig& config) {
+  config.output_format = wire::OutputFormat::kPlugins;  // a stage of a chain may drop the option
+  config.infers_output_schema = WritesRows(job) && !job.keeps_rows && job.output_columns.empty();
+  if (WritesRows(job)) return SetRowOutput(options, job, config);
+  const std::string& format = options.output_format;
+  if (format.empty()) return {};
+  const bool raw = job.output_format == "raw";
+  if (format == "parquet" || format == "csv") {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("--output-format ", format, ": job ", job.name, " writes ",
+                       raw ? "its own bytes" : "keys and values",
+                       ", not rows. Declare its columns with `using Output = mr::Rows<…>`, or ",
+                       raw ? "leave the option out" : "use tsv or jsonl"));
+  }
+  if (raw != (format == "raw")) {
+    return Fail(ErrorCode::kInvalidArgument,
+                raw ? StrCat("--output-format ", format, ": job ", job.name,
+                             " writes its own bytes (raw); leave the option out")
+                    : StrCat("--output-format raw: job ", job.name,
+                             " writes keys and values; use tsv or jsonl"));
+  }
+  config.output_format = format == "jsonl" ? wire::OutputFormat::kJsonLines
+                         : format == "tsv" ? wire::OutputFormat::kTsv
+                                           : wire::OutputFormat::kPlugins;
+  return {};
+}
+
+// Jobs that read files themselves have no use for records, and others have none for files.
+Status CheckFileAccess(const PluginJob& job, const wire::JobConfig& config) {
+  const bool reads_files = job.input_format == "file";
+  if (reads_files != (config.input_format == wire::InputFormat::kFile)) {
+    return Fail(ErrorCode::kInvalidArgument,
+                reads_files ? StrCat("--input-format: job ", job.name,
+                                     " reads files itself: leave the option out")
+                            : StrCat("--input-format file: job ", job.name,
+                                     " reads records, not files: choose another format"));
+  }
+  if (config.splits_per_file == 1 || job.splits_files) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              StrCat("--splits-per-file: job ", job.name,
+                     " does not read parts of files (mr::FileParts): leave the option out"));
+}
+
+}  // namespace
+
+Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize cluster,
+               std::optional<OutputFactor> measured, wire::JobSpec& spec, uint64_t parquet_bytes,
+               std::optional<double> expected_seconds, uint64_t rows) {
+  wire::JobConfig& config = spec.config;
+  SizingFacts facts;
+  uint64_t named_parquet_bytes = 0;
+  for (const wire::InputFile& file : spec.inputs) {
+    const wire::Compression compression = file.compression == wire::Compression::kAuto
+                                              ? CompressionFor(ExpectedContent(file.path).kind)
+                                              : file.compression;
+    facts.input_bytes += file.size_bytes;
+    facts.largest_file_bytes = std::max(facts.largest_file_bytes, file.size_bytes);
+    if (compression != wire::Compression::kNone) facts.compressed_bytes += file.size_bytes;
+    if (compression == wire::Compression::kNone && HasParquetSuffix(file.path))
+      named_parquet_bytes += file.size_bytes;
+    if (file.size_bytes == 0) continue;  // most tasks skip it
+    ++facts.files;
+    if (PlaceOf(file.path) == Scheme::kFile) continue;
+    ++facts.store_files;
+    facts.store_bytes += file.size_bytes;
+  }
+  facts.parquet_bytes = std::min(std::max(parquet_bytes, named_parquet_bytes),
+                                 facts.input_bytes - facts.compressed_bytes);
+  facts.compressed_bytes += facts.parquet_bytes;
+  const uint32_t slots =
+      options.expected_slots.value_or(cluster.slots > 0 ? cluster.slots : kAssumedSlots);
+  facts.slots = std::max(slots / config.slots_per_task, 1u);
+  facts.local = cluster.local;
+  facts.has_reduce = job.has_reduce && !job.map_only;
+  facts.has_combiner = CombinesMapOutput(config);
+  facts.measured = std::move(measured);
+  facts.expected_seconds = expected_seconds;
+  facts.part_bytes = PartBytesOf(config);
+  if (options.split_given) facts.split_bytes = options.config.split_bytes;
+  if (config.per_file) facts.split_bytes = wire::JobConfig().split_bytes;  // without effect
+  facts.reducers = options.reducers;
+  facts.rows = rows;
+  DescribeRecords(config, cluster, options.expected_slots.has_value(), facts);
+  Sizing sizing = ChooseSizing(facts);
+  if (wire::ReadsTables(config) && config.split_lines > 0) {
+    sizing.row_step = config.split_lines;
+    sizing.divided_group_bytes = facts.files_as_rows ? 0 : 1;
+  }
+  config.row_step = sizing.row_step;
+  sizing.splits_small_tables &= wire::ReadsTables(config);
+  config.split_bytes = sizing.split_bytes;
+  config.open_bytes = sizing.open_bytes;
+  config.reducers = sizing.reducers;
+  config.pack_shuffle = config.reducers > 0;
+  // These options make the coordinator cut the input by other rules.
+  if (config.per_file) {
+    sizing.maps_reason = job.keeps_rows ? "one for each file, as the job is a filter"
+                                        : "one for each file, as given";
+  } else if (config.split_lines > 0) {
+    sizing.maps_reason = StrCat(
+        Counted(config.split_lines, wire::ReadsTables(config) ? "row" : "line"), " each, as given");
+  } else if (config.splits_per_file > 1) {
+    sizing.maps_reason = StrCat(config.splits_per_file, " per file, as given");
+  } else if (facts.input_bytes / config.max_splits > config.split_bytes) {
+    sizing.maps_reason = StrCat("at least ", FormatSize(facts.input_bytes / config.max_splits),
+                                " each, to stay within --max-splits ", config.max_splits);
+  }
+  return sizing;
+}
+
+Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,
+                                const std::string& plugin_path, const std::string& plugin_sha256,
+                                std::vector<wire::InputFile> inputs, ClusterSize cluster) {
+  wire::JobSpec spec;
+  spec.config = options.config;
+  wire::JobConfig& config = spec.config;
+  spec.inputs = std::move(inputs);
+  config.stores = StoresFor(spec, config.stores);
+  SetTableSchemas(spec.inputs, config);
+  config.job_name = job.name;
+  if (config.name.empty()) config.name = job.name;
+  config.plugin_sha256 = plugin_sha256;
+  config.plugin_name = BaseName(plugin_path);
+  MR_ASSIGN_OR_RETURN(config.params, CheckParams(job, options.params));
+  if (!options.input_format_given) MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config));
+  MR_RETURN_IF_ERROR(SetFilesAsRows(options, job, config));
+  MR_RETURN_IF_ERROR(SetTableInput(job, config));
+  const bool rows = config.input_format == wire::InputFormat::kCsv ||
+                    config.input_format == wire::InputFormat::kLines;
+  if (job.input_format == "csv" && !rows) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("--input-format: job ", job.name,
+                       " reads CSV rows: omit the option, or use lines if no field "
+                       "contains a line break"));
+  }
+  if (!config.csv_separator.empty() && job.input_format != "csv" &&
+      config.input_format != wire::InputFormat::kCsv && !wire::ReadsTables(config)) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("--csv-separator: job ", job.name,
+                       " does not read CSV rows: omit the option, or add --input-format csv"));
+  }
+  MR_RETURN_IF_ERROR(CheckCsvSpellingApplies(job, spec));
+  MR_RETURN_IF_ERROR(CheckInputFormat(config));
+  MR_RETURN_IF_ERROR(CheckFileAccess(job, config));
+  if (!KeepJsonLines(options, job, spec)) MR_RETURN_IF_ERROR(SetOutputFormat(options, job, config));
+  if (job.map_only && options.reducers.value_or(0) > 0) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("job ", job.name, " has no reduce: leave -r out, or give -r 0"));
+  }
+  if (options.combiner == "on" && !job.has_combine) {
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("--combiner on: job ", job.name, " has no combiner"));
+  }
+  config.combine = config.combine && job.has_combine;
+  config.per_file = config.per_file || job.keeps_rows;
+  SizeJob(options, job, cluster, std::nullopt, spec);
+  MR_RETURN_IF_ERROR(CheckPerFile(job, spec));
+  MR_RETURN_IF_ERROR(SetOutputPartitions(options, job, spec));
+  MR_RETURN_IF_ERROR(CheckJobOptions(config));
+  return spec;
+}
+
+}  // namespace mr::submit

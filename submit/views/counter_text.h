@@ -1,0 +1,26 @@
+// How mrsubmit prints a job's counters. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/counter_values.h"
+#include "common/wire/control.h"
+#include "submit/views/console.h"
+
+namespace mr::submit {
+
+// What a count of bad records does not tell, as the end of a line: "; a reduce skipped 1 key with
+// all its values (1,001 records)". Empty if no group was skipped.
+std::string SkippedGroupsNote(const wire::Counters& counters);
+
+// "TEXT: 12" for each of the job's counters in the group `warning` that is not zero.
+std::vector<std::string> CountedWarnings(const wire::JobView& job);
+
+// "4,312" or "0.25"
+std::string ShownCounter(const CounterValue& value);
+// "words 4,312,998,120 · lines_skipped 17": the user's counters on one line; empty if there are
+// none.
+std::string UserCounters(const wire::Counters& counters, const Style& style);
+
+}  // namespace mr::submit
