@@ -130,7 +130,7 @@ class Types(Case):
             self.assertIn("differently as text and as a number", cat("numbers", condition).stderr)
         self.assertIn("cannot be compared with 'ten'", cat("numbers", "zip='ten'").stderr)
         self.assertEqual(selected("numbers", "zip='10'"), [1])
-        self.assertEqual(selected("text", "zip!=ten"), [0, 1])
+        self.assertCountEqual(selected("text", "zip!=ten"), [0, 1])
 
     def test_filter_keeps_the_types_of_partition_columns(self):
         rows = [{"text": "a", "ver": "1", "ok": True}, {"text": "b", "ver": "2", "ok": False}]
