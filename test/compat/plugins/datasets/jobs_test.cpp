@@ -1,10 +1,10 @@
 // Tests the jobs of plugin ABI 1.3 through <mr/test.hpp>. What it prints is compared.
-#include "jobs.cpp"
+#include "jobs.cpp"  // NOLINT(bugprone-suspicious-include): a job has no header
 
 #include <iostream>
 #include <mr/test.hpp>
 
-int main() {
+int main() {  // NOLINT(bugprone-exception-escape): an exception fails the check
   const std::vector<Visit> visits = {{"a", 10, 1.5, "en"}, {"a", 30, std::nullopt, std::nullopt}};
   std::cout << mr::test::Run<Traffic>().rows(visits).run().sorted_text();
   std::cout << mr::test::Run<Measure>().rows(visits).run().sorted_text();
