@@ -41,10 +41,10 @@ skipped_code=77  # ctest knows it too
 # needs_spark: exports SPARK_PYTHON, or skips the case. The test keeps MR_FULL in $full.
 needs_spark() {
   [[ -n ${full:-} ]] || skip 'only with MR_FULL=1'
-  local found=("$(getent passwd "$UID" | cut -d: -f6)"/.cache/millrace-bench/engines/pyspark-*[0-9]/bin/python)
-  [[ -x ${found[0]} ]] || skip 'scripts/bench installs PySpark'
+  local interpreters=("$(getent passwd "$UID" | cut -d: -f6)"/.cache/millrace-bench/engines/pyspark-*[0-9]/bin/python)
+  [[ -x ${interpreters[0]} ]] || skip 'scripts/bench installs PySpark'
   command -v java >/dev/null || skip 'there is no Java'
-  export SPARK_PYTHON=${found[0]}
+  export SPARK_PYTHON=${interpreters[0]}
 }
 
 # share_programs: for a case in which other accounts, or other mount namespaces, run the programs.
