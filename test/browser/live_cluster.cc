@@ -1,7 +1,9 @@
 #include "test/browser/live_cluster.h"
 
+#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
 
 #include <cstdlib>
 
@@ -28,6 +30,23 @@ void Crash(submit::ChildProcess& child) {
   if (child.pid() <= 0 || child.HasEnded()) return;
   child.Signal(SIGKILL);
   child.WaitUntil(Later(kStopMax));
+}
+
+// Returns an address on loopback. While its socket is in `held`, the kernel assigns the port to
+// nobody else, but a server can listen on it.
+Result<std::string> ReserveAddress(std::vector<Descriptor>& held) {
+  const int socket = held.emplace_back(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)).get();
+  const int yes = 1;
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof address;
+  if (::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
+      ::bind(socket, generic, size) != 0 || ::getsockname(socket, generic, &size) != 0) {
+    return Fail(ErrorCode::kUnavailable, "cannot reserve a port");
+  }
+  return StrCat("127.0.0.1:", ntohs(address.sin_port));
 }
 
 }  // namespace
@@ -70,6 +89,12 @@ std::vector<std::string> LiveCluster::Command(const std::string& program,
 
 Status LiveCluster::StartCoordinator(int node) {
   Member& member = members_[node];
+  if (member.control.empty()) {
+    MR_ASSIGN_OR_RETURN(const std::string control, ReserveAddress(ports_));
+    MR_ASSIGN_OR_RETURN(const std::string http, ReserveAddress(ports_));
+    member.control = "tcp://" + control;
+    member.url = "http://" + http;
+  }
   const std::string state = Path(StrCat("state-", node)), file = state + ".json",
                     log = state + ".log";
   const std::string page = member.url.substr(member.url.find("//") + 2);
@@ -83,11 +108,7 @@ Status LiveCluster::StartCoordinator(int node) {
   while (!member.process.HasEnded() && SystemClock().Read().mono < deadline) {
     // A killed coordinator leaves its file behind.
     const auto found = net::ReadRendezvous(file);
-    if (found && found->pid == static_cast<uint64_t>(member.process.pid())) {
-      member.control = found->control;
-      member.url = found->http;
-      return {};
-    }
+    if (found && found->pid == static_cast<uint64_t>(member.process.pid())) return {};
     ::poll(nullptr, 0, 10);
   }
   return NotStarted(log);

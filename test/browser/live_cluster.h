@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/descriptor.h"
 #include "common/base/result.h"
 #include "common/json/json.h"
 #include "submit/local/child_process.h"
@@ -61,8 +62,8 @@ class LiveCluster {
                                    const std::vector<std::string>& arguments) const;
 
   struct Member {
-    std::string control = "tcp://127.0.0.1:0";
-    std::string url = "http://127.0.0.1:0";
+    std::string control;
+    std::string url;
     std::vector<std::string> options;
     submit::ChildProcess process;
   };
@@ -70,6 +71,7 @@ class LiveCluster {
   std::string directory_;
   std::string control_;  // of all members
   std::vector<std::string> coordinator_options_;
+  std::vector<Descriptor> ports_;                        // reserved for the members
   std::map<int, Member> members_;                        // a standalone coordinator is member 1
   std::map<std::string, submit::ChildProcess> workers_;  // by name
 };

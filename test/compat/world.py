@@ -85,10 +85,13 @@ def until(what, condition):
     return result
 
 
-def free_port():
+@contextlib.contextmanager
+def reserved_port():
+    """A port that the kernel assigns to nobody else, although a server can listen on it."""
     with socket.socket() as s:
+        s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
+        yield s.getsockname()[1]
 
 
 def complaint(text):
@@ -239,23 +242,23 @@ class Shell:
         return daemon
 
     def worker(self, name, options="", as_root=True, slots=2):
-        port = free_port()
         if (
             as_root
             and os.geteuid() == 0
             and "--allow-root-tasks" in self.run("mrworker --help").out
         ):
             options += " --allow-root-tasks"
-        daemon = self.start(
-            f"mrworker --name {name} --slots {slots} --scratch-reserve 1Mi --drain-timeout 1s "
-            f"--http 127.0.0.1:{port} {options}",
-            name,
-        )
-        daemon.address = f"127.0.0.1:{port}"
-        until(
-            "the worker",
-            lambda: daemon.require_alive() and get(daemon.address, "/readyz")[0] == 200,
-        )
+        with reserved_port() as port:
+            daemon = self.start(
+                f"mrworker --name {name} --slots {slots} --scratch-reserve 1Mi --drain-timeout 1s "
+                f"--http 127.0.0.1:{port} {options}",
+                name,
+            )
+            daemon.address = f"127.0.0.1:{port}"
+            until(
+                "the worker",
+                lambda: daemon.require_alive() and get(daemon.address, "/readyz")[0] == 200,
+            )
         return daemon
 
     def install_sdk(self):

@@ -135,6 +135,18 @@ make_long_names() {
   for file in {1..3000}; do echo word >"$long_names/$file"; done
 }
 
+# claim_port [OWNER]: prints a free port that stays free when its server is down, because the kernel assigns only
+# higher ones, and other tests see the claim. The claim is a link to the directory OWNER (default: $work).
+claim_port() {
+  local port
+  until port=$((10000 + RANDOM % 20000)) && ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null &&
+    ln -sT "${1:-$work}" "/tmp/mr-test-port.$port" 2>/dev/null; do
+    [[ -w /tmp ]] || return 1
+  done
+  echo "$port"
+}
+release_ports() { find /tmp -maxdepth 1 -name 'mr-test-port.*' -lname "$1" -delete 2>/dev/null || true; }
+
 # ---- waiting -------------------------------------------------------------------------------------
 
 # wait_for SECONDS WHAT COMMAND…: polls COMMAND until it succeeds; after SECONDS fails, naming WHAT.
@@ -152,7 +164,7 @@ wait_gone() { wait_for "$2" "process $1 ends" gone "$1"; }
 
 # ---- the cluster ---------------------------------------------------------------------------------
 
-# start_coordinator [OPTION…]: starts a coordinator at $listen (default: loopback, port 0), with its
+# start_coordinator [OPTION…]: starts a coordinator at $listen (default: a port on loopback), with its
 # endpoint in $work/cluster.json and without a page; sets $coordinator to its pid. With volatile=yes,
 # it keeps nothing on disk.
 start_coordinator() {
@@ -161,7 +173,7 @@ start_coordinator() {
   [[ ${volatile:-no} == no ]] || state=()
   local http=(--http off)
   [[ " $* " != *' --http '* ]] || http=()
-  spawn coordinator "$bin/mrcoordinator" --listen "${listen:-tcp://127.0.0.1:0}" "${http[@]}" "${state[@]}" \
+  spawn coordinator "$bin/mrcoordinator" --listen "${listen:-tcp://127.0.0.1:$(claim_port)}" "${http[@]}" "${state[@]}" \
     --rendezvous "$work/cluster.json" "$@"
   coordinator=$spawned
   wait_for 20 "the coordinator writes its rendezvous file" test -s "$work/cluster.json"
@@ -218,7 +230,7 @@ peer_address() {
 # keeps its address for clients. If $before_member is set, that function gets NODE first, and may
 # extend $within for this member.
 start_member() {
-  local node=$1 listen=${member_listen:-tcp://127.0.0.1:0} file=$work/cluster-$1.json http=(--http off)
+  local node=$1 listen=${member_listen:-tcp://127.0.0.1:$(claim_port)} file=$work/cluster-$1.json http=(--http off)
   local within=("${within[@]}")
   shift
   "${before_member:-true}" "$node"
@@ -374,6 +386,7 @@ end_case() {
   set +e
   ((status == 0 || status == skipped_code)) || show_logs >&2
   kill_everything
+  release_ports "$work"
   cd /
   for mount in "${mounts[@]}"; do umount -l "$mount"; done
   rm -rf "$work" ${program_copies:+"$program_copies"} || true

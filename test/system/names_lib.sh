@@ -14,15 +14,7 @@ set_name() {
 }
 
 # Sets ports[1] to ports[3] to free ports, for members whose addresses must be known in advance.
-# They are below the range from which the kernel assigns ports.
-choose_ports() {
-  local port=$((10000 + $$ % 7000 * 3))
-  ports=(none)
-  while ((${#ports[@]} <= 3)); do
-    [[ -n $(ss -Htan "sport = :$port") ]] || ports+=("$port")
-    port=$((port + 1))
-  done
-}
+choose_ports() { ports=(none "$(claim_port)" "$(claim_port)" "$(claim_port)"); }
 
 # bootstrap_named_group: prepares members with the names m1.test to m3.test, for start_member.
 bootstrap_named_group() {

@@ -17,23 +17,19 @@ start_s3() {
   mkdir -p "$work/s3/data" "$HOME/.aws"
   s3_secret=secret-of-$$-$RANDOM
   printf '[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n' "$s3_key" "$s3_secret" >"$HOME/.aws/credentials"
-  # The server has to be told its port. Another test may take a free one first.
-  until [[ -n ${s3_up:-} ]]; do
-    s3_port=$((20000 + RANDOM % 10000))
-    if [[ $s3_server == minio ]]; then
-      MINIO_ROOT_USER=$s3_key MINIO_ROOT_PASSWORD=$s3_secret spawn s3 "$program" server --quiet --address "127.0.0.1:$s3_port" \
-        --console-address 127.0.0.1:0 "$work/s3/data"
-    else
-      ROOT_ACCESS_KEY=$s3_key ROOT_SECRET_KEY=$s3_secret spawn s3 "$program" --port "127.0.0.1:$s3_port" --region us-east-1 \
-        posix "$work/s3/data"
-    fi
-    if wait_for 20 'the S3 server answers or ends' s3_answers_or_ends && alive "$spawned"; then s3_up=yes; fi
-  done
+  s3_port=$(claim_port)
+  if [[ $s3_server == minio ]]; then
+    MINIO_ROOT_USER=$s3_key MINIO_ROOT_PASSWORD=$s3_secret spawn s3 "$program" server --quiet --address "127.0.0.1:$s3_port" \
+      --console-address 127.0.0.1:0 "$work/s3/data"
+  else
+    ROOT_ACCESS_KEY=$s3_key ROOT_SECRET_KEY=$s3_secret spawn s3 "$program" --port "127.0.0.1:$s3_port" --region us-east-1 \
+      posix "$work/s3/data"
+  fi
+  wait_for 20 'the S3 server answers' curl -s -o "$work/s3/hello" "http://127.0.0.1:$s3_port/"
   export MR_S3_ENDPOINT=http://127.0.0.1:$s3_port
   # MinIO answers before it takes requests.
   wait_for 30 'the S3 server takes requests' s3_tool make box
 }
-s3_answers_or_ends() { ! alive "$spawned" || curl -s -o "$work/s3/hello" "http://127.0.0.1:$s3_port/"; }
 
 # break_s3 FAULT…: from now on, programs reach the server through store_faults.
 break_s3() {

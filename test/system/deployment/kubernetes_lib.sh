@@ -24,9 +24,7 @@ slowly() { "$@" || ! sleep 1; }
 # start_control_plane: starts it on loopback, behind the prefix $within.
 start_control_plane() {
   local clients peers port at=http://127.0.0.1
-  read -r clients peers port < <(python3 -c 'import socket
-servers = [socket.create_server(("127.0.0.1", 0)) for _ in range(3)]
-print(*[server.getsockname()[1] for server in servers])')
+  clients=$(claim_port) peers=$(claim_port) port=$(claim_port)
   expect 0 "${within[@]}" openssl genrsa -out accounts.key 2048
   echo test,admin,1,system:masters >tokens.csv
   export KUBECONFIG=$work/kubeconfig

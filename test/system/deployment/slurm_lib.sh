@@ -5,20 +5,19 @@
 # start_slurm DIR: starts it for the programs that see $SLURM_CONF. Skips the test without root, who
 # alone can start jobs, or without Slurm's programs.
 start_slurm() {
-  local program node port name
+  local program node name
   ((EUID == 0)) || skip 'Slurm needs root'
   for program in slurmctld slurmd sbatch munged; do
     command -v $program >/dev/null || skip "there is no $program (packages slurmctld, slurmd, slurm-client and munge)"
   done
   slurm_dir=$1
   name=$(hostname -s)
-  until port=$((20000 + RANDOM % 10000)) && free_port "$port" && free_port $((port + 1)) && free_port $((port + 2)); do :; done
   export SLURM_CONF=$slurm_dir/slurm.conf
   mkdir -p "$slurm_dir"/{state,n1,n2}
   cat >"$SLURM_CONF" <<CONF
 ClusterName=test
 SlurmctldHost=$name(127.0.0.1)
-SlurmctldPort=$port
+SlurmctldPort=$(claim_port "$slurm_dir")
 SlurmUser=root
 SlurmdUser=root
 AuthType=auth/munge
@@ -42,8 +41,8 @@ PreemptMode=REQUEUE
 SlurmdTimeout=10
 GresTypes=gpu
 ReturnToService=2
-NodeName=n1 NodeHostname=$name NodeAddr=127.0.0.1 Port=$((port + 1)) CPUs=4 RealMemory=4000
-NodeName=n2 NodeHostname=$name NodeAddr=127.0.0.1 Port=$((port + 2)) CPUs=4 RealMemory=4000 Gres=gpu:2
+NodeName=n1 NodeHostname=$name NodeAddr=127.0.0.1 Port=$(claim_port "$slurm_dir") CPUs=4 RealMemory=4000
+NodeName=n2 NodeHostname=$name NodeAddr=127.0.0.1 Port=$(claim_port "$slurm_dir") CPUs=4 RealMemory=4000 Gres=gpu:2
 PartitionName=usual Nodes=n1,n2 Default=YES PriorityTier=1
 PartitionName=polite Nodes=n1,n2 PriorityTier=1 GraceTime=10
 PartitionName=urgent Nodes=n1,n2 PriorityTier=2
@@ -59,8 +58,6 @@ CONF
   for node in n1 n2; do start_node $node; done
   wait_for 30 'both nodes are idle' nodes_are_idle
 }
-
-free_port() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 # slurm_server NAME COMMAND…: starts a daemon, which outlives the case. Its output and its pid are in
 # $slurm_dir.
@@ -86,5 +83,6 @@ nodes_are_idle() { [[ $(sinfo --noheader --partition usual --states idle --forma
 stop_slurm() {
   unset SLURM_CONF  # so that nothing here looks like a part of it
   grep -lsxzF "SLURM_CONF=$slurm_dir/slurm.conf" /proc/[0-9]*/environ | grep -o '[0-9]*' | xargs -r kill -KILL 2>/dev/null || true
+  release_ports "$slurm_dir"
   rm -rf "$slurm_dir"
 }

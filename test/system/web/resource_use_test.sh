@@ -6,7 +6,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 cluster() {
-  start_coordinator --http 127.0.0.1:0
+  start_coordinator --http "127.0.0.1:$(claim_port)"
   page=$(sed -n 's/.*"http": *"\([^"]*\)".*/\1/p' cluster.json)
   printf 'to be or not to be\n' >in.txt
 }
