@@ -8,7 +8,6 @@
 #include "common/base/strings.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
-#include "common/wire/warc_name.h"
 
 namespace mr {
 namespace {

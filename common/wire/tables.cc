@@ -38,4 +38,9 @@ bool IsNamedJson(std::string_view path) {
   return name.ends_with(".jsonl") || name.ends_with(".json") || name.ends_with(".ndjson");
 }
 
+bool IsNamedWarc(std::string_view path) {
+  const std::string name = Lowercase(WithoutCompressionSuffix(path));
+  return name.ends_with(".warc") || name.ends_with(".wet") || name.ends_with(".wat");
+}
+
 }  // namespace mr::wire

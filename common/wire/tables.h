@@ -32,6 +32,8 @@ std::string_view CsvSuffixOf(std::string_view path);
 
 // Whether the name ends with .jsonl, .json or .ndjson, in the same way.
 bool IsNamedJson(std::string_view path);
+// Whether it ends with .warc, .wet or .wat, in the same way.
+bool IsNamedWarc(std::string_view path);
 
 inline bool IsCsvTable(const JobConfig& config, std::string_view path) {
   return ReadsTables(config) && !config.files_as_rows &&

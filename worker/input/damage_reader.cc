@@ -10,7 +10,6 @@
 #include "common/codec/warc_file.h"
 #include "common/store/listed_input.h"
 #include "common/wire/tables.h"
-#include "common/wire/warc_name.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/same_input.h"

@@ -11,7 +11,6 @@
 #include "common/base/strings.h"
 #include "common/codec/warc_file.h"
 #include "common/wire/tables.h"
-#include "common/wire/warc_name.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/table_formats.h"

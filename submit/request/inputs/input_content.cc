@@ -14,7 +14,6 @@
 #include "common/wire/check_job.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
-#include "common/wire/warc_name.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_files.h"
 

@@ -18,7 +18,6 @@
 #include "common/output/store_output.h"
 #include "common/store/listed_input.h"
 #include "common/wire/tables.h"
-#include "common/wire/warc_name.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/spark_outputs.h"
 #include "submit/request/inputs/stray_files.h"

@@ -76,6 +76,8 @@ TEST(TableNames, RotationNumber_FollowsTheCompression) {
   EXPECT_TRUE(wire::IsNamedJson("/in/x.JSONL.gz"));
   EXPECT_TRUE(wire::IsNamedJson("/in/x.jsonl.gz.1"));
   EXPECT_FALSE(wire::IsNamedJson("/in/x.log.gz.1"));
+  EXPECT_TRUE(wire::IsNamedWarc("/in/x.warc.WET.gz.1"));
+  EXPECT_FALSE(wire::IsNamedWarc("/in/x.warc.paths.gz"));
 }
 
 }  // namespace
