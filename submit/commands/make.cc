@@ -192,7 +192,7 @@ Status PlaceStages(const Settings& settings, MakePlan& plan) {
     const PluginCopy& plugin = stage.plugin->copy;
     const bool is_compiled = !IsChoice("python.so|stream.so", BaseName(plugin.source()));
     plan.setups.push_back({.job = stage.job,
-                           .plugin_sha256 = plugin.sha256(),
+                           .plugin_sha256 = plugin.watched_sha256(),
                            .plugin_path = plugin.source(),
                            .counting = {stage.name, plugin.bytes(), is_compiled},
                            .directory = is_last ? output_dir : JoinPath(plan.work, stage.name),

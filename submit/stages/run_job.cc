@@ -27,6 +27,7 @@
 #include "submit/errors/error_codes.h"
 #include "submit/local/child_process.h"
 #include "submit/local/run_directory.h"
+#include "submit/pipeline/recipe.h"
 #include "submit/pipeline/references.h"
 #include "submit/request/csv_splits.h"
 #include "submit/request/hot_keys.h"
@@ -383,6 +384,8 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   config.user = UserName();
   config.umask = CurrentUmask();
   config.output_real_dir = RealPath(config.output_dir);
+  if (config.labels.contains(kRecipeLabel) && config.plugin_sha256 != plugin.copy.watched_sha256())
+    config.labels[kSubmittedPluginLabel] = config.plugin_sha256;
   // Kept tasks fit only the splits of their own job, so the kept plan is applied again after each
   // step that may change the splits.
   const KeptPlan kept = inputs.is_forced ? KeptPlan() : FindKeptPlan(env, config);

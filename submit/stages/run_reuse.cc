@@ -93,8 +93,6 @@ std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
   }
   if (freshness.state == Freshness::State::kStale) options.config.overwrite = true;
   AttachRecipe(*recipe, options.config);
-  if (plugin.sha256() != plugin.watched_sha256())
-    options.config.labels[kSubmittedPluginLabel] = plugin.sha256();
   return std::nullopt;
 }
 

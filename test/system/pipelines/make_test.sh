@@ -525,4 +525,18 @@ case_output_in_s3() {
   ! s3_tool ls s3://box/out/ | grep _work || fail 'the work directory remains'
 }
 
+case_unwatched_file_runs_nothing_again() {
+  words
+  touch watched notes
+  stage mark Mark '"@input"' 'ship = ["watched"]' 'ship-unwatched = ["notes"]'
+  expect 0 here --json
+  ran mark
+  echo new >notes
+  expect 0 here --json
+  ran
+  echo new >watched
+  expect 0 here --json
+  ran mark
+}
+
 run_cases
