@@ -66,13 +66,14 @@ case_report_tables() {
   PYTHONPATH=$source_dir/test/bench python3 -B - <<'PYTHON'
 import json, pathlib, report
 def line(measure, peer, ours, theirs):
-    return dict(work=f"sums, 5 MB: {measure}", unit="s", ours_samples=ours, peer_samples=theirs, peer_name=peer)
+    return dict(work=f"sums, 5 MB: {measure}", unit="s", ours_samples=ours, peer_samples=theirs, peer_name=peer,
+                ratio=ours[0] / theirs[0])
 rows = [line(measure, peer, ours, theirs) for peer, theirs in (("Slow 1.0", [9]), ("Fast 2.0", [4, 4]))
         for measure, ours in (("wall", [1, 2, 3]), ("processor", [6]), ("memory", [20]))]
 pathlib.Path("results/many_keys.json").write_text(json.dumps({"rows": rows}))
 results = pathlib.Path("results")
 page = report.rewrite("a\n<!-- bench: everyday -->\nold\n<!-- end -->\nb\n", results)
-assert "| 2.00 s | 6.00 s | 20 MB | Fast 2.0 | 4.00 s | 4.00 s | 4 MB | 0.50 | **1.50** | 3, 2 |" in page, page
+assert "| 2.00 s | 6.00 s | 20 MB | Fast 2.0 | 4.00 s | 4.00 s | 4 MB | 0.25 | **1.50** | 3, 2 |" in page, page
 assert "old" not in page and "Slow" not in page and page.endswith("<!-- end -->\nb\n"), page
 assert report.rewrite(page, results) == page
 PYTHON

@@ -56,9 +56,7 @@ class Comparison:
     peer: str
     ours: dict[str, list[float]] = field(default_factory=dict)
     theirs: dict[str, list[float]] = field(default_factory=dict)
-
-    def ratio(self, measure: str) -> float:
-        return median(self.ours[measure]) / median(self.theirs[measure])
+    ratios: dict[str, float] = field(default_factory=dict)  # as scripts/bench has computed them
 
 
 def read_comparisons(results: Path, row: str) -> list[Comparison]:
@@ -77,6 +75,7 @@ def read_comparisons(results: Path, row: str) -> list[Comparison]:
         comparison = found.setdefault((work, peer), Comparison(row, work, peer))
         comparison.ours[measure] = line["ours_samples"]
         comparison.theirs[measure] = line["peer_samples"]
+        comparison.ratios[measure] = line["ratio"]
     return list(found.values())
 
 
@@ -86,7 +85,7 @@ def comparisons_of(results: Path, table: str) -> list[Comparison]:
         found = read_comparisons(results, row)
         if table in BEST_PEER_ONLY and found:
             times = [measure for measure in found[0].ours if measure != "memory"]
-            best = [max(found, key=lambda one: one.ratio(measure)) for measure in times]
+            best = [max(found, key=lambda one: one.ratios[measure]) for measure in times]
             found = [one for one in found if one in best]
         chosen += found
     return chosen
@@ -125,8 +124,8 @@ def comparison_table(comparisons: list[Comparison]) -> str:
     def ratio(one: Comparison, measure: str) -> str:
         if measure not in one.ours:
             return "–"
-        text = format_ratio(one.ratio(measure))
-        return f"**{text}**" if round(one.ratio(measure), 2) > 1 else text
+        text = format_ratio(one.ratios[measure])
+        return f"**{text}**" if round(one.ratios[measure], 2) > 1 else text
 
     heading = ["work", *(f"Millrace's {names[name]}" for name in measures), "peer"]
     heading += [f"its {names[name]}" for name in measures]
@@ -179,8 +178,8 @@ def draw_chart(results: Path, path: Path) -> None:
 
     found = [one for table in TABLES for one in comparisons_of(results, table)]
     found = [one for one in found if "processor" in one.ours]
-    found.sort(key=lambda one: one.ratio("processor"))
-    ratios = [one.ratio("processor") for one in found]
+    found.sort(key=lambda one: one.ratios["processor"])
+    ratios = [one.ratios["processor"] for one in found]
     labels = [
         f"{re.sub(r', [0-9]+ MB$', '', one.work)}  vs  {re.sub(r' [0-9.]+$', '', one.peer)}"
         for one in found

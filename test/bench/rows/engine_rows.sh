@@ -321,7 +321,8 @@ compare_with_engines() {
     [[ -z $brief ]] || ! is_slow "$row" ours || break
   done
   ((${#rivals[@]})) || return 0
-  report_rivals "$row" "$title, $(megabytes "${inputs[@]}") MB"
+  title+=", $(megabytes "${inputs[@]}") MB"
+  report_rivals "$row" "${title%, 0 MB}"
   summarize_row "$row"
 }
 megabytes() { find "$@" -type f -printf '%s\n' | awk '{ bytes += $1 } END { print int(bytes / 1e6) }'; }

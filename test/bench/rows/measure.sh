@@ -167,15 +167,15 @@ describe_run() { echo "${text_origin:-no text was used}; $runs runs; $(uname -sr
 json_samples() { paste -sd, "$work/samples/$1.$2" | sed 's/^/[/; s/$/]/'; }
 
 write_json() {
-  local line row what unit ours peer name number comma=''
+  local line row what unit ours peer name comma=''
   printf '{"v":1,"size":"%s","runs":%d,"machine":"%s","processors":%d,"text":"%s","revision":"%s","rows":[' \
     "$size" "$runs" "$(uname -srm)" "$(nproc)" "${text_origin:-}" "$(git -C "$root" describe --always --dirty 2>/dev/null || true)"
   for line in "${results[@]}"; do
-    IFS='|' read -r row what unit ours peer name number <<<"$line"
+    IFS='|' read -r row what unit ours peer name _ <<<"$line"
     printf '%s\n{"row":"%s","name":"%s","work":"%s","unit":"%s"' "$comma" "${row_ids[$row]}" "$row" "$what" "$unit"
     [[ -z $ours ]] || printf ',"ours":%s,"ours_samples":%s' "$(median_of "$row" "$ours")" "$(json_samples "$row" "$ours")"
     [[ -z $peer ]] || printf ',"peer":%s,"peer_samples":%s,"ratio":%s' \
-      "$(median_of "$row" "$peer")" "$(json_samples "$row" "$peer")" "$number"
+      "$(median_of "$row" "$peer")" "$(json_samples "$row" "$peer")" "$(ratio_of "$row" "$ours" "$peer")"
     [[ -z $name ]] || printf ',"peer_name":"%s"' "$name"
     printf '}'
     comma=,
