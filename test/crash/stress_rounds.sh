@@ -41,8 +41,10 @@ measure_fail_over() {
 }
 
 round_long_history() {
-  local rss_max_mib=600 ended=4 index name ticks
+  local ended=4 index name ticks
   [[ -z $full ]] || ended=30
+  # No job ends before the workers start, so at the peak none is packed.
+  local rss_max_mib=$((150 * ended))
   cluster
   head -c 100000 /dev/zero | tr '\0' '\n' >lines.txt
   for ((index = 0; index < ended; index++)); do
