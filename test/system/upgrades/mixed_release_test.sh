@@ -12,6 +12,8 @@ built=$source_dir/build/tools/release-$release
 build_release() {
   [[ ! -e $built/complete ]] || return 0
   mkdir -p "$built"
+  # glog's package file needs a libunwind.h. With libc++ installed, Debian has only this one.
+  local -x CMAKE_INCLUDE_PATH=/usr/include/libunwind
   git -C "$source_dir" archive "$release" | tar -x -C "$built" &&
     (cd "$built" && cmake --preset release && cmake --build build/release -j "$(nproc)" --target programs) >"$built/log" 2>&1 &&
     touch "$built/complete"
