@@ -135,12 +135,12 @@ make_long_names() {
   for file in {1..3000}; do echo word >"$long_names/$file"; done
 }
 
-# claim_port [OWNER]: prints a free port that stays free when its server is down, because the kernel assigns only
-# higher ones, and other tests see the claim. The claim is a link to the directory OWNER (default: $work).
+# Prints a free port that stays free when its server is down, because the kernel assigns only
+# higher ones, and other tests see the claim. The claim is a link to $work.
 claim_port() {
   local port
   until port=$((10000 + RANDOM % 20000)) && ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null &&
-    ln -sT "${1:-$work}" "/tmp/mr-test-port.$port" 2>/dev/null; do
+    ln -sT "$work" "/tmp/mr-test-port.$port" 2>/dev/null; do
     [[ -w /tmp ]] || return 1
   done
   echo "$port"

@@ -17,7 +17,7 @@ start_slurm() {
   cat >"$SLURM_CONF" <<CONF
 ClusterName=test
 SlurmctldHost=$name(127.0.0.1)
-SlurmctldPort=$(claim_port "$slurm_dir")
+SlurmctldPort=$(work=$slurm_dir claim_port)
 SlurmUser=root
 SlurmdUser=root
 AuthType=auth/munge
@@ -41,8 +41,8 @@ PreemptMode=REQUEUE
 SlurmdTimeout=10
 GresTypes=gpu
 ReturnToService=2
-NodeName=n1 NodeHostname=$name NodeAddr=127.0.0.1 Port=$(claim_port "$slurm_dir") CPUs=4 RealMemory=4000
-NodeName=n2 NodeHostname=$name NodeAddr=127.0.0.1 Port=$(claim_port "$slurm_dir") CPUs=4 RealMemory=4000 Gres=gpu:2
+NodeName=n1 NodeHostname=$name NodeAddr=127.0.0.1 Port=$(work=$slurm_dir claim_port) CPUs=4 RealMemory=4000
+NodeName=n2 NodeHostname=$name NodeAddr=127.0.0.1 Port=$(work=$slurm_dir claim_port) CPUs=4 RealMemory=4000 Gres=gpu:2
 PartitionName=usual Nodes=n1,n2 Default=YES PriorityTier=1
 PartitionName=polite Nodes=n1,n2 PriorityTier=1 GraceTime=10
 PartitionName=urgent Nodes=n1,n2 PriorityTier=2
