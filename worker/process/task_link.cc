@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/wire/control.h"
 
@@ -45,7 +44,7 @@ void WaitFor(int descriptor, short events) {
 }  // namespace
 
 FrameSocket::~FrameSocket() {
-  for (const int descriptor : {descriptor_, attached_, received_}) {
+  for (const int descriptor : {descriptor_, received_}) {
     if (descriptor >= 0) ::close(descriptor);
   }
 }
@@ -66,10 +65,9 @@ Status FrameSocket::Queue(std::string_view message, int descriptor) {
                                                     FormatSize(wire::kMaxMessageBytes)));
   }
   if (descriptor >= 0) {
-    CHECK_EQ(attached_, -1) << "another descriptor is still on its way";
-    attached_ = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
-    if (attached_ < 0) return FailErrno(errno, "cannot pass a file to a task");
-    attached_at_ = pending_.size();
+    Descriptor copy(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
+    if (copy.get() < 0) return FailErrno(errno, "cannot pass a file to a task");
+    attached_.push_back({pending_.size(), std::move(copy)});
   }
   Add(message);
   return Flush();
@@ -82,24 +80,26 @@ void FrameSocket::Add(std::string_view message) {
 
 // The descriptor travels with the first bytes of its message.
 ssize_t FrameSocket::SendPending() {
-  const bool attach = attached_ >= 0 && sent_ == attached_at_;
-  const size_t end = attached_ >= 0 && !attach ? attached_at_ : pending_.size();
+  const bool attach = !attached_.empty() && attached_.front().at == sent_;
+  const size_t next = attach ? 1 : 0;
+  const size_t end = next < attached_.size() ? attached_[next].at : pending_.size();
   iovec bytes{pending_.data() + sent_, end - sent_};
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof attached_)] = {};
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
   msghdr message{};
   message.msg_iov = &bytes;
   message.msg_iovlen = 1;
   if (attach) {
+    const int copy = attached_.front().copy.get();
     message.msg_control = control;
     message.msg_controllen = sizeof control;
     cmsghdr* const header = CMSG_FIRSTHDR(&message);
-    header->cmsg_len = CMSG_LEN(sizeof attached_);
+    header->cmsg_len = CMSG_LEN(sizeof copy);
     header->cmsg_level = SOL_SOCKET;
     header->cmsg_type = SCM_RIGHTS;
-    std::memcpy(CMSG_DATA(header), &attached_, sizeof attached_);
+    std::memcpy(CMSG_DATA(header), &copy, sizeof copy);
   }
   const ssize_t put = ::sendmsg(descriptor_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-  if (attach && put > 0) ::close(std::exchange(attached_, -1));
+  if (attach && put > 0) attached_.erase(attached_.begin());
   return put;
 }
 

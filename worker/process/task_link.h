@@ -10,7 +10,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "common/base/descriptor.h"
 #include "common/base/result.h"
 
 namespace mr::worker {
@@ -46,8 +48,8 @@ class FrameSocket {
   Result<std::optional<std::string>> Peek();
 
   // Queue() appends a message to the pending bytes. Both then send as much as the socket takes
-  // without waiting. With a `descriptor`, Receive() on the other side gets a copy of it; that works
-  // for one message at a time. The worker's end accepts no descriptors: user code could send them.
+  // without waiting. With a `descriptor`, Receive() on the other side gets a copy of it, and keeps it
+  // until the next one comes. The worker's end accepts no descriptors: user code could send them.
   Status Queue(std::string_view message, int descriptor = -1);
   // Appends a message, which goes out with the next one or with Flush().
   void Add(std::string_view message);
@@ -58,6 +60,11 @@ class FrameSocket {
   Result<std::optional<std::string>> Next();
 
  private:
+  struct Attachment {
+    size_t at;  // where its message begins in pending_
+    Descriptor copy;
+  };
+
   Result<std::optional<std::string>> Extract();
   Result<bool> Fill(bool wait);  // false: no more data for now
   ssize_t SendPending();
@@ -69,8 +76,7 @@ class FrameSocket {
   size_t taken_ = 0;
   std::string pending_;
   size_t sent_ = 0;
-  int attached_ = -1;       // a copy of the descriptor that goes with a pending message
-  size_t attached_at_ = 0;  // where this message begins in pending_
+  std::vector<Attachment> attached_;  // not sent yet, because the other side is slow or dead
   int received_ = -1;
   bool closed_ = false;
 };

@@ -128,6 +128,34 @@ TEST(FrameSocket, Queue_PassesADescriptorWithItsMessage) {
   ::close(received);
 }
 
+TEST(FrameSocket, Queue_SeveralDescriptorsWaitForASlowReader) {
+  Ends ends;
+  FrameSocket worker(ends.fds[0]), task(ends.fds[1]);
+  ASSERT_TRUE(worker.Queue(std::string(8u << 20, 'x')));
+  for (const std::string name : {"one", "two"}) {
+    const Descriptor file(::memfd_create("file", MFD_CLOEXEC));
+    ASSERT_EQ(WriteAll(file.get(), name), 0);
+    ASSERT_TRUE(worker.Queue(name, file.get()));
+  }
+  std::thread sender([&] { EXPECT_TRUE(worker.Send("last")); });
+  EXPECT_TRUE(task.Receive());
+  for (const std::string name : {"one", "two"}) {
+    EXPECT_EQ(task.Receive().value(), name);
+    EXPECT_EQ(ReadAll(Descriptor(task.TakeDescriptor()).get()), name);
+  }
+  EXPECT_EQ(task.Receive().value(), "last");
+  sender.join();
+}
+
+// A process that is killed as it starts is still sent its plugin, and the keys of its stores.
+TEST(FrameSocket, Queue_DescriptorsForADeadProcess) {
+  Ends ends;
+  FrameSocket worker(ends.fds[0]);
+  ::close(ends.fds[1]);
+  EXPECT_EQ(worker.Queue("hello", STDERR_FILENO).error().code, ErrorCode::kUnavailable);
+  EXPECT_EQ(worker.Queue("attempt", STDERR_FILENO).error().code, ErrorCode::kUnavailable);
+}
+
 // User code could fill the worker's table of descriptors.
 TEST(FrameSocket, Next_AcceptsNoDescriptor) {
   Ends ends;
