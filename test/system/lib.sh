@@ -136,12 +136,13 @@ make_long_names() {
 }
 
 # Prints a free port that stays free when its server is down, because the kernel assigns only
-# higher ones, and other tests see the claim. The claim is a link to $work.
+# higher ones, and other tests see the claim. The claim is a link to $work. In user-mode Linux,
+# where /tmp is read-only, no other test runs.
 claim_port() {
   local port
   until port=$((10000 + RANDOM % 20000)) && ! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null &&
-    ln -sT "$work" "/tmp/mr-test-port.$port" 2>/dev/null; do
-    [[ -w /tmp ]] || return 1
+    { [[ ! -w /tmp ]] || ln -sT "$work" "/tmp/mr-test-port.$port" 2>/dev/null; }; do
+    continue
   done
   echo "$port"
 }
