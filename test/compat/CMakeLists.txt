@@ -19,10 +19,13 @@ add_test(NAME compat_rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
 add_test(NAME compat_formats COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/formats_test.py)
 set_tests_properties(compat_rules compat_formats PROPERTIES TIMEOUT 60)
 
-# This build must pass the check of its own corpus, or it cannot be released.
+# This build must pass the check of its own corpus, or it cannot be released. Only a release can be
+# frozen: the corpus holds plugins, and debug information would name the source tree.
 add_test(NAME compat_freeze COMMAND bash -ec [[
+  test "$0" = Release || { echo 'skipped: needs the preset release'; exit 77; }
   out=$(mktemp -d)
   trap 'rm -r "$out"' EXIT
   test/compat/freeze "$MR_BUILD" . "$out"
-  test/compat/check "$out"/*.tar.gz]] WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(compat_freeze PROPERTIES TIMEOUT 1800 RESOURCE_LOCK compat ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})
+  test/compat/check "$out"/*.tar.gz]] $<CONFIG> WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(compat_freeze PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77
+  RESOURCE_LOCK compat ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})
