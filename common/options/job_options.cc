@@ -78,7 +78,7 @@ constexpr JobOption kJobOptions[] = {
       "like --ship, for a tar or zip archive that is unpacked as a directory NAME"},
      {.shapes = kByContent}},
     {{"ship-unwatched", 0, kList, "PATH[#NAME]",
-      "like --ship, for a file that cannot change the result: --reuse ignores its content"},
+      "like --ship, for a file that cannot change the result: --reuse and make ignore its content"},
      {.shapes = kNo}},
     {{"name", 'n', kValue, "NAME",
       "name under which the job is listed (default: the plugin's job)"},
