@@ -6,15 +6,18 @@ home=$HOME         # has the settings of pip and micromamba
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
-# lowest PROJECT_FILE: prints NAME==VERSION for Python, and then for each dependency.
+# lowest PROJECT_FILE EXTRA_OR_REQUIREMENT…: prints NAME==VERSION for Python, and then for each dependency.
 lowest() {
-  python3 - "$source_dir/$1" <<'END'
+  python3 - "$source_dir/$1" "${@:2}" <<'END'
 import re, sys, tomllib
 project = tomllib.load(open(sys.argv[1], "rb"))["project"]
-extras = project["optional-dependencies"].values()
+extras = [project["optional-dependencies"].get(name, [name]) for name in sys.argv[2:]]
+bounds = {}
 for wanted in sum(extras, ["python" + project["requires-python"], *project.get("dependencies", [])]):
     bound = re.match(r"([\w-]+) *>= *([\d.]+)", wanted) or sys.exit(f"{wanted} has no lower bound")
-    print("==".join(bound.groups()))
+    bounds.setdefault(bound[1], []).append(bound[2])
+for name, versions in bounds.items():
+    print(name, max(versions, key=lambda text: [*map(int, text.split("."))]), sep="==")
 END
 }
 
@@ -25,7 +28,7 @@ use_lowest() {
   [[ -n $full ]] || skip 'runs with scripts/test --full'
   command -v micromamba >/dev/null || skip 'there is no micromamba, which gets the old Python'
   python3 -c 'import tomllib' 2>/dev/null || skip 'reading pyproject.toml needs Python 3.11'
-  lowest "$1" | tee versions.txt
+  lowest "$@" | tee versions.txt
   mapfile -t versions <versions.txt
   place=$source_dir/build/tools/lowest-$(md5sum <versions.txt | cut -c 1-8)
   python=$place/env/bin/python3
@@ -56,22 +59,28 @@ passes() {
 }
 
 case_wheel() {
-  use_lowest pyproject.toml
+  use_lowest pyproject.toml arrow
   passes sdk/tutorial_test.sh python
   passes python/python_make_test.sh readme guide make code_that_travels state_of_the_program
   passes python/python_tasks_test.sh
   passes python/python_schema_test.sh
 }
 
+# These libraries need a newer Python. The test writes its tables with the last two packages.
+case_table_formats() {
+  use_lowest pyproject.toml delta iceberg 'python>=3.11' 'pyiceberg-core>=0.10.1' 'SQLAlchemy>=2.1.10'
+  passes inputs/lakes_test.sh delta iceberg jobs
+}
+
 case_module_alone() {
-  use_lowest apps/sdk/python/pyproject.toml
+  use_lowest apps/sdk/python/pyproject.toml arrow notebook
   passes python/python_make_test.sh readme guide main_with_arguments options_of_stream
 }
 
 # pip keeps an old cloudpickle in a new Python, whose bytecode it may not know.
 case_cloudpickle_in_a_newer_python() {
   local path=$PATH
-  use_lowest pyproject.toml
+  use_lowest pyproject.toml arrow
   mkdir -p mixed/python-jobs
   ln -s "$source_dir/build/tools/python" mixed/
   ln -s "$source_dir"/build/tools/python-jobs/* mixed/python-jobs/
