@@ -152,12 +152,12 @@ case_partitions() {
       --output-format csv --partition-by host --overwrite
     expect 0 mr verify "$hdfs$dir/out"
   done
-  same <(names "$dir/out") <(printf '%s\n' _SUCCESS host=a host=é%3A%2Fx)
+  same <(names "$dir/out" | sort) <(printf '%s\n' _SUCCESS host=a host=é%3A%2Fx)
 }
 
 case_failed_job() {
   new_directory
-  expect 1 mr run --local "$plugins/throw.so" -P needle=daaa "$hdfs$dir/in" -o "$hdfs$dir/out" --max-attempts 2
+  expect 1 mr run --local "$plugins/throw.so" -P needle=baaa "$hdfs$dir/in" -o "$hdfs$dir/out" --max-attempts 2
   says "$hdfs$dir/in/1.txt"
   [[ -z $(names "$dir/out") && $(names "$dir") == in ]] || fail "the job left $(names "$dir")"
 }
