@@ -38,10 +38,10 @@ use_lowest() {
   if [[ ! -e $place/python-jobs/versions ]]; then
     HOME=$home expect 0 micromamba create -y -q -p "$place/env" --override-channels -c conda-forge "${versions[0]/==/=}" pip
     HOME=$home expect 0 "$python" -m pip install -q --upgrade --no-compile --only-binary :all: \
-      --target "$place/python-jobs" "${versions[@]:1}" pandas
+      --target "$place/python-jobs" "${versions[@]:1}" pandas duckdb
     # Some tests ask for pyarrow without pandas. Old versions of it need NumPy.
     mkdir -p "$place/python"
-    ln -sf "$place"/python-jobs/{pyarrow,numpy}* "$place/python"
+    ln -sf "$place"/python-jobs/{pyarrow,numpy,duckdb,_duckdb}* "$place/python"
     cp versions.txt "$place/python-jobs/versions"
   fi
   exec 8<&-
