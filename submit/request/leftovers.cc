@@ -61,7 +61,7 @@ Leftover LeftoverOfClaim(Env& env, const std::string& output_dir, const Claimant
   leftover.job = JobOf(holder);
   leftover.is_claim = true;
   const std::string boot_id = CurrentBootId();
-  const bool has_lock = env.StoreOf(output_dir) == Result<ObjectStore*>(nullptr);
+  const bool has_lock = env.StoreOf(output_dir) == nullptr;
   if (holder.local && holder.boot_id == boot_id && has_lock)
     leftover.is_running = !HasEnded(env, output_dir, holder, boot_id);
   return leftover;
@@ -210,7 +210,7 @@ Status RemoveLeftover(Env& env, const Leftover& leftover) {
 
 Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir) {
   // A chain's stages are output directories of their own. Only locks prove that a run was killed.
-  const bool has_locks = env.StoreOf(output_dir) == Result<ObjectStore*>(nullptr);
+  const bool has_locks = env.StoreOf(output_dir) == nullptr;
   const auto names = has_locks ? env.ListDirectory(output_dir) : std::vector<std::string>();
   for (const std::string& name : names.value_or(std::vector<std::string>())) {
     const std::string stage = JoinPath(output_dir, name);
