@@ -8,7 +8,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 case_two_places() {
   [[ -n $full ]] || skip 'runs with scripts/test --full'
   command -v lintian >/dev/null || skip 'there is no lintian'
-  mkdir elsewhere
+  mkdir -p elsewhere/build/tools
+  [[ ! -d $source_dir/build/tools/arrow ]] || cp -aL "$source_dir/build/tools/arrow" elsewhere/build/tools
   tar -c -C "$source_dir" --exclude=./build . | tar -x -C elsewhere
   expect 0 "$source_dir/scripts/package" --out here
   expect 0 env CCACHE_DISABLE=1 elsewhere/scripts/package --out there
