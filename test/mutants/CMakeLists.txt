@@ -27,6 +27,9 @@ function(mr_mutant_units OBJECTS)
     get_target_property(LIBRARIES ${REAL} LINK_LIBRARIES)
     target_link_libraries(${REAL}_mutants PRIVATE ${LIBRARIES})
     target_compile_definitions(${REAL}_mutants PRIVATE NDEBUG)  # no DCHECKs: the tests must notice
+    if(LIBRARY STREQUAL mr_common_base)
+      target_compile_definitions(${REAL}_mutants PRIVATE XXH_NO_INLINE_HINTS=1)  # xxHash's hints fail at -Og
+    endif()
   endforeach()
   list(REMOVE_DUPLICATES RESULTS)
   set(${OBJECTS} ${RESULTS} PARENT_SCOPE)
