@@ -14,8 +14,8 @@
 
 namespace corpus {
 
-// WordFolder::Fold() may write this far beyond its limit.
-inline constexpr std::size_t kFoldOverrunBytes = sizeof(ByteVector);
+// WordFolder::Fold() may write this far beyond its limit: a vector of ASCII, and then a character.
+inline constexpr std::size_t kFoldOverrunBytes = 2 * sizeof(ByteVector);
 
 // Rewrites a text, piece by piece, as folded words with one or more spaces between them. With
 // `fold_digits`, each number ("7", "3.14", "1,024", the "86" of "x86") becomes "0".

@@ -108,5 +108,16 @@ TEST(CorpusWords, PortableMaskEqualsTheInstruction) {
   }
 }
 
+TEST(CorpusWords, FoldStaysWithinItsOverrun) {
+  for (const std::string character : {"É", "한", "漢", "𝐀"}) {
+    for (std::size_t ascii = 0; ascii <= 32; ++ascii) {
+      const std::string text = std::string(ascii, 'a') + character + std::string(32, 'b');
+      std::string buffer(128, '#');
+      WordFolder<>(text, false).Fold(buffer.data(), buffer.data() + 1);
+      EXPECT_LE(buffer.find_last_not_of('#'), kFoldOverrunBytes) << text;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace corpus
