@@ -12,7 +12,7 @@ set_tests_properties(equivalence.random_jobs PROPERTIES TIMEOUT 120
 add_test(NAME equivalence.fixed_jobs COMMAND random_jobs --from 1 --seeds 40 --demand)
 set_tests_properties(equivalence.fixed_jobs PROPERTIES TIMEOUT 600 COST 600
   ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/test/support/tsan.supp")
-# The data path needs nothing that a full sandbox refuses.
+# The data path needs nothing that a full sandbox refuses. The check for leaks does, and would hang at exit.
 add_test(NAME equivalence.full_sandbox COMMAND random_jobs --from 1 --seeds 5 --sandboxed)
 set_tests_properties(equivalence.full_sandbox PROPERTIES TIMEOUT 600 COST 600 SKIP_RETURN_CODE 77
-  ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/test/support/tsan.supp")
+  ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0;TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/test/support/tsan.supp")
