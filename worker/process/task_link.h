@@ -48,8 +48,8 @@ class FrameSocket {
   Result<std::optional<std::string>> Peek();
 
   // Queue() appends a message to the pending bytes. Both then send as much as the socket takes
-  // without waiting. With a `descriptor`, Receive() on the other side gets a copy of it, and keeps it
-  // until the next one comes. The worker's end accepts no descriptors: user code could send them.
+  // without waiting. With a `descriptor`, Receive() on the other side gets a copy of it, and keeps
+  // it until the next one comes. The worker's end accepts none: user code could send them.
   Status Queue(std::string_view message, int descriptor = -1);
   // Appends a message, which goes out with the next one or with Flush().
   void Add(std::string_view message);

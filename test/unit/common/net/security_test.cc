@@ -136,8 +136,8 @@ TEST(Security, Curve_LargeHandshakesTakeNoMemory) {
   std::string greeting("\xff\0\0\0\0\0\0\0\0\x7f\x03\0CURVE", 17);
   greeting.resize(64, '\0');
   constexpr uint64_t kClaimed = 4u << 20;
-  const std::string command = std::string("\x06\0\0\0\0\0\x40\0\0", 9) + "\x05HELLO" +
-                              std::string(kClaimed - 100, 'x');
+  const std::string command =
+      std::string("\x06\0\0\0\0\0\x40\0\0", 9) + "\x05HELLO" + std::string(kClaimed - 100, 'x');
   std::list<RawPeer> peers;
   for (int i = 0; i < 40; ++i) {
     RawPeer& peer = peers.emplace_back(server->endpoints().front());
