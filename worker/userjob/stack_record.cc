@@ -85,7 +85,8 @@ void Walk(StackWalk& walk) {
 
 // A return address may be the first byte of the next function: look up the byte before it.
 void Write(BlackBox& box, uint32_t index, const void* address, bool is_return) {
-  const char* inside = static_cast<const char*>(address) - (is_return ? 1 : 0);
+  const bool steps_back = is_return && address != nullptr;  // the outermost frame has none
+  const char* inside = static_cast<const char*>(address) - (steps_back ? 1 : 0);
   DescribeFrame(box.frame_text[index], sizeof box.frame_text[index], inside);
 }
 
