@@ -13,6 +13,13 @@
 #include "net_testing.h"
 #include "test/support/owner_keys.h"
 
+#if defined(__SANITIZE_ADDRESS__)
+// By default, 256 MB of freed memory stay resident, which is more than the tests below allow.
+extern "C" [[gnu::visibility("default")]] const char* __asan_default_options() {
+  return "quarantine_size_mb=8";
+}
+#endif
+
 namespace mr::net {
 namespace {
 

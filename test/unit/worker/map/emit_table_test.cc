@@ -249,8 +249,10 @@ TEST(EmitTable, Consume_RefusesKeysOutsideOfTheInput) {
   for (const mr_input_key& stray :
        {mr_input_key{0, 4, 1}, mr_input_key{3, 1, 1}, mr_input_key{~0u, ~0u, 1}}) {
     EmitTable table(kAmpleTable, Fold(MR_FOLD_SUM), fixture.partitioner());
-    const std::vector<mr_input_key> keys = {{0, 3, 1}, stray};
-    const auto taken = table.Consume("abc", keys, kNoSpill);
+    InputKeys input;
+    input.Add("abc", 1);
+    const std::vector<mr_input_key> keys = {input.keys().front(), stray};
+    const auto taken = table.Consume(input.Bytes(), keys, kNoSpill);
     ASSERT_FALSE(taken.has_value());
     EXPECT_EQ(taken.error().cause, wire::FailureCause::kBadOutput);
     EXPECT_NE(taken.error().message.find("which have only 3 bytes"), std::string::npos)

@@ -121,8 +121,11 @@ TEST_F(PluginGate, Lesson01_Sanitizers) {
   HostAbi host = ThisHost(PosixEnv());
   host.flags = 0;
   const std::string asan = WithTag([](mr_abi_tag& tag) { tag.flags = MR_FLAG_ASAN; });
-  EXPECT_THAT(Refusal(asan, host),
-              AllOf(HasSubstr("-fsanitize=address"), HasSubstr("-shared-libsan")));
+  // In a sanitized build, the test plugin does link a shared runtime.
+  const char* advice = ThisHost(PosixEnv()).flags & (MR_FLAG_ASAN | MR_FLAG_TSAN)
+                           ? "does not run on a cluster"
+                           : "-shared-libsan";
+  EXPECT_THAT(Refusal(asan, host), AllOf(HasSubstr("-fsanitize=address"), HasSubstr(advice)));
   const std::string tsan = WithTag([](mr_abi_tag& tag) { tag.flags = MR_FLAG_TSAN; });
   EXPECT_THAT(Refusal(tsan, host), HasSubstr("-fsanitize=thread"));
 }
