@@ -23,7 +23,11 @@ set_tests_properties(simulation simulation_members PROPERTIES TIMEOUT 600 COST 6
 
 # A few seeds in which one kind of fault is frequent.
 function(mr_simulate NAME)
-  add_test(NAME simulation_${NAME} COMMAND mr_sim ${ARGN} --seeds 60 --seconds 5 --at-least 2)
+  set(SECONDS 5)
+  if(MR_SANITIZE MATCHES "thread")  # one seed can take 6 s
+    set(SECONDS 15)
+  endif()
+  add_test(NAME simulation_${NAME} COMMAND mr_sim ${ARGN} --seeds 60 --seconds ${SECONDS} --at-least 2)
   set_tests_properties(simulation_${NAME} PROPERTIES TIMEOUT 600)
 endfunction()
 mr_simulate(large_submissions --members 3 --step-cost 1us,20ns,5us --slow-step 50 --inputs 400000 --expect-terms 1)
@@ -44,6 +48,9 @@ mr_simulate(churn_members --members 3 --workers 4 --churn 12s)
 mr_simulate(copies --only copies_all,damage_copy,cut_copy,fill_store,slow_store,dies_copying,crash_after_copy,crash_worker,stop_worker,drain)
 foreach(WORKERS 2 3 4)
   mr_simulate(random_kills_${WORKERS} --workers ${WORKERS} --random-kills 120s)
+  if(MR_SANITIZE MATCHES "thread")  # a simulation has one thread, so more seeds cannot show a race
+    continue()
+  endif()
   add_test(NAME simulation_random_kills_${WORKERS}_long COMMAND mr_sim --workers ${WORKERS} --random-kills 120s --seeds 2000 --seconds 600 --at-least 100)
   set_tests_properties(simulation_random_kills_${WORKERS}_long PROPERTIES TIMEOUT 1800)
 endforeach()

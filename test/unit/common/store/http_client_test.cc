@@ -118,7 +118,7 @@ TEST_F(HttpClientTest, Do_HostileAnswers) {
 
 TEST_F(HttpClientTest, Do_ClosedConnection_OnceIsOnce) {
   // The second request on a connection gets no answer.
-  int count = 0;
+  std::atomic<int> count = 0;
   Serve([&](const SeenRequest&) { return ++count % 2 == 0 ? "" : CannedServer::Answer(200, ""); });
   EXPECT_TRUE(client_->Do(To("/")));
   EXPECT_TRUE(client_->Do(To("/"))) << "sent again over a new connection";

@@ -6,6 +6,13 @@
 
 #include <csignal>
 
+#if defined(__SANITIZE_THREAD__)
+// By default, _exit() sleeps for a second, and the alarm that guards it would ring first.
+extern "C" [[gnu::visibility("default")]] const char* __tsan_default_options() {
+  return "atexit_sleep_ms=100";
+}
+#endif
+
 namespace mr::worker {
 namespace {
 

@@ -64,6 +64,9 @@ pid_t StartSharers(size_t bytes, int count) {
 }
 
 TEST(MeasureTask, SharedPagesOfAFamilyCountOnce) {
+#if defined(__SANITIZE_THREAD__)
+  GTEST_SKIP() << "ThreadSanitizer gives each process its own shadow of the shared pages";
+#endif
   const pid_t task = StartSharers(64 * kMiB, 3);
   ASSERT_GT(task, 0);
   const MemoryUse rough = MeasureTask(task, 8 * kGiB);
