@@ -37,7 +37,7 @@ mr_bench_program(replica_bench replica_bench.cc mr_coordinator_replica)
 mr_bench_program(shuffle_bench shuffle_bench.cc mr_worker_shuffle mr_worker_run)
 mr_bench_program(segment_bench segment_bench.cc mr_worker_shuffle mr_worker_run)
 # Measures the other engines.
-mr_bench_program(tree_use tree_use.cc mr_worker_agent_spawn)
+mr_bench_program(tree_use tree_use.cc mr_worker_agent_shell)
 
 if(BUILD_TESTING)
   find_package(benchmark QUIET)  # the main tests do without it
