@@ -13,6 +13,7 @@ using mr::test::MemoryEnv;
 using test::Lines;
 using test::Seeded;
 using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 // Fails every write after the first `writes`.
 class FailingStore final : public MemberStore {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/wire/codec.h"
 #include "coordinator/replica/group.h"
 #include "coordinator/replica/member_store.h"
 #include "coordinator/server/coordinator_state.h"
