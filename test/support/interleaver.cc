@@ -25,7 +25,7 @@ size_t Interleaver::Start(std::function<void()> body) {
   CHECK_EQ(::getcontext(&strand->context), 0);
   strand->context.uc_stack.ss_sp = strand->stack.get();
   strand->context.uc_stack.ss_size = kStackBytes;
-  strand->context.uc_link = nullptr;
+  strand->context.uc_link = &main_;  // Enter() must return, or ThreadSanitizer keeps its frame
   ::makecontext(&strand->context, &Interleaver::Enter, 0);
   strands_.push_back(std::move(strand));
   alive_.push_back(strands_.size() - 1);
@@ -57,7 +57,6 @@ void Interleaver::Enter() {
   Interleaver& self = *g_running;
   self.strands_[self.current_]->body();
   self.strands_[self.current_]->body = nullptr;
-  ::setcontext(&self.main_);
 }
 
 }  // namespace mr::test
