@@ -26,3 +26,10 @@ slow(Budgets/MapMemoryTest.Attempt_StaysWithinTheBudgetWithTenTimesTheInput/Fold
 slow(mutants_raft_core
   mutants_build mutants_common mutants_coordinator_core mutants_coordinator_server mutants_raft_group
   mutants_raft_log mutants_store mutants_submit mutants_worker)
+
+# With MR_FULL, these tests compile the whole product on all processors. They run one at a time,
+# because together they would make other tests miss their deadlines.
+if(NOT "$ENV{MR_FULL}" STREQUAL "")
+  set_tests_properties(system_aarch64 system_deb_build system_mixed_release system_portable
+    system_readme_commands system_wheel check_tidy lint PROPERTIES RESOURCE_LOCK compiler PROCESSORS 2)
+endif()
