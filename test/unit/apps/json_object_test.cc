@@ -6,16 +6,18 @@
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
+#include <latch>
 #include <map>
 #include <mr/test.hpp>
 #include <random>
 #include <sstream>
+#include <thread>
 
 #include "test/unit/apps/json_reference.h"
 
 // The sanitizers have their own operator new.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-static uint64_t json_test_allocations = 0;
+static thread_local uint64_t json_test_allocations = 0;
 
 [[gnu::noinline]] void* operator new(size_t size) {
   ++json_test_allocations;
@@ -383,6 +385,33 @@ TEST(JsonScanners, GeneratedFile_IsReadAsByPython) {
     ASSERT_EQ(comparison.last().refused ? "refused" : hex, expected) << line;
   }
   EXPECT_EQ(lines, count);
+}
+
+// Wide objects, escapes and nested values each fill a cache when they are first read.
+TEST(JsonThreads, ConcurrentReaders_GetEveryMemberOfTheCurrentLine) {
+  constexpr int kMembers = 2000, kThreads = 3;
+  JsonObject row;
+  for (int round = 0; round < 20; ++round) {
+    std::string line = "{";
+    for (int i = 0; i < kMembers; ++i)
+      line += '"' + std::to_string(i) + R"(":{"text":"\t)" + std::to_string(i + round) + R"("},)";
+    line.back() = '}';
+    row.parse(line);
+    std::vector<View> texts[kThreads];
+    std::latch start(kThreads);
+    const auto read = [&](int thread) {
+      start.arrive_and_wait();
+      for (int i = 0; i < kMembers; ++i)
+        texts[thread].push_back(row.get<View>(std::to_string(i), "text"));
+    };
+    {
+      const std::jthread second(read, 1), third(read, 2);
+      read(0);
+    }
+    for (const std::vector<View>& seen : texts) {
+      for (int i = 0; i < kMembers; ++i) ASSERT_EQ(seen[i], '\t' + std::to_string(i + round));
+    }
+  }
 }
 
 TEST(JsonScanners, LineBetweenUnreadablePages_IsReadWithinItsBounds) {

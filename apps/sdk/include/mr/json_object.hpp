@@ -4,13 +4,13 @@
 // The argument of map() for `using Input = mr::JsonLines`.
 #pragma once
 
-#include <mr/json_document.hpp>
+#include <mr/detail/json_per_thread.hpp>
 #include <mr/json_value.hpp>
 
 namespace mr {
 
-// One line that is a JSON object. Views and values are valid until the next parse(). Reading fills
-// caches, so two threads may not read one object at the same time.
+// One line that is a JSON object. Views and values are valid until the next parse(). Several threads
+// may read one object at the same time, but they may not share the JsonValues that it returns.
 //   void map(const mr::JsonObject& row, Emit& emit) {
 //     emit(row.get<View>("repo", "name"), row["payload"]["size"].get<int64_t>(0));
 //   }
@@ -24,27 +24,33 @@ class JsonObject {
   JsonObject(const JsonObject&) = delete;
   JsonObject& operator=(const JsonObject&) = delete;
 
-  View line() const { return document_.line(); }  // as in the file
+  View line() const { return documents_.line(); }  // as in the file
 
   // A member, which may be missing.
   [[gnu::always_inline]] JsonValue operator[](View name) const {
-    return JsonValue::Member(document_, Document::kNone, Find(name), name);
+    Document& document = documents_.OfThisThread();
+    return JsonValue::Member(document, Document::kNone, Find(document, name), name);
   }
-  JsonMembers members() const { return {document_, document_.root()}; }
+  JsonMembers members() const {
+    Document& document = documents_.OfThisThread();
+    return {document, document.root()};
+  }
 
-  bool has(View name) const { return Find(name) != Document::kNone; }
+  bool has(View name) const { return Find(documents_.OfThisThread(), name) != Document::kNone; }
   // A value's JSON text: 12, "a\n", [1,2], null. Empty if there is no such member.
   View raw(View name) const {
-    const std::size_t member = Find(name);
-    return member == Document::kNone ? View() : document_[member].raw;
+    Document& document = documents_.OfThisThread();
+    const std::size_t member = Find(document, name);
+    return member == Document::kNone ? View() : document[member].raw;
   }
   // A member converted to T by mr::to<T>. BadRecord if the member is missing or null. NaN,
   // which Python writes for missing values, counts as null unless T is a floating-point type.
   template <class T>
   T get(View name) const {
-    const std::size_t member = Find(name);
-    if (IsAbsent<T>(member)) RefuseAbsent(name);
-    return to<T>(document_.Text(member));
+    Document& document = documents_.OfThisThread();
+    const std::size_t member = Find(document, name);
+    if (IsAbsent<T>(document, member)) RefuseAbsent(name);
+    return to<T>(document.Text(member));
   }
   // The same, but returns `fallback` if the member is missing or null. If T is text, the call can
   // also be a path, as in get<View>("repo", "name"): it is one if the member is an object that has
@@ -52,15 +58,16 @@ class JsonObject {
   // one meaning each.
   template <class T>
   T get(View name, T fallback) const {
-    const std::size_t member = Find(name);
-    if (IsAbsent<T>(member)) return fallback;
+    Document& document = documents_.OfThisThread();
+    const std::size_t member = Find(document, name);
+    if (IsAbsent<T>(document, member)) return fallback;
     if constexpr (kIsText<T>) {
-      if (document_[member].raw[0] == '{') {
-        const JsonValue inner = JsonValue(document_, member)[View(fallback)];
+      if (document[member].raw[0] == '{') {
+        const JsonValue inner = JsonValue(document, member)[View(fallback)];
         if (inner.exists()) return inner.get<T>();
       }
     }
-    return to<T>(document_.Text(member));
+    return to<T>(document.Text(member));
   }
 
   // The same three for a path of names and indexes: get<View>("commits", 0, "sha"). If T is a
@@ -82,15 +89,15 @@ class JsonObject {
 
   // Throws BadRecord unless `line` is a JSON object. Of nested values, only the strings and the
   // brackets are checked until they are entered. Keeps a view of `line`.
-  void parse(View line) { document_.Parse(line); }
+  void parse(View line) { documents_.Parse(line); }
 
  private:
-  [[gnu::always_inline]] std::size_t Find(View name) const {
-    return document_.Find(document_.root(), name);
+  [[gnu::always_inline]] static std::size_t Find(Document& document, View name) {
+    return document.Find(document.root(), name);
   }
   template <class T>
-  bool IsAbsent(std::size_t member) const {
-    return member == Document::kNone || detail::IsJsonNull<T>(document_[member].raw);
+  static bool IsAbsent(const Document& document, std::size_t member) {
+    return member == Document::kNone || detail::IsJsonNull<T>(document[member].raw);
   }
   [[noreturn, gnu::cold]] void RefuseAbsent(View name) const {
     throw BadRecord("the object has no " + detail::Quote(name) +
@@ -112,7 +119,7 @@ class JsonObject {
     }
   }
 
-  mutable Document document_;
+  mutable detail::JsonPerThread documents_;
 };
 
 }  // namespace mr
