@@ -14,6 +14,9 @@ struct InputWarning {
 inline InputWarning rounded_integer{
     "warning.tasks that rounded an integer above 2^53 in a column of doubles (to keep all digits, "
     "read it as an integer, a decimal or text)"};
+inline InputWarning rounded_fraction{
+    "warning.tasks in which a fraction of JSON lost digits as a float (declare its column as "
+    "Decimal)"};
 inline InputWarning ambiguous_float{
     "warning.tasks that read a CSV field as a float, although it may be a version such as 3.10, or "
     "has more digits (declare the column as float, str or Decimal)"};
@@ -21,6 +24,7 @@ inline InputWarning totals_row{
     "warning.tasks whose CSV file ends with a row that looks like the totals of the others (if it "
     "is, remove it, or let the job read its label and leave it out)"};
 
-inline constexpr InputWarning* kInputWarnings[] = {&rounded_integer, &ambiguous_float, &totals_row};
+inline constexpr InputWarning* kInputWarnings[] = {&rounded_integer, &rounded_fraction,
+                                                   &ambiguous_float, &totals_row};
 
 }  // namespace mr::table

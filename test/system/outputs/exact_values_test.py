@@ -213,8 +213,8 @@ class Results(Case):
 class Inputs(Case):
     def test_fractions_that_a_float_would_round(self):
         source = files(f'{{"p": 0.5}}\n{{"p": {LONG}}}')
-        with self.fails(f"line 2, column p: {LONG} has digits that a float would lose.*declare"):
-            make(Batch, source, skip_bad_records=9)
+        batches = self.warning("lost digits as a float", lambda: make(Batch, source))
+        self.assertEqual(batches.to_arrow().to_pydict(), {"p": [0.5, float(LONG)]})
         self.warning("lost digits as a float", lambda: make(Map, source))
         kept = self.warning("lost digits as a float", lambda: make(Keep, source))
         self.warning(f"{LONG} has lost digits", kept.to_arrow)

@@ -368,7 +368,6 @@ class SchemaDecision {
       result_.warnings.push_back(StrCat(verdict.why, ". The job gets the column as text"));
     }
     guess = verdict.guess;
-    guess.is_lenient = request_.takes_mixed_text;
     MR_ASSIGN_OR_RETURN(column, Unite(seen, Column::Of(seen.name, verdict.format, true),
                                       sample_.files[seen.first_csv].path));
     return {};
@@ -391,6 +390,7 @@ class SchemaDecision {
     }
     const bool is_from_text = seen.fields || (seen.is_in_json && !request_.reads_json_text);
     if (is_from_text || seen.is_recorded) column = NearestForText(column);
+    guess.is_lenient = request_.takes_mixed_text;
     guess.is_unseen = column.kind == Kind::kNull;
     result_.has_unseen |= guess.is_unseen && !seen.is_recorded &&
                           !std::ranges::all_of(sample_.files, &SampledFile::is_whole);

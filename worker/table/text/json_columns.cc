@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "worker/table/column_builder.h"
 #include "worker/table/column_sources.h"
+#include "worker/table/input_warnings.h"
 #include "worker/table/text/field_kinds.h"
 #include "worker/table/text/partition_columns.h"
 #include "worker/table/text/text_columns.h"
@@ -63,6 +64,12 @@ bool AppendUnroundedDouble(const Column& column, std::string_view text, ColumnBu
          AppendReadValue<double, text_internal::ReadDouble>(column, text, out);
 }
 
+// The same for ColumnGuess::is_lenient.
+bool AppendDoubleOrWarn(const Column& column, std::string_view text, ColumnBuilder& out) {
+  if (IsTooPrecise(text)) rounded_fraction.is_found = true;
+  return AppendReadValue<double, text_internal::ReadDouble>(column, text, out);
+}
+
 // Equal for similar names. It shows cheaply that an object has no other spelling of a name.
 uint8_t SignatureOfName(std::string_view name) {
   name = names::Bare(name);
@@ -98,11 +105,12 @@ struct JsonTarget {
     for (size_t i = 0; i < children.size(); ++i) names->Add(declared.children[i].name, i);
   }
 
-  void MarkInferred(const std::string& top_name) {
+  void MarkInferred(const std::string& top_name, const ColumnGuess& guess) {
     inferred_as = &top_name;
     takes_all = true;
-    if (column->format == "g") append = AppendUnroundedDouble;
-    for (JsonTarget& child : children) child.MarkInferred(top_name);
+    if (column->format == "g")
+      append = guess.is_lenient ? AppendDoubleOrWarn : AppendUnroundedDouble;
+    for (JsonTarget& child : children) child.MarkInferred(top_name, guess);
   }
 
   const Column* column;
@@ -134,7 +142,8 @@ class JsonColumns final : public TextColumns {
   explicit JsonColumns(const InputSchema& schema) : JsonColumns(WithExactInstants(schema.table)) {
     root_.takes_all = schema.takes_all;
     for (size_t i = 0; i < schema.guesses.size(); ++i) {
-      if (schema.guesses[i]) root_.children[i].MarkInferred(table_.children[i].name);
+      if (const std::optional<ColumnGuess>& guess = schema.guesses[i])
+        root_.children[i].MarkInferred(table_.children[i].name, *guess);
     }
   }
 
