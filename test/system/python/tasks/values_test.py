@@ -198,7 +198,7 @@ class Output(unittest.TestCase):
             (pa.float32(), 0.5, 1e300),
             (pa.float64(), 1, "1"),
             (pa.decimal128(4, 2), Decimal("1.5"), Decimal("1.555")),
-            (pa.timestamp("s"), dt.datetime(2026, 1, 1), dt.datetime(2026, 1, 1, 0, 0, 0, 1)),
+            (pa.timestamp("s"), dt.datetime(2026, 1, 1), dt.time(1)),
             (pa.date32(), dt.date(2026, 1, 1), "today"),
             (pa.large_string(), "a", 1),
             (pa.dictionary(pa.int8(), pa.string()), "a", 1),
@@ -225,6 +225,16 @@ class Output(unittest.TestCase):
         ):
             with self.subTest(value), self.assertLogs("millrace"):
                 self.assertEqual(column([value], kind)[1], [expected])
+
+    def test_a_coarse_unit_in_a_schema_rounds_as_pyarrow_does(self):
+        with self.assertLogs("millrace"):
+            for value, kind in (
+                (dt.datetime(2026, 1, 1, 0, 0, 0, 1999), pa.timestamp("ms")),
+                (dt.datetime(1960, 1, 1, 0, 0, 1, 999999), pa.timestamp("s")),
+                (dt.time(1, 2, 3, 4567), pa.time32("ms")),
+                (dt.timedelta(microseconds=-1500), pa.duration("ms")),
+            ):
+                self.assertEqual(column([value], kind)[1], pa.array([value], kind).to_pylist())
 
     def test_datetime_in_a_schema_adds_no_zone(self):
         local, instant = dt.datetime(2026, 1, 1), dt.datetime(2026, 1, 1, tzinfo=BERLIN)

@@ -274,5 +274,7 @@ def _ticks(value: Any, form: str, rule: int) -> int:
             warn("the schema has a timestamp without a zone, so times with one are written in UTC")
     ticks, rest = divmod(_times.count(value), _arrow.UNIT_NANOS[form[2]])
     if rest:
-        raise ValueError("the unit is too coarse")
+        if rule < DECLARED or form[2] not in "sm":
+            raise ValueError("the unit is too coarse")
+        warn("the schema has times in seconds or milliseconds, so finer ones are rounded down")
     return ticks
