@@ -18,7 +18,8 @@ trap 'rm -rf "$memory"' EXIT
 log=$memory/log
 cases=${*:5}
 # The kernel passes on what it does not know: to init, as environment variables.
-TMPDIR=$memory timeout 580 "$kernel" mem=1G root=/dev/root rootfstype=hostfs ro loglevel=1 con=null con0=null,fd:1 \
+TMPDIR=$memory timeout 580 env "LD_PRELOAD=$2/test/libpad_registers.so" \
+  "$kernel" mem=1G root=/dev/root rootfstype=hostfs ro loglevel=1 con=null con0=null,fd:1 \
   "init=$1/test/uml/${4:-init.sh}" "MR_SOURCE=$1" "MR_BUILD=$2" "MR_TEST=$3" "MR_CASES=${cases// /,}" </dev/null 2>&1 | tee "$log" || true
 code=$(sed -n 's/^tests ended with \([0-9]*\).*/\1/p' "$log")
 exit "${code:-1}"

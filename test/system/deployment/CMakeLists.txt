@@ -8,3 +8,4 @@ mr_script_test(system_pods pods_test.sh 2400)
 mr_script_test(system_slurm slurm_test.sh 1500)
 # With a kernel of its own, because it changes accounts and services.
 mr_script_test(uml_systemd ../../uml/boot.sh 600 deployment/systemd_test.sh systemd.sh)
+add_dependencies(tests_deployment pad_registers)

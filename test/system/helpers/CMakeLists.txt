@@ -36,3 +36,8 @@ target_link_libraries(hold_process PRIVATE mr_flags)
 # Preloaded into a daemon to make its disk silent.
 add_library(slow_disk SHARED slow_disk.cc)
 target_link_libraries(slow_disk PRIVATE ${CMAKE_DL_LIBS})
+
+# Preloaded into user-mode Linux, whose stacks have no room for lazy binding.
+add_library(pad_registers SHARED pad_registers.cc)
+target_link_libraries(pad_registers PRIVATE ${CMAKE_DL_LIBS})
+target_link_options(pad_registers PRIVATE LINKER:-z,now)
