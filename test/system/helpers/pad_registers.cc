@@ -1,4 +1,4 @@
-// Lets Debian 12's user-mode Linux start on processors with AMX. test/uml/boot.sh preloads it.
+// Lets Debian 12's user-mode Linux start on processors with AMX. See test/uml/boot.sh.
 //
 // That kernel restores a process's extended registers from a buffer of a fixed size, but the host
 // accepts only the complete set. This wrapper fills in the rest with the current values.

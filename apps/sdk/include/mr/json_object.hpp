@@ -9,8 +9,8 @@
 
 namespace mr {
 
-// One line that is a JSON object. Views and values are valid until the next parse(). Several threads
-// may read one object at the same time, but they may not share the JsonValues that it returns.
+// One line that is a JSON object. Views and values are valid until the next parse(). Several
+// threads may read one object at the same time, but may not share the JsonValues that it returns.
 //   void map(const mr::JsonObject& row, Emit& emit) {
 //     emit(row.get<View>("repo", "name"), row["payload"]["size"].get<int64_t>(0));
 //   }
