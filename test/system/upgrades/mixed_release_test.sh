@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Programs of release f1c42fbe and of this build in one cluster. MR_OLDER names the bin directory of
-# that release. Without it, the release is built from git with MR_FULL, and otherwise the cases are skipped.
+# Programs of earlier releases and of this build in one cluster. MR_OLDER names the bin directory of 0.1.0, and
+# MR_PREVIOUS that of 0.2.0. Without its variable, a release is built from git with MR_FULL, and otherwise the
+# cases are skipped.
 # shellcheck disable=SC2119,SC2154  # start_coordinator needs no options; start_worker sets $worker_NAME
-older=${MR_OLDER:-} full_run=${MR_FULL:-}
+older=${MR_OLDER:-} previous=${MR_PREVIOUS:-} full_run=${MR_FULL:-}
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
-release=f1c42fbe
-built=$source_dir/build/tools/release-$release
-
+# build_release COMMIT DIR
 build_release() {
+  local release=$1 built=$2
   [[ ! -e $built/complete ]] || return 0
   mkdir -p "$built"
   # glog's package file needs a libunwind.h. With libc++ installed, Debian has only this one.
@@ -65,14 +65,24 @@ case_old_worker_fetches_from_a_new_one() {
   reduces_move_to "$older"
 }
 
-case_new_programs_with_an_old_coordinator() {
-  bin=$older start_coordinator
+case_job_in_flight_survives_the_upgrade_from_the_previous_release() {
+  older=$previous case_job_in_flight_survives_the_upgrade
+}
+
+case_new_programs_with_the_previous_coordinator() {
+  bin=$previous start_coordinator
   start_worker w1
   expect 0 mr run wordcount "$data/kjv/04-job.txt" -o first -r 2
-  start_job "$older"
-  ! mr run wordcount in-00 -o second --copy-maps on --connect-timeout 1s 2>err.txt || fail 'the job ran'
-  says '--copy-maps needs protocol 1\.2.*Upgrade all coordinators'
-  reduces_move_to "$older"
+  start_job "$previous"
+  reduces_move_to "$previous"
+}
+
+# Unlike later releases, 0.1.0 accepts only the protocol versions next to its own.
+case_old_coordinator_asks_for_its_upgrade() {
+  bin=$older start_coordinator
+  expect 6 mr run wordcount "$data/kjv/04-job.txt" -o first
+  says 'and the coordinator 1\.1.*upgrade the coordinator'
+  stop_cluster
 }
 
 is_listed() { grep -E "^ *$1 .*alive" <(mr workers); }
@@ -115,10 +125,16 @@ case_old_worker_joins_a_job_with_copies() {
 }
 all_maps_are_copied() { grep -E '"copied_maps": ?6' <(mr status "$job" --json); }
 
-if [[ -z $older ]]; then
-  [[ -n $full_run ]] || skip 'runs with scripts/test --full, or with MR_OLDER'
-  git -C "$source_dir" cat-file -e "$release" 2>/dev/null || skip "this copy of the sources lacks the commit $release"
-  build_release || { fail "release $release cannot be built; see $built/log"; exit 1; }
-  older=$built/build/release/bin
-fi
+# needs_release VARIABLE COMMIT: sets the variable to the release's bin directory, unless it has a value.
+needs_release() {
+  local built=$source_dir/build/tools/release-$2
+  [[ -z ${!1} ]] || return 0
+  [[ -n $full_run ]] || skip 'runs with scripts/test --full, or with MR_OLDER and MR_PREVIOUS'
+  git -C "$source_dir" cat-file -e "$2" 2>/dev/null || skip "this copy of the sources lacks the commit $2"
+  build_release "$2" "$built" || { fail "release $2 cannot be built; see $built/log"; exit 1; }
+  printf -v "$1" %s "$built/build/release/bin"
+}
+
+needs_release older f1c42fbe
+needs_release previous d27d5d2a
 run_cases
