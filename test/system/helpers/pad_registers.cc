@@ -22,7 +22,8 @@ char all_registers[64 << 10];
 
 }  // namespace
 
-extern "C" long ptrace(int request, pid_t pid, uintptr_t address, void* data) {
+extern "C" [[gnu::visibility("default")]] long ptrace(int request, pid_t pid, uintptr_t address,
+                                                      void* data) {
   if (request != PTRACE_SETREGSET || address != NT_X86_XSTATE)
     return real_ptrace(request, pid, address, data);
   iovec all{all_registers, sizeof all_registers};
