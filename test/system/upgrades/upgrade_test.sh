@@ -84,7 +84,7 @@ case_new_option_needs_new_programs() {
   ! mr run wordcount in.txt -o out --layout dataset --connect-timeout 1s 2>err.txt || fail 'the job ran'
   says '--layout dataset needs protocol 1\.2, but the cluster runs with 1\.1'
   ! mr run wordcount in.txt -o out --copy-maps off --connect-timeout 1s 2>err.txt || fail 'the job ran'
-  says '--copy-maps needs protocol 1\.2'
+  says '--copy-maps needs protocol 1\.2.*Upgrade all coordinators'
   ! mr run wordcount in.txt -o out --copy-dir . --connect-timeout 1s 2>err.txt || fail 'the job ran'
   says '--copy-dir needs protocol 1\.2'
   stop_cluster

@@ -199,6 +199,7 @@ class Output(unittest.TestCase):
             (pa.float64(), 1, "1"),
             (pa.decimal128(4, 2), Decimal("1.5"), Decimal("1.555")),
             (pa.timestamp("s"), dt.datetime(2026, 1, 1), dt.time(1)),
+            (pa.timestamp("us"), dt.datetime(2026, 1, 1), np.datetime64(NANOS, "ns")),
             (pa.date32(), dt.date(2026, 1, 1), "today"),
             (pa.large_string(), "a", 1),
             (pa.dictionary(pa.int8(), pa.string()), "a", 1),

@@ -13,6 +13,7 @@
 #include "test/support/paths.h"
 #include "test/unit/worker/table/model_table.h"
 #include "test/unit/worker/table/text_lines.h"
+#include "worker/table/input_warnings.h"
 #include "worker/table/json_rows.h"
 #include "worker/table/rounded_integers.h"
 
@@ -399,6 +400,23 @@ TEST(TextColumns, DeclaredDouble_RoundsLargeIntegersAndNotesIt) {
   EXPECT_FALSE(rounded_integer.is_found);
   EXPECT_EQ(FromCsv(table, {"x"}, {"9007199254740993"}), exact);
   EXPECT_TRUE(rounded_integer.is_found);
+}
+
+TEST(InferredJson, LongFraction_IsAMisfitUnlessTheGuessIsLenient) {
+  constexpr std::string_view kLine = R"({"p": 12345678901234567.89})";
+  const mr_bytes lines[] = {{kLine.data(), kLine.size()}};
+  for (const bool is_lenient : {false, true}) {
+    InputSchema schema;
+    schema.table.children.push_back(Column::Of("p", "g", true));
+    schema.guesses.emplace_back(ColumnGuess{.is_lenient = is_lenient});
+    const auto reader = TextColumns::ForJson(schema);
+    std::vector<BadRow> bad;
+    reader->Parse(lines, bad);
+    EXPECT_EQ(rounded_fraction.is_found.exchange(false), is_lenient);
+    EXPECT_EQ(reader->misfit().has_value(), !is_lenient);
+    ASSERT_EQ(bad.size(), is_lenient ? 0u : 1u);
+    for (const BadRow& row : bad) EXPECT_THAT(row.why, HasSubstr("digits that a float would lose"));
+  }
 }
 
 }  // namespace
