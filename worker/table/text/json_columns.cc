@@ -64,7 +64,7 @@ bool AppendUnroundedDouble(const Column& column, std::string_view text, ColumnBu
          AppendReadValue<double, text_internal::ReadDouble>(column, text, out);
 }
 
-// The same for ColumnGuess::is_lenient.
+// Appends a double to a column with ColumnGuess::is_lenient, and warns if that loses digits.
 bool AppendDoubleOrWarn(const Column& column, std::string_view text, ColumnBuilder& out) {
   if (IsTooPrecise(text)) rounded_fraction.is_found = true;
   return AppendReadValue<double, text_internal::ReadDouble>(column, text, out);
