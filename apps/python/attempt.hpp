@@ -19,6 +19,7 @@
 #include "../streaming/environment.hpp"
 #include "../streaming/task_files.hpp"
 #include "batch.hpp"
+#include "fold_table.hpp"
 #include "group_table.hpp"
 #include "input.hpp"
 #include "interpreter.hpp"
@@ -41,7 +42,7 @@ class Attempt {
       : task_(abi),
         where_(*abi->where),
         writes_rows_(writes_rows),
-        encoder_(Parameter(*abi, "mr_columns")),
+        encoder_(Parameter(*abi, "mr_columns"), !Parameter(*abi, "mr_batch_size").empty()),
         one_group_at_a_time_(NeedsExactGroup(task_)) {}
 
   void Map(const mr_records& in, mr_sink* sink) {
@@ -97,6 +98,7 @@ class Attempt {
 
  private:
   static constexpr std::size_t kMessageBytes = 128 << 10;
+  static constexpr std::size_t kFoldShare = 8;  // the FoldTable gets 1/8 of --task-memory
   // The engine limits the names and the number of counters.
   static constexpr std::size_t kCountedNameBytesMax = 200, kCountedColumnsMax = 200;
   static constexpr int kLookEveryMs = 10;  // at the child's position, while it works
@@ -231,6 +233,10 @@ class Attempt {
       }
       if (message->kind == Kind::kTakeGroups) {
         child_->Reply(groups_.TakePiece());
+      } else if (message->kind == Kind::kTakeFolded) {
+        const std::string piece = folds_ ? folds_->TakePiece() : "";
+        if (piece.empty()) folds_.reset();
+        child_->Reply(piece);
       } else if (message->kind == Kind::kReadSide) {
         ReplyWithSideTable(task_, std::string(message->payload), *child_);
       } else {
@@ -248,6 +254,8 @@ class Attempt {
       case Kind::kUngrouped:
         if (!groups_.IsWorthwhile() || !groups_.Add(message.payload)) return Answer::kDeclined;
         return groups_.IsFull() ? Answer::kFull : Answer::kTaken;
+      case Kind::kFoldBatch:
+        return Fold(ReceivedBatch(message.payload, request_));
       case Kind::kHold:
         Hold(message.count);
         return Answer::kTaken;
@@ -257,6 +265,13 @@ class Attempt {
         TakeResult(message);
         return Answer::kTaken;
     }
+  }
+
+  // The child takes all groups before it sends a batch with another schema.
+  Answer Fold(const ReceivedBatch& batch) {
+    if (!folds_) folds_ = std::make_unique<FoldTable>(batch.schema());
+    if (!folds_->Add(batch.array())) return Answer::kDeclined;
+    return folds_->Bytes() > task_.memory_budget() / kFoldShare ? Answer::kFull : Answer::kTaken;
   }
 
   void Hold(std::uint32_t count) {
@@ -447,6 +462,7 @@ class Attempt {
   PlainPairs plain_;
   SumTable sums_;
   GroupTable groups_;
+  std::unique_ptr<FoldTable> folds_;
   const bool one_group_at_a_time_;
   std::unique_ptr<Interpreter> child_;
   Held held_;

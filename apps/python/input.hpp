@@ -46,7 +46,8 @@ inline bool MayHaveLongFraction(View text) {
 class InputEncoder {
  public:
   // `names`: of the columns, with commas between them; empty for all.
-  explicit InputEncoder(View names) {
+  // `is_for_batches`: the job has map_batch(), so the child makes an Arrow array of plain records.
+  explicit InputEncoder(View names, bool is_for_batches = false) : is_for_batches_(is_for_batches) {
     while (!names.empty()) {
       const View name = names.substr(0, names.find(','));
       names.remove_prefix(std::min(name.size() + 1, names.size()));
@@ -60,7 +61,8 @@ class InputEncoder {
   // Throws mr::BadRecord for malformed JSON, after it has pointed `where` at the row.
   Kind Encode(const mr_records& in, mr_where& where, Payload& out) {
     const std::span<const mr_bytes> records(in.records, in.count);
-    if (in.schema == nullptr) return EncodeRecords(records, out);
+    if (in.schema == nullptr)
+      return is_for_batches_ ? EncodeWithOffsets(records, out) : EncodeRecords(records, out);
     if (in.schema->n_children > 0) {
       AppendBatch(*in.schema, *in.batch, out);
       return Kind::kBatch;
@@ -127,10 +129,20 @@ class InputEncoder {
       AppendMarshalled(records, out);
       return Kind::kMarshalled;
     }
+    return EncodeWithOffsets(records, out);
+  }
+
+  static Kind EncodeWithOffsets(std::span<const mr_bytes> records, Payload& out) {
     std::uint64_t offset = 0;
     out.AppendBytesOf(offset);
-    for (const mr_bytes& record : records) out.AppendBytesOf(offset += record.size);
-    for (const mr_bytes& record : records) out.Append(mr::detail::ToView(record));
+    char* next = out.Extend(records.size() * sizeof offset);
+    for (const mr_bytes& record : records) {
+      offset += record.size;
+      std::memcpy(next, &offset, sizeof offset);
+      next += sizeof offset;
+    }
+    next = out.Extend(offset);
+    for (const mr_bytes& record : records) next = std::copy_n(record.data, record.size, next);
     return Kind::kRecords;
   }
 
@@ -174,6 +186,7 @@ class InputEncoder {
     out.Append("}");
   }
 
+  bool is_for_batches_;
   Document document_;
   mr::detail::JsonDefaults partition_;
   std::vector<Column> columns_;     // none: all

@@ -77,12 +77,14 @@ class SharedMemory {
 // The payload of the next request, built in shared memory.
 class Payload {
  public:
-  void Append(View bytes) {
+  // Returns the added bytes, which the caller must fill before the next call.
+  char* Extend(std::size_t bytes) {
     const std::size_t end = kept_ + size_;
-    if (memory_.size() - end < bytes.size()) memory_.Grow((end + bytes.size()) / 2 * 3 + 2);
-    if (!bytes.empty()) std::memcpy(memory_.data() + end, bytes.data(), bytes.size());
-    size_ += bytes.size();
+    if (memory_.size() - end < bytes) memory_.Grow((end + bytes) / 2 * 3 + 2);
+    size_ += bytes;
+    return memory_.data() + end;
   }
+  void Append(View bytes) { bytes.copy(Extend(bytes.size()), bytes.size()); }
   template <class T>
   void AppendBytesOf(const T& value) {
     Append(View(reinterpret_cast<const char*>(&value), sizeof value));

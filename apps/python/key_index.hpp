@@ -1,5 +1,5 @@
-// The hash table of SumTable and GroupTable. It numbers keys in the order of their arrival; the
-// caller stores them.
+// The hash table of SumTable, GroupTable and FoldTable. It numbers keys in the order of their
+// arrival; the caller stores them.
 #pragma once
 
 #include <cassert>

@@ -43,6 +43,42 @@ void AppendIntegers(bool is_tuple, const Numbers& numbers, NumberOf number_of, s
   if (is_tuple) out += ']';
 }
 
+inline void AppendHex(std::uint64_t number, int digits, std::string& out) {
+  while (digits-- > 0) out += "0123456789abcdef"[number >> 4 * digits & 15];
+}
+
+inline std::uint32_t TakeCharacter(std::string_view utf8, std::size_t& at) {
+  const auto first = static_cast<unsigned char>(utf8[at++]);
+  const int bytes = std::countl_one(first);  // 0 for ASCII
+  std::uint32_t code = first & 0x7fU >> bytes;
+  for (int i = 1; i < bytes && at < utf8.size(); ++i) code = code << 6 | (utf8[at++] & 0x3f);
+  return code;
+}
+
+// In ASCII, as json.dumps() writes it.
+inline void AppendJsonText(std::string_view text, std::string& out) {
+  constexpr std::string_view kShort = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  out += '"';
+  for (std::size_t at = 0; at < text.size();) {
+    const char c = text[at];
+    if (is_plain(c)) {
+      const std::size_t begin = at;
+      while (at < text.size() && is_plain(text[at])) ++at;
+      out += text.substr(begin, at - begin);
+    } else if (const std::size_t i = kShort.find(c); i != std::string_view::npos) {
+      out.append({'\\', kLetters[i]});
+      ++at;
+    } else if (const std::uint32_t code = TakeCharacter(text, at); code < 0x10000) {
+      AppendHex(code, 4, out += "\\u");
+    } else {
+      AppendHex(0xd800 + ((code - 0x10000) >> 10), 4, out += "\\u");
+      AppendHex(0xdc00 + (code & 0x3ff), 4, out += "\\u");
+    }
+  }
+  out += '"';
+}
+
 class PlainPairs {
  public:
   // False unless `data` is a marshalled list [KEY, VALUE, KEY, VALUE, …] of plain pairs. The other
@@ -146,10 +182,6 @@ class PlainPairs {
     return false;
   }
 
-  static void AppendHex(std::uint64_t number, int digits, std::string& out) {
-    while (digits-- > 0) out += "0123456789abcdef"[number >> 4 * digits & 15];
-  }
-
   void AppendSortedPart(const Object& part, std::string& out) const {
     if (part.type == Object::kNone) {
       out += 'a';
@@ -169,35 +201,6 @@ class PlainPairs {
         rest.remove_prefix(size + 1);
       }
     }
-  }
-
-  // In ASCII, as json.dumps() writes it.
-  static void AppendJsonText(std::string_view text, std::string& out) {
-    constexpr std::string_view kShort = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
-    out += '"';
-    for (std::size_t at = 0; at < text.size();) {
-      const char c = text[at];
-      if (c >= ' ' && c <= '~' && c != '"' && c != '\\') {
-        out += text[at++];
-      } else if (const std::size_t i = kShort.find(c); i != std::string_view::npos) {
-        out.append({'\\', kLetters[i]});
-        ++at;
-      } else if (const std::uint32_t code = TakeCharacter(text, at); code < 0x10000) {
-        AppendHex(code, 4, out += "\\u");
-      } else {
-        AppendHex(0xd800 + ((code - 0x10000) >> 10), 4, out += "\\u");
-        AppendHex(0xdc00 + (code & 0x3ff), 4, out += "\\u");
-      }
-    }
-    out += '"';
-  }
-
-  static std::uint32_t TakeCharacter(std::string_view utf8, std::size_t& at) {
-    const auto first = static_cast<unsigned char>(utf8[at++]);
-    const int bytes = std::countl_one(first);  // 0 for ASCII
-    std::uint32_t code = first & 0x7fU >> bytes;
-    for (int i = 1; i < bytes && at < utf8.size(); ++i) code = code << 6 | (utf8[at++] & 0x3f);
-    return code;
   }
 
   MarshalReader reader_;

@@ -8,7 +8,7 @@
 
 namespace python {
 
-constexpr int kProtocolVersion = 6;
+constexpr int kProtocolVersion = 7;
 
 enum class Kind : std::uint32_t {
   // To the child. It answers each request with any number of results, and then kDone or kFailed.
@@ -48,6 +48,8 @@ enum class Kind : std::uint32_t {
   // The count is the index of a row that has failed, among those held and those of the request. The
   // payload says why, or is empty if the attempt cannot continue. kTaken: the row is left out.
   kBadRow,
+  kFoldBatch,   // rows for the FoldTable. kDeclined: one is invalid, and the attempt must fail
+  kTakeFolded,  // like kTakeGroups, for the FoldTable
 };
 
 // kFull: the pairs were taken, and the child must take the groups before it sends further pairs.

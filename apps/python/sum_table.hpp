@@ -2,15 +2,14 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <cstring>
 #include <functional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "key_head.hpp"
 #include "key_index.hpp"
 #include "plain_pairs.hpp"
 
@@ -61,8 +60,7 @@ class SumTable {
 
  private:
   // The table finds a key by its name: a text itself, which saves encoding it for each pair, and
-  // the sorted bytes of any other key. Most names fit into their head, which is padded with zeros.
-  using Head = std::array<std::uint64_t, 2>;
+  // the sorted bytes of any other key.
   struct Name {
     Head head;
     std::size_t begin;  // in the message, or in sorted_
@@ -82,34 +80,6 @@ class SumTable {
   static constexpr std::uint32_t kNoTuple = ~std::uint32_t{0};
   static constexpr std::size_t kEntryBytes = sizeof(Entry) + KeyIndex::BytesPerKey();
   static constexpr std::size_t kBytesMax = 32 << 20;  // the vectors may take twice as much
-
-  // `readable`: the bytes that may be read from the name's beginning. With enough of them, no
-  // branch depends on the name's size.
-  static Head HeadOf(std::string_view name, std::size_t readable) {
-    static constexpr std::uint64_t kOnesThenZeros[4] = {~std::uint64_t{0}, ~std::uint64_t{0}, 0, 0};
-    Head head{}, mask{};
-    const std::size_t size = std::min(name.size(), sizeof head);
-    if (readable < sizeof head) {
-      name.copy(reinterpret_cast<char*>(head.data()), size);
-      return head;
-    }
-    std::memcpy(head.data(), name.data(), sizeof head);
-    std::memcpy(mask.data(), reinterpret_cast<const char*>(kOnesThenZeros + 2) - size, sizeof mask);
-    return {head[0] & mask[0], head[1] & mask[1]};
-  }
-
-  static std::string_view RestOf(std::string_view name) {
-    return name.substr(std::min(name.size(), sizeof(Head)));
-  }
-
-  static std::uint32_t HashOf(const Head& head, std::string_view rest) {
-    std::uint64_t hash = rest.empty() ? 0 : std::hash<std::string_view>()(rest);
-    for (const std::uint64_t word : head) {
-      hash = (hash ^ word) * 0xd6e8feb86659fd93U;
-      hash ^= hash >> 32;
-    }
-    return static_cast<std::uint32_t>(hash * 0x9e3779b97f4a7c15U >> 32);
-  }
 
   void FindNames(const PlainPairs& pairs) {
     names_.resize(pairs.size());

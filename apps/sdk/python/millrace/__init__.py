@@ -24,6 +24,17 @@ from __future__ import annotations
 import sys
 
 from ._api import _job, _join
+from ._api._aggregates import Aggregates as Aggregates
+from ._api._aggregates import CountDistinct as CountDistinct
+from ._api._aggregates import CountValues as CountValues
+from ._api._aggregates import Mean as Mean
+from ._api._aggregates import Median as Median
+from ._api._aggregates import PopulationStdDev as PopulationStdDev
+from ._api._aggregates import PopulationVariance as PopulationVariance
+from ._api._aggregates import Quantile as Quantile
+from ._api._aggregates import StdDev as StdDev
+from ._api._aggregates import Top as Top
+from ._api._aggregates import Variance as Variance
 from ._api._columns import ByTag
 from ._api._folds import Count, Max, Min, Sum, Unique
 from ._api._job import BadRecord, Fatal
@@ -32,6 +43,8 @@ from ._api._once import once
 
 __version__ = "0.2.1"
 
+# The names from _aggregates are left out: `from millrace import *` would replace a program's own
+# Mean or Top with them.
 __all__ = [
     "BadRecord",
     "ByTag",
@@ -72,7 +85,8 @@ else:
         return getattr(module, name)
 
     def __dir__() -> list[str]:
-        return [*__all__, "__version__"]
+        aggregates = (name for name in globals() if name[0].isupper() and not name.isupper())
+        return list({*__all__, *aggregates, "__version__"})
 
 
 class _OfClassOrObject(classmethod):  # type: ignore[type-arg]

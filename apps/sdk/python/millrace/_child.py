@@ -33,6 +33,7 @@ class _Channel(_protocol.Host):
     """The header of a message goes through the socket, and its payload through shared memory."""
 
     keeps_request = True
+    folds_batches = True
 
     def __init__(self, socket: int, control: int, inbox: int, outbox: int) -> None:
         for descriptor in (socket, control, inbox, outbox):
@@ -120,6 +121,13 @@ class _Channel(_protocol.Host):
     def take_groups(self) -> list[Any]:
         groups: list[Any] = marshal.loads(self._ask(_protocol.TAKE_GROUPS))
         return groups
+
+    def fold_batch(self, parts: Sequence[Any]) -> int:
+        self.post(_protocol.FOLD_BATCH, parts)
+        return self.receive()[1]
+
+    def take_folded(self) -> str:
+        return str(self._ask(_protocol.TAKE_FOLDED), "ascii")
 
     def hold(self, count: int) -> None:
         self.send(_protocol.HOLD, (), count)

@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import itertools
 import math
+import sys
 
 from . import _keys, _values
 from ._job import BadRecord, Fatal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from typing import Any
+
+    # An accumulator of python.so: its name, its first value column, its number of columns, and the
+    # number of values that it keeps.
+    Step = tuple[str, int, int, int]
 
 NUMBERS = frozenset((int, float))
 _SEQUENCES = frozenset((tuple, list))
@@ -23,6 +28,9 @@ class Fold:
 
     ignores_values = False  # the value of each pair is 1 instead
     adds = False  # integers may be replaced by their sum
+    shuffles_values = True  # False: start() gives them another form
+    has_several_results = False  # result() is a list of them
+    _arguments: tuple[Any, ...] = ()  # of the constructor; none if the fold is a constant
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -30,8 +38,16 @@ class Fold:
     def __repr__(self) -> str:
         return "millrace." + self.name
 
-    def __reduce__(self) -> str:
-        return self.name
+    def __reduce__(self) -> Any:
+        return (type(self), self._arguments) if self._arguments else self.name
+
+    def then(self, method: Callable[..., Any]) -> Query:
+        """Calls method(job, key, *results), which yields the output, as a reduce() does."""
+        return Query(self).then(method)
+
+    def top(self, limit: int, by: Callable[..., Any] | None = None) -> Query:
+        """Writes only the keys of the whole job with the greatest results, or by(key, *results)."""
+        return Query(self).top(limit, by)
 
     def __call__(self, key: Any = None, values: Any = None) -> Iterator[tuple[Any, Any]]:
         """Makes a fold usable as `combine`, and in a reduce() of one's own."""
@@ -43,11 +59,17 @@ class Fold:
         return self._pairs(key, values)
 
     def _pairs(self, key: Any, values: Iterable[Any]) -> Iterator[tuple[Any, Any]]:
-        yield key, self.result(self.shorten_all(map(self.prepare, values)))
+        chunks = map(self.start, _chunks(map(self.prepare, values)))
+        for result in self.results(self.shorten_all(itertools.chain.from_iterable(chunks))):
+            yield key, result
 
     def prepare(self, value: Any) -> Any:
         """Checks a value of map(), and returns a copy that later changes do not affect."""
         raise NotImplementedError
+
+    def of_single_column(self, value: Any) -> Any:
+        """What map() would yield for a row of a batch that has one value column."""
+        return value
 
     def prepare_sized(self, value: Any) -> tuple[Any, int]:
         """Also estimates the bytes of the copy."""
@@ -57,6 +79,15 @@ class Fold:
     def _size(self, value: Any) -> int:
         return 64 + 32 * len(value) if type(value) is tuple else 112
 
+    def steps(self, width: int) -> tuple[list[Step], bool]:
+        """How python.so does the work of start() for `width` value columns, and whether each
+        shuffled value is a list with a term of each step."""
+        raise NotImplementedError
+
+    def start(self, values: list[Any]) -> list[Any]:
+        """Turns prepared values into a few values for the shuffle, which the methods below take."""
+        return self.shorten(values) if len(values) > 1 else values
+
     def shorten(self, values: list[Any]) -> list[Any]:
         """A few values with the same result."""
         raise NotImplementedError
@@ -64,13 +95,67 @@ class Fold:
     def result(self, values: list[Any]) -> Any:
         return self.shorten(values)[0]
 
+    def results(self, values: list[Any]) -> Sequence[Any]:
+        """Each of them is written with the key."""
+        return (self.result(values),)
+
     def shorten_all(self, values: Iterable[Any]) -> list[Any]:
-        """The same as shorten(), in constant memory."""
+        """The same as shorten(), but without holding all of the values at once."""
         rest = iter(values)
         short: list[Any] = []
-        while chunk := list(itertools.islice(rest, _CHUNK_VALUES)):
+        # Growing chunks keep the time linear for a fold that needs all values.
+        while chunk := list(itertools.islice(rest, max(_CHUNK_VALUES, len(short)))):
             short = self.shorten(short + chunk)
         return short
+
+
+class Query:
+    """A named reduce with then(), top() or both."""
+
+    def __init__(
+        self,
+        fold: Fold,
+        method: Callable[..., Any] | None = None,
+        limit: int | None = None,
+        by: Callable[..., Any] | None = None,
+    ) -> None:
+        self.fold = fold
+        self.method = method
+        self.limit = limit
+        self.by = by
+
+    def __repr__(self) -> str:
+        return f"{self.fold!r}{'.then(…)' if self.method else ''}{'.top(…)' if self.limit else ''}"
+
+    def __call__(self, *arguments: Any) -> Any:
+        raise TypeError(f"{self!r} cannot be called: assign it to `reduce` in the class")
+
+    def then(self, method: Callable[..., Any]) -> Query:
+        if self.method is not None or self.limit is not None:
+            raise TypeError(f"then() cannot follow {self!r}: call it once, and before top()")
+        return Query(self.fold, _checked_function(method, "then()", "self, key, *results"))
+
+    def top(self, limit: int, by: Callable[..., Any] | None = None) -> Query:
+        if self.limit is not None:
+            raise TypeError(f"top() cannot follow {self!r}: call it once")
+        by = None if by is None else _checked_function(by, "top(by=…)", "key, *results")
+        return Query(self.fold, self.method, checked_limit(limit), by)
+
+
+def _checked_function(function: Any, user: str, parameters: str) -> Any:
+    if not callable(function):
+        raise TypeError(f"{user} needs a function of ({parameters}), but got {function!r}")
+    return function
+
+
+def checked_limit(limit: int) -> int:
+    if type(limit) is not int or limit < 1:
+        raise ValueError(f"the number of results to keep must be an int above 0, not {limit!r}")
+    return min(limit, sys.maxsize)
+
+
+def _chunks(values: Iterator[Any]) -> Iterator[list[Any]]:
+    return iter(lambda: list(itertools.islice(values, _CHUNK_VALUES)), [])
 
 
 class _Sum(Fold):
@@ -81,15 +166,18 @@ class _Sum(Fold):
         if kind in NUMBERS or (kind is tuple and NUMBERS.issuperset(map(type, value))):
             return value
         if isinstance(value, (tuple, list)):
-            return tuple(_as_number(part, value) for part in value)
-        return _as_number(value, value)
+            return tuple(_summand(part, value) for part in value)
+        return _summand(value, value)
+
+    def steps(self, width: int) -> tuple[list[Step], bool]:
+        return [("sum", column, 1, 1) for column in range(width)], width > 1
 
     def shorten(self, values: list[Any]) -> list[Any]:
         if type(values[0]) not in _SEQUENCES:
-            return _exact_terms(values)
+            return exact_terms(values)
         if totals := _integer_totals(values):
             return [totals]
-        columns = [_exact_terms(column) for column in _columns(values)]
+        columns = [exact_terms(column) for column in _columns(values)]
         return list(itertools.zip_longest(*columns, fillvalue=0)) or [()]
 
     def result(self, values: list[Any]) -> Any:
@@ -98,16 +186,23 @@ class _Sum(Fold):
         if len(values) == 1:
             return values[0]
         if type(values[0]) not in _SEQUENCES:
-            return _rounded_sum(values)
-        return _integer_totals(values) or [_rounded_sum(each) for each in _columns(values)]
+            return rounded_sum(values)
+        return _integer_totals(values) or [rounded_sum(each) for each in _columns(values)]
 
 
-def _as_number(number: Any, value: Any) -> Any:
+def as_number(number: Any) -> Any:
+    """An int, a float or a Decimal; None for what is no number."""
     if _values.is_instance(number, "decimal", "Decimal"):
         return number
     number = _values.plain(number)
     if isinstance(number, (int, float)):
         return int(number) if isinstance(number, int) else float(number)
+    return None
+
+
+def _summand(part: Any, value: Any) -> Any:
+    if (number := as_number(part)) is not None:
+        return number
     raise BadRecord(f"Sum adds numbers, or tuples of numbers, but got {_values.brief(value)}")
 
 
@@ -136,7 +231,7 @@ def _integer_totals(values: list[Any]) -> list[Any] | None:
     return totals
 
 
-def _exact_terms(numbers: Sequence[float]) -> list[float]:
+def exact_terms(numbers: Sequence[float]) -> list[float]:
     """A few numbers with exactly the same sum. A float is among them if one was given."""
     try:
         total = sum(numbers)
@@ -175,8 +270,17 @@ def _decimal_sum(numbers: Sequence[Any]) -> Any:
         return sum(numbers)
 
 
-def _rounded_sum(numbers: Sequence[float]) -> float:
-    terms = _exact_terms(numbers)
+def rounded_sum(numbers: Sequence[float]) -> float:
+    try:
+        total = sum(numbers)
+        if type(total) is int:
+            return total
+        # Below this bound, fsum() cannot overflow, and it converts integers exactly.
+        if type(total) is float and math.hypot(*numbers) < 2.0**52:
+            return math.fsum(numbers)
+    except (ArithmeticError, TypeError):
+        pass
+    terms = exact_terms(numbers)
     if len(terms) == 1 or type(terms[-1]) is float:
         return terms[0]
     from fractions import Fraction
@@ -194,26 +298,30 @@ class _Extreme(Fold):
     def prepare(self, value: Any) -> Any:
         if type(value) in (int, float, str):
             return value
-        _order(value)
+        value_order(value)
         return _values.decode(_values.encode(value))
 
     def _size(self, value: Any) -> int:
         return 64 + (len(value) if type(value) is str else 8 * len(repr(value)))
+
+    def steps(self, width: int) -> tuple[list[Step], bool]:
+        return [("min_row" if self is Min else "max", 0, width, 1)], False
 
     def shorten(self, values: list[Any]) -> list[Any]:
         choose = min if self is Min else max
         kinds = set(map(type, values))
         if kinds == {int} or (kinds == {float} and not any(map(math.isnan, values))):
             return [choose(values)]
-        return [choose(values, key=_order)]
+        return [choose(values, key=value_order)]
 
 
-def _order(value: Any) -> bytes:
+def value_order(value: Any) -> bytes:
     try:
         return _keys.order(value, allows_nan=True)
     except Fatal:
         raise Fatal(
-            f"Min and Max need values that could be keys, but got {_values.brief(value)}"
+            "Top, top(), CountDistinct, Min and Max need values that could be keys, "
+            f"but got {_values.brief(value)}"
         ) from None
 
 
@@ -223,6 +331,9 @@ class _Count(Fold):
 
     def prepare(self, value: Any) -> Any:
         return 1
+
+    def steps(self, width: int) -> tuple[list[Step], bool]:
+        return [("count", 0, 0, 1)], False
 
     def shorten(self, values: list[Any]) -> list[Any]:
         return [sum(values)]

@@ -48,8 +48,8 @@ class Job:
     keep(row)            returns whether the row stays in the output, unchanged.
     map_batch(batch)     gets a pyarrow.RecordBatch, and returns or yields Arrow data, or a dict
                          of arrays.
-    reduce(key, values)  yields tuples of fields, or text for a line. It may also be one of Sum,
-                         Min, Max, Count and Unique.
+    reduce(key, values)  yields tuples of fields, or text for a line. It may also be a named
+                         reduce, such as Sum, Mean, Top(3) or Aggregates(Count, Max).
     combine(key, values) yields (key, value) for reduce(). Each value of map() passes it once.
 
     An attribute with a type, such as `least: int = 3`, is a parameter: Job(least=5), or -P least=5.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 from ._columns import Columns, is_by_tag, names_in
+from ._folds import Query
 from ._job import Fatal, Job
 from ._join import Join, lookups_of, sides_of
 
@@ -40,18 +41,20 @@ class Plan:
             found = " and ".join(methods) or "none"
             raise TypeError(f"{name} needs one of map(), keep() and map_batch(), but has {found}")
         self.method = methods[0]
-        self.reduces = getattr(job, "reduce", None) is not None or self.method == "join"
+        reduce = getattr(job, "reduce", None)
+        self.reduces = reduce is not None or self.method == "join"
+        self.needs_one_reducer = isinstance(reduce, Query) and reduce.limit is not None
         self._asks_for_files = getattr(job, "input_format", None) == "files"
         self.reads_rows = job.columns is not None or self.method != "map" or self._asks_for_files
         self.table = Columns(None if self.tags else job.columns, f"{name}.columns")  # see enter()
         self.key = None
         if job.key is not None and self.method == "map_batch":
-            self.key = names_in(job.key, f"{name}.key")
+            self.key = [] if job.key in ([], ()) else names_in(job.key, f"{name}.key")
         if self.method == "keep" and self.tags:
             raise TypeError(f"{name} has keep(), which writes one table: give no columns by tag")
         if self.method == "keep" and (self.reduces or job.schema is not None):
             raise TypeError(f"{name} has keep(), which leaves rows as they are: use map() instead")
-        if self.method == "map_batch" and self.reduces and not self.key:
+        if self.method == "map_batch" and self.reduces and self.key is None:
             raise TypeError(f'{name} has map_batch() and a reduce, so it needs key = ["COLUMN"]')
         self._rows_stay_rows = not self.reduces and output_format != "tsv"
         self.writes_rows = (

@@ -11,7 +11,7 @@ import sys
 import types
 
 from . import _code
-from ._folds import Count, Fold
+from ._folds import Count, Fold, Query
 from ._job import Job
 from ._warnings import warn
 
@@ -215,6 +215,12 @@ def _method_problems(name: str, member: Any) -> Iterator[str]:
     is_reduce = name in ("reduce", "combine")
     if is_reduce:
         form += ", which gets all values of a key and yields pairs, or millrace.Sum, Min or Max"
+    if isinstance(member, type) and issubclass(member, Fold):
+        yield f"{name} is the class {member.__name__}: add its arguments in parentheses"
+    if name != "reduce" and (
+        isinstance(member, Query) or (isinstance(member, Fold) and not member.shuffles_values)
+    ):
+        yield f"{name} is {member!r}, which needs all values of a key: assign it to reduce"
     is_callable = callable(member) or hasattr(type(member), "__get__")
     if not is_callable or (isinstance(member, Fold) and not is_reduce):
         yield f"{name} is {member!r}, but must be a method: {form}"
@@ -305,7 +311,9 @@ def _ignored_members(job: type[Job], members: dict[str, Any], called: set[str]) 
             problem = f"{name} is assigned in a method, which is too late: assign it in the class"
             suspects.append((job, name, problem))
     for owner, name, problem in suspects:
-        others = (member for other, member in members.items() if other != name)
+        others = [member for other, member in members.items() if other != name]
+        if isinstance(query := members.get("reduce"), Query):
+            others += query.method, query.by
         member = members.get(name)
         is_alias = callable(member) and any(each is member for each in others)
         if not is_alias and not _may_be_read(job, owner, name):
@@ -351,7 +359,7 @@ def _could_be(name: str, member: Any) -> bool:
         return isinstance(member, dict) or hasattr(member, "names")
     if name == "columns":
         return isinstance(member, (str, list, tuple, dict))
-    return isinstance(member, Fold) or _code.code_of(member) is not None
+    return isinstance(member, (Fold, Query)) or _code.code_of(member) is not None
 
 
 def _may_be_read(job: type, owner: type, name: str) -> bool:

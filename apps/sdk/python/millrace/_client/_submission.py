@@ -131,6 +131,8 @@ class Submission:
         reducers, others = split_option(first_stage, "-r", "--reducers")
         if reducers[-1:] == ["0"]:
             plan.reduces = False
+        if plan.needs_one_reducer and reducers[-1:] not in ([], ["0"], ["1"]):
+            raise ValueError("top() compares all keys in one reduce task: leave out --reducers")
         if plan.method == "map_batch":
             self._imports.add_module("pyarrow")
         source = self._add_class(main_arguments)
@@ -148,6 +150,7 @@ class Submission:
             *plan.options(),
             *(f"--param={name}={value}" for name, value in settings.items()),
             *self._common_options(),
+            *(["--reducers=1"] if plan.needs_one_reducer and not reducers else []),
             *(first_stage if plan.reduces else ["--reducers=0", *others]),
             *self._words[len(first_stage) :],
         ]
@@ -160,6 +163,8 @@ class Submission:
                 "options that only 'mrsubmit stream' has need a job in a script that reads and "
                 "writes text; use those of 'mrsubmit run --help'"
             )
+        if plan.needs_one_reducer:
+            raise TypeError("top() cannot run as a command: use only options of 'mrsubmit run'")
         python, script = self._interpreter(), self._add_whole_script(self._script)
         command = shlex.join([python, script])
         if path := self._search_path():

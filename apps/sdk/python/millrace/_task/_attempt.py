@@ -11,10 +11,11 @@ import sys
 import types
 
 from .._api import _values
-from .._api._folds import Fold, Unique
+from .._api._folds import Fold, Query
 from .._api._job import BadRecord, Fatal, Job
 from .._api._plan import Plan
 from . import _calls, _protocol
+from ._fold_results import FoldResults
 from ._json_members import FloatReader
 from ._offers import GroupCollector, SumCollector
 from ._shuffle import Collector
@@ -38,7 +39,11 @@ class Attempt:
         self._host = host
         self._is_map = is_map
         reduce = getattr(job, "reduce", None)
-        self._fold = reduce if isinstance(reduce, Fold) else None
+        self._named_reduce = reduce if isinstance(reduce, (Fold, Query)) else None
+        fold = reduce.fold if isinstance(reduce, Query) else reduce
+        self._fold = fold if isinstance(fold, Fold) else None
+        self._folder: Any = None  # a BatchFolder, for map_batch() with a named reduce
+        self._fold_results: FoldResults | None = None  # in the reduce task of a named reduce
         self._output: Any = None
         self._records: Any = ()  # of the current message; for a reduce, its keys
         self._target = _protocol.TO_TSV
@@ -62,6 +67,10 @@ class Attempt:
             self.map(self.decode(kind, count, data, self._plan.columns))
         elif kind == _protocol.BATCH:
             self._map_message(data)
+        elif kind == _protocol.RECORDS:
+            from . import _batches
+
+            self.map_batch(_batches.of_records(data, count, self._job.text))
         else:  # lines, or a file of JSON whose beginning has shown no columns
             from . import _batches
 
@@ -96,13 +105,7 @@ class Attempt:
         if self._is_map and self._plan.method == "join" and target != _protocol.TO_SHUFFLE:
             raise Fatal("a join needs reduce tasks: leave out -r 0")
         if target == _protocol.TO_SHUFFLE:
-            fold = self._fold
-            if getattr(self._job, "combine", None) is not None:
-                self._output = GroupCollector(self._host, self._method("combine"), fold)
-            elif fold is not None and fold.adds:
-                self._output = SumCollector(self._host, fold)
-            else:
-                self._output = Collector(self._host, None, fold)
+            self._open_shuffle()
         elif target == _protocol.TO_ROWS:
             from . import _types
             from ._rows import RowOutput
@@ -113,6 +116,24 @@ class Attempt:
                 self._output.input = _types.reduce_hints(self.input)
         else:
             self._output = TextOutput(self._host, target == _protocol.TO_JSON_LINES, self._job)
+        if self._named_reduce is not None and not self._is_map:
+            is_tsv = target == _protocol.TO_TSV
+            has_fields = is_tsv or (target == _protocol.TO_ROWS and bool(self._job.schema))
+            self._fold_results = FoldResults(self._job, self._named_reduce, has_fields, not is_tsv)
+
+    def _open_shuffle(self) -> None:
+        fold = self._fold
+        if getattr(self._job, "combine", None) is not None:
+            self._output = GroupCollector(self._host, self._method("combine"), fold)
+            return
+        if fold is not None and fold.adds:
+            self._output = SumCollector(self._host, fold)
+        else:
+            self._output = Collector(self._host, None, fold)
+        if fold is not None and self._plan.key is not None:
+            from ._batch_folder import BatchFolder
+
+            self._folder = BatchFolder(self._host, self._output, fold, self._plan.key)
 
     def finish(self) -> None:
         if self._batcher is not None:
@@ -131,6 +152,10 @@ class Attempt:
                 self._write_batch(batch, None)
         elif self._is_map != (self._plan.method == "join"):  # a join finishes in its reduce
             self._output.add(self._method("finish").call())
+        if self._folder is not None:
+            self._folder.flush()
+        if self._fold_results is not None:
+            self._output.add(self._fold_results.finish())
         self._output.flush()
 
     def _method(self, name: str) -> _calls.Method:
@@ -240,7 +265,10 @@ class Attempt:
         if self._batcher is None:
             from ._batcher import Batcher
 
-            self._batcher = Batcher(self._job, self._host, self._results_of, self._write_batch)
+            check = self._folder.check if self._folder else lambda batch: None
+            self._batcher = Batcher(
+                self._job, self._host, self._results_of, self._write_batch, check
+            )
         return self._batcher
 
     def _results_of(self, batch: Any) -> Iterator[Any]:
@@ -258,7 +286,9 @@ class Attempt:
         from . import _batches
 
         output = self._output
-        if isinstance(output, Collector):
+        if self._folder is not None:
+            self._folder.add(batch, request)
+        elif isinstance(output, Collector):
             output.add(_batches.pairs(batch, self._plan.key or ()))
         elif isinstance(output, TextOutput):
             names, rows = batch.schema.names, zip(*map(_batches.python_values, batch.columns))
@@ -282,8 +312,8 @@ class Attempt:
 
             calls = _join.results(self._job, self._plan.tags, keys, values, self._host.position)
             self._output.add(_flatten(calls))
-        elif self._fold is not None:
-            self._output.add(self._folded(self._fold, keys, values))
+        elif self._fold_results is not None:
+            self._output.add(self._fold_results.of_groups(keys, values, self._host.position))
         else:
             try:
                 self._output.add(self._method("reduce").for_keys(keys, values, self._host.position))
@@ -292,15 +322,3 @@ class Attempt:
                 raise
         if is_open:
             group.skip_rest()
-
-    def _folded(self, fold: Fold, keys: list[Any], groups: list[Any]) -> Iterator[Any]:
-        """As in C++, the parts of a tuple are fields of their own, where there are fields."""
-        output, position, result = self._output, self._host.position, fold.result
-        has_fields = not output.is_json if isinstance(output, TextOutput) else self._job.schema
-        for position[0], key in enumerate(keys):  # noqa: B020
-            value = result(groups[position[0]])
-            if has_fields and (type(key) is tuple or type(value) is list or fold is Unique):
-                fields = () if fold is Unique else value if type(value) is list else (value,)
-                yield (*key, *fields) if type(key) is tuple else (key, *fields)
-            else:
-                yield key, value

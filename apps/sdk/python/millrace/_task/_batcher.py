@@ -18,7 +18,8 @@ _ALL_BAD_ROWS_MIN = 4
 
 
 class Batcher:
-    """`results` calls the job for a batch. `write` takes one of them, and the current request."""
+    """`results` calls the job for a batch. `write` takes one of them, and the current request.
+    `check` raises what `write` would raise for a bad row, but writes nothing."""
 
     def __init__(
         self,
@@ -26,6 +27,7 @@ class Batcher:
         host: _protocol.Host,
         results: Callable[[Any], Iterable[Any]],
         write: Callable[[Any, Any], None],
+        check: Callable[[Any], None],
     ) -> None:
         # A job whose class has no such number may use the name for its own purposes.
         is_declared = isinstance(getattr(type(job), "batch_size", ""), (int, type(None)))
@@ -36,10 +38,12 @@ class Batcher:
         self._host = host
         self._results = results
         self._write = write
+        self._check = check
         self._waiting: list[Any] = []  # batches that together have fewer than `size` rows
         self._held = 0  # their rows, as the host knows them
         self._may_skip = os.environ.get("MR_TASK_SKIPS", "0") != "0"
         self._has_written = False  # in the current call
+        self._write_has_failed = False
 
     def add(self, batch: Any, request: Any) -> None:
         """`request`: as for _arrow.write()."""
@@ -79,8 +83,11 @@ class Batcher:
         try:
             for result in self._results(batch):
                 if writes:
-                    self._has_written = True
+                    self._has_written = self._write_has_failed = True
                     self._write(result, request)
+                    self._write_has_failed = False
+                elif self._write_has_failed:
+                    self._check(result)
         except (Fatal, MemoryError, ImportError):
             raise
         except Exception as error:

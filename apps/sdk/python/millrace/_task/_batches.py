@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 pa: Any = importlib.import_module("pyarrow")  # it has no type annotations
 
 _BATCH_ROWS = 65536
+_NOT_UTF8 = "a line is not UTF-8, as text in a batch must be: set text = False"
 _UNITS = {"s": "s", "m": "ms", "u": "us", "n": "ns"}
 _TYPES = {
     "n": pa.null(),
@@ -60,7 +61,7 @@ def read(table: Array, columns: Sequence[str] | None) -> Any:
     """The batch keeps the buffers of `table` alive."""
     arrays = [imported(child).slice(table.offset, table.length) for child in table.children]
     if columns is None:
-        schema = pa.schema(map(_arrow_field, table.field.children))
+        schema = pa.schema(map(arrow_field, table.field.children))
         return pa.RecordBatch.from_arrays(arrays, schema=schema)
     chosen = []
     for name in columns:
@@ -81,7 +82,20 @@ def of_lines(lines: list[Any]) -> Any:
     try:
         return pa.RecordBatch.from_pydict({"line": lines})
     except UnicodeError:
-        raise Fatal("a line is not UTF-8, as text in a batch must be: set text = False") from None
+        raise Fatal(_NOT_UTF8) from None
+
+
+def of_records(message: memoryview, count: int, is_text: bool) -> Any:
+    """The same for the payload of RECORDS, which has the buffers of an array."""
+    offsets, content = bytes(message[: 8 * (count + 1)]), bytes(message[8 * (count + 1) :])
+    # A cast from binary to text checks each line, which ASCII does not need.
+    kind = pa.large_string() if content.isascii() else pa.large_binary()
+    lines = pa.Array.from_buffers(kind, count, [None, buffer_of(offsets), buffer_of(content)])
+    try:
+        lines = lines.cast(pa.string() if is_text else pa.binary())
+    except pa.ArrowInvalid:
+        raise Fatal(_NOT_UTF8) from None
+    return pa.RecordBatch.from_arrays([lines], ["line"])
 
 
 def joined(batches: list[Any]) -> Any:
@@ -98,10 +112,10 @@ def table_of(batches: list[Any]) -> Any:
     return pa.concat_tables(tables, promote_options="permissive")
 
 
-def _arrow_field(field: Field) -> Any:
+def arrow_field(field: Field) -> Any:
     """An extension type, such as UUID, has the type of its storage and a note in its field."""
     form = field.format
-    children = [_arrow_field(child) for child in field.children]
+    children = [arrow_field(child) for child in field.children]
     if form in _TYPES:
         kind = _TYPES[form]
     elif field.is_dictionary:
@@ -126,7 +140,7 @@ def _arrow_field(field: Field) -> Any:
 def imported(array: Array) -> Any:
     buffers = [None if each is None else pa.py_buffer(each) for each in array.buffers] or [None]
     children = [imported(child) for child in array.children]
-    kind = _arrow_field(array.field).type
+    kind = arrow_field(array.field).type
     if array.field.is_dictionary:
         return pa.DictionaryArray.from_buffers(
             kind, array.length, buffers, children[0], -1, array.offset
@@ -172,7 +186,7 @@ def _of_columns(columns: dict[Any, Any]) -> Any:
     lengths = {name: len(array) for name, array in arrays.items()}
     if len(set(lengths.values())) > 1:
         raise Fatal(f"map_batch() gave columns of different lengths: {lengths}")
-    return pa.table(arrays)
+    return pa.Table.from_pydict(arrays)  # pa.table() would import pandas
 
 
 def _column(name: object, values: Any) -> Any:
@@ -227,21 +241,27 @@ def python_values(column: Any) -> list[Any]:
         values: list[Any] = column.to_pylist()
         return values
     field = _field_of(pa.field("", column.type), keeps_layout=False)
-    return _arrow.values(_reread(_exported(_cast(column, field), field)), 0, len(column))
+    return _arrow.values(_reread(exported(_cast(column, field), field)), 0, len(column))
+
+
+def value_names(schema: Any, key: Sequence[str]) -> list[str]:
+    """The columns that are not in the key."""
+    names = schema.names
+    for name in key:
+        if name not in names:
+            raise Fatal(f"`key` names {name!r}, but map_batch() gave {', '.join(names)}")
+    return [name for name in names if name not in key]
 
 
 def pairs(batch: Any, key: Sequence[str]) -> Iterator[tuple[Any, Any]]:
     """One column is a plain key or value, and several are a tuple."""
-    names = batch.schema.names
-    for name in key:
-        if name not in names:
-            raise Fatal(f"`key` names {name!r}, but map_batch() gave {', '.join(names)}")
+    values = value_names(batch.schema, key)
 
     def part(columns: Sequence[str]) -> Any:
         lists = [python_values(batch.column(name)) for name in columns]
         return zip(*lists) if len(lists) > 1 else lists[0] if lists else [None] * len(batch)
 
-    return zip(part(key), part([name for name in names if name not in key]))
+    return zip(part(key) if key else itertools.repeat(()), part(values))
 
 
 # ---- from pyarrow
@@ -283,7 +303,7 @@ def arrays(batch: Any, schema: Field | None, hints: Field | None) -> Iterator[Ar
     table = found.with_children(fields)
     for begin in range(0, max(len(batch), 1), _BATCH_ROWS):
         count = min(len(batch) - begin, _BATCH_ROWS)
-        children = [_exported(c.slice(begin, count), f) for c, f in zip(columns, fields)]
+        children = [exported(c.slice(begin, count), f) for c, f in zip(columns, fields)]
         array = Array(table, count, [None], children)
         is_done = wanted is None or table == wanted
         yield array if is_done else _part.converted(_reread(array), wanted or table, DECLARED)
@@ -322,7 +342,7 @@ def _infinities(column: Any) -> Any:
 
 def _cast(column: Any, field: Field) -> Any:
     column = getattr(column, "storage", column)
-    kind = _arrow_field(field).type
+    kind = arrow_field(field).type
     if column.type == kind:
         return column
     return pa.nulls(len(column), kind) if column.type == pa.null() else column.cast(kind)
@@ -353,7 +373,7 @@ def _field_of(field: Any, keeps_layout: bool) -> Field:
     else:
         parts = [kind.field(index) for index in range(kind.num_fields)]
     children = [_field_of(part, keeps_layout) for part in parts]
-    form = _format_of(kind, keeps_layout)
+    form = format_of(kind, keeps_layout)
     if form is None:
         raise Fatal(
             f"the column {field.name!r} has the type {kind}, which cannot be written: cast it"
@@ -372,7 +392,7 @@ def _extension_of(kind: Any) -> dict[bytes, bytes] | None:
     return metadata
 
 
-def _format_of(kind: Any, keeps_layout: bool) -> str | None:
+def format_of(kind: Any, keeps_layout: bool) -> str | None:
     if kind.num_fields == 0:
         kind = _VIEWS.get(str(kind), kind)
         kind = kind if keeps_layout else _LAYOUTS.get(str(kind), kind)
@@ -395,7 +415,7 @@ def _format_of(kind: Any, keeps_layout: bool) -> str | None:
     return None
 
 
-def _exported(array: Any, field: Field) -> Array:
+def exported(array: Any, field: Field) -> Array:
     if field.format == "n":
         return Array(field, len(array), [], null_count=len(array))
     if array.offset != 0 or array.get_total_buffer_size() > 2 * array.nbytes + 4096:
@@ -404,6 +424,6 @@ def _exported(array: Any, field: Field) -> Array:
         parts = [array.field(index) for index in range(len(field.children))]
     else:
         parts = [array.dictionary if field.is_dictionary else array.values for _ in field.children]
-    children = [_exported(part, child) for part, child in zip(parts, field.children)]
+    children = [exported(part, child) for part, child in zip(parts, field.children)]
     buffers = array.buffers()[: array.type.num_buffers]
     return Array(field, len(array), buffers, children, array.null_count)

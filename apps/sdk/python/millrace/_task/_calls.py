@@ -44,8 +44,8 @@ class Method:
             and not _needs_watching(self._code, needs_pairs)
         )
 
-    def call(self) -> Iterable[Any]:
-        return self.checked(self._function())
+    def call(self, *arguments: Any) -> Iterable[Any]:
+        return self.checked(self._function(*arguments))
 
     def for_records(self, records: list[Any], position: Any) -> Iterator[Any]:
         return itertools.chain.from_iterable(self._record_calls(records, position))

@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from typing import Any
 
-VERSION = 6
+VERSION = 7
 HEADER = struct.Struct("=IIQ")  # kind, count, size of the payload
 
 # To the child.
@@ -21,6 +21,7 @@ DONE, FAILED, TEXT, PAIRS, ROWS, KEEP, COUNTERS, WARNING = range(16, 24)
 PLAIN_PAIRS, SUMS, ONES, UNGROUPED = range(24, 28)  # offers, which the plugin may decline
 TAKE_GROUPS, READ_SIDE = 28, 29
 HOLD, BAD_ROW = 32, 33
+FOLD_BATCH, TAKE_FOLDED = 34, 35
 
 # The count of ACK for an offer. After FULL, the groups must be taken.
 DECLINED, TAKEN, FULL = range(3)
@@ -39,6 +40,7 @@ class Host:
 
     position: Any  # position[0] is the index of the current record or group in its message
     keeps_request = False  # whether a result may refer to the bytes of the current request
+    folds_batches = False  # whether it has fold_batch() and take_folded()
 
     def send(self, kind: int, parts: Sequence[Any], count: int = 0) -> None:
         """The payload is the concatenation of `parts`, which are buffers of bytes."""
@@ -58,6 +60,14 @@ class Host:
         """Removes some groups of the UNGROUPED pairs, and returns them as [KEY, [VALUE, …], …].
         Values that were tuples are lists. Empty after the last group."""
         return []
+
+    def fold_batch(self, parts: Sequence[Any]) -> int:
+        """Passes a batch to FoldTable::Add(). Returns TAKEN, FULL, or DECLINED for a bad row."""
+        raise NotImplementedError
+
+    def take_folded(self) -> str:
+        """The result of FoldTable::TakePiece(). After an empty one, a new table begins."""
+        raise NotImplementedError
 
     def hold(self, count: int) -> None:
         """The last `count` rows wait for their batch to fill."""

@@ -55,7 +55,8 @@ class Collector:
         if combine is not None:
             self._copy, self._small = _as_decoded, SMALL
         elif fold is not None:
-            self._copy, self._small = fold.prepare_sized, NUMBERS
+            self._copy = fold.prepare_sized
+            self._small = NUMBERS if fold.shuffles_values else frozenset()
         self._held: dict[Any, list[Any]] = {}
         self._keys: list[Any] = []  # see _stored(); in the order of _held
         self._room = _HELD_BYTES
@@ -139,7 +140,7 @@ class Collector:
                 _calls.explain(error)
                 raise
         elif self._fold is not None:
-            self._write(zip(self._keys, _folded(self._fold, self._held.values())))
+            self._write(_folded(self._fold, self._keys, self._held.values()))
         else:
             self._write(_joined(self._keys, self._held.values()))
         self._send()
@@ -164,6 +165,8 @@ class Collector:
                 new_key, value = pair
                 if fold is not None:
                     value = fold.prepare(value)
+                    if not fold.shuffles_values:
+                        (value,) = fold.start([value])
                 is_short = type(value) is tuple and len(value) <= PLAIN_PARTS_MAX
                 for part in value if is_short else (value,):
                     if type(part) is not int or part.bit_length() > _PLAIN_BITS:
@@ -249,13 +252,15 @@ def _join(values: list[Any]) -> str:
     return str(values[0]) if len(values) == 1 else ",".join(map(str, values))
 
 
-def _folded(fold: Fold, groups: Iterable[list[Any]]) -> Iterator[str]:
-    encode, shorten = _values.encode, fold.shorten
-    for values in groups:
-        if len(values) > 1:
-            values = shorten(values)
+def _folded(fold: Fold, keys: list[Any], groups: Iterable[list[Any]]) -> Iterator[tuple[Any, str]]:
+    encode = _values.encode
+    for key, values in zip(keys, map(fold.start, groups)):
         first = values[0]
-        yield str(first) if type(first) is int and len(values) == 1 else encode(values)[1:-1]
+        text = str(first) if type(first) is int and len(values) == 1 else encode(values)[1:-1]
+        if len(text) <= _RECORD_BYTES:
+            yield key, text
+        else:
+            yield from _joined([key], [list(map(encode, values))])
 
 
 def _joined(keys: list[Any], groups: Iterable[list[Any]]) -> Iterator[tuple[Any, str]]:

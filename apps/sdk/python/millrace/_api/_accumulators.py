@@ -1,0 +1,112 @@
+"""The partial results of Aggregates. apps/python/accumulators.hpp computes them from batches."""
+
+from __future__ import annotations
+
+import heapq
+import itertools
+import math
+
+from ._folds import exact_terms, value_order
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Sequence
+    from typing import Any
+
+_TERM_VALUES = 64
+
+
+class Accumulator:
+    """`start` turns values that are not None into terms, and `merge` turns terms into fewer terms
+    with the same result. The term `neutral` changes no result. python.so knows the `name`."""
+
+    def __init__(
+        self,
+        name: str,
+        start: Callable[[list[Any]], list[Any]],
+        merge: Callable[[Sequence[Any]], list[Any]],
+        neutral: int | None,
+    ) -> None:
+        self.name = name
+        self.start = start
+        self.merge = merge
+        self.neutral = neutral
+
+
+def as_float(number: Any) -> float:
+    try:
+        return float(number)
+    except OverflowError:
+        return math.inf if number > 0 else -math.inf
+
+
+def _floats(numbers: list[Any]) -> list[float]:
+    return list(map(as_float, numbers))
+
+
+def _squares(numbers: list[Any]) -> list[float]:
+    return [each * each for each in _floats(numbers)]
+
+
+def _square_errors(numbers: list[Any]) -> list[float]:
+    """What rounding takes from each square. Before Python 3.13, there is no math.fma()."""
+    errors = []
+    for number in _floats(numbers):
+        if math.isfinite(square := number * number):
+            (a, b), (c, d) = number.as_integer_ratio(), square.as_integer_ratio()
+            errors.append((a * a * d - c * b * b) / (b * b * d))
+    return errors
+
+
+def _without_negative_zero(value: Any) -> Any:
+    if type(value) is list:
+        return list(map(_without_negative_zero, value))
+    return value + 0.0 if type(value) is float else value
+
+
+def _strict_order(value: Any) -> tuple[bytes, str]:
+    """Also orders equal values, such as 1 and 1.0, so that their arrival decides nothing."""
+    return value_order(value), repr(_without_negative_zero(value))
+
+
+def _select(choose: Callable[..., list[Any]], limit: int, terms: Sequence[Any]) -> list[Any]:
+    values = [each for each in terms if each is not None]
+    kinds = set(map(type, values))
+    is_plain = kinds == {int} or (kinds == {float} and not any(map(math.isnan, values)))
+    chosen = choose(limit, values, key=None if is_plain or len(values) < 2 else _strict_order)
+    return list(map(_without_negative_zero, chosen)) or [None]
+
+
+def least(terms: Sequence[Any]) -> list[Any]:
+    return _select(heapq.nsmallest, 1, terms)
+
+
+def greatest(terms: Sequence[Any], limit: int = 1) -> list[Any]:
+    """The greatest comes first. Without any value, the result is [None]."""
+    return _select(heapq.nlargest, limit, terms)
+
+
+def _as_lists(values: list[Any]) -> list[Any]:
+    return [values[at : at + _TERM_VALUES] for at in range(0, len(values), _TERM_VALUES)]
+
+
+def values_in(lists: Sequence[Any]) -> Iterable[Any]:
+    return itertools.chain.from_iterable(filter(None, lists))
+
+
+def distinct_in(lists: Sequence[Any]) -> list[Any]:
+    values = list(values_in(lists))
+    if set(map(type, values)) <= {int, str}:
+        return list(dict.fromkeys(values))
+    return list({value_order(each): each for each in values}.values())
+
+
+COUNT = Accumulator("count", lambda values: [len(values)], exact_terms, 0)
+SUM = Accumulator("sum", list, exact_terms, 0)
+FLOATS = Accumulator("floats", _floats, exact_terms, 0)
+SQUARES = Accumulator("squares", _squares, exact_terms, 0)
+SQUARE_ERRORS = Accumulator("square_errors", _square_errors, exact_terms, 0)
+MIN = Accumulator("min", list, least, None)
+MAX = Accumulator("max", list, greatest, None)
+ALL_NUMBERS = Accumulator("numbers", _as_lists, lambda terms: _as_lists([*values_in(terms)]), None)
+DISTINCT = Accumulator("distinct", _as_lists, lambda terms: _as_lists(distinct_in(terms)), None)

@@ -1,0 +1,275 @@
+"""The named reduces that skip None, as SQL skips nulls: Aggregates, its members, and Top."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import math
+
+from . import _accumulators, _values
+from ._accumulators import COUNT, SUM, Accumulator, as_float
+from ._folds import NUMBERS, Count, Fold, Max, Min, Sum, as_number, checked_limit, rounded_sum
+from ._job import BadRecord, Fatal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from typing import Any
+
+    from ._folds import Step
+
+
+class _Aggregate:
+    """`copy` checks and copies a value that is not None; Count has none, because it takes no value.
+    `result` gets the terms of each of the `accumulators`."""
+
+    def __init__(
+        self,
+        copy: Callable[[Any], Any] | None,
+        result: Callable[..., Any],
+        *accumulators: Accumulator,
+    ) -> None:
+        self.copy = copy
+        self.result = result
+        self.accumulators = accumulators
+
+
+class _Aggregation(Fold):
+    """A shuffled value is a list with a term for each accumulator of each aggregate."""
+
+    shuffles_values = False
+
+    def __init__(self, name: str, *aggregates: _Aggregate) -> None:
+        super().__init__(name)
+        self.aggregates = aggregates
+        self.has_several_results = len(aggregates) > 1
+        self._copies: list[Callable[[Any], Any]] = []  # for each part of a value
+        self._inputs: list[tuple[Accumulator, int | None]] = []  # with the index of its part
+        self._results: list[tuple[Callable[..., Any], slice]] = []  # with its span of _inputs
+        for each in aggregates:
+            first, part = len(self._inputs), len(self._copies) if each.copy else None
+            self._copies += [each.copy] if each.copy else []
+            self._inputs += [(accumulator, part) for accumulator in each.accumulators]
+            self._results.append((each.result, slice(first, len(self._inputs))))
+
+    def prepare(self, value: Any) -> Any:
+        """Returns a number for all aggregates, or else a list of parts."""
+        if type(value) in NUMBERS:
+            return value
+        parts = value if type(value) is tuple else _values.plain(value)
+        if isinstance(parts, (tuple, list)):
+            self._check_width(len(parts))
+        else:
+            parts = itertools.repeat(parts)
+        return [
+            part if type(part) in NUMBERS else _copy_unless_null(copy, part)
+            for copy, part in zip(self._copies, parts)
+        ]
+
+    def _size(self, value: Any) -> int:
+        return 64 + sum(32 if type(part) in NUMBERS else Max._size(part) for part in value)
+
+    def of_single_column(self, value: Any) -> Any:
+        return (value,) * len(self._copies)  # a list in a column is one value
+
+    def _check_width(self, width: int) -> None:
+        if self._copies and width != len(self._copies):
+            raise Fatal(
+                f"{self.name} got a value of {width} parts or columns, but takes "
+                f"{len(self._copies)}: give one for each aggregate except Count, or a single "
+                "value for all of them"
+            )
+
+    def steps(self, width: int) -> tuple[list[Step], bool]:
+        if width > 1:
+            self._check_width(width)
+        return [
+            (each.name, 0, 0, 1) if part is None else (each.name, part if width > 1 else 0, 1, 1)
+            for each, part in self._inputs
+        ], True
+
+    def start(self, values: list[Any]) -> list[Any]:
+        width = len(self._copies)
+        parts = zip(*[each if type(each) is list else [each] * width for each in values])
+        present = [[each for each in part if each is not None] for part in parts]
+        return self._merged_rows(
+            [each.start(values if part is None else present[part]) for each, part in self._inputs]
+        )
+
+    def shorten(self, values: list[Any]) -> list[Any]:
+        return self._merged_rows(list(zip(*values)))
+
+    def _merged_rows(self, columns: Sequence[Sequence[Any]]) -> list[Any]:
+        merged = [
+            (each.merge(terms) if len(terms) > 1 else terms, each.neutral)
+            for (each, _), terms in zip(self._inputs, columns)
+        ]
+        height = max(len(terms) for terms, _ in merged)
+        return [
+            [terms[row] if row < len(terms) else neutral for terms, neutral in merged]
+            for row in range(max(height, 1))
+        ]
+
+    def result(self, values: list[Any]) -> Any:
+        columns = tuple(zip(*values)) or ((),) * len(self._inputs)
+        results = [result(*columns[span]) for result, span in self._results]
+        return results if self.has_several_results else results[0]
+
+
+class Aggregates(_Aggregation):
+    """Several results for each key, such as Aggregates(Count, Sum, Max).
+
+    If the value is a tuple, each aggregate except Count takes its next part. Any other value goes
+    to all of them. They skip None.
+    """
+
+    def __init__(self, *aggregates: Fold) -> None:
+        if not aggregates:
+            raise TypeError("Aggregates() needs an aggregate, as in Aggregates(millrace.Sum)")
+        members = [member for each in aggregates for member in _members_of(each)]
+        super().__init__(f"Aggregates({', '.join(each.name for each in aggregates)})", *members)
+        self._arguments = aggregates
+
+
+class Quantile(_Aggregation):
+    """The quantile at a fraction from 0 to 1, interpolated between the two nearest values."""
+
+    def __init__(self, fraction: float) -> None:
+        if not isinstance(fraction, (int, float)) or not 0 <= fraction <= 1:
+            raise ValueError(f"Quantile needs a number from 0 to 1, such as 0.99, not {fraction!r}")
+        from decimal import Decimal
+
+        ratio = Decimal(repr(float(fraction))).as_integer_ratio()  # 0.1 means exactly a tenth
+        super().__init__(f"Quantile({fraction})", _quantile_at(*ratio))
+        self._arguments = (fraction,)
+
+
+class Top(Fold):
+    """The `limit` greatest values of each key, greatest first, each as a result of its own."""
+
+    def __init__(self, limit: int) -> None:
+        self._limit = checked_limit(limit)
+        super().__init__(f"Top({limit})")
+        self._arguments = (limit,)
+
+    def prepare(self, value: Any) -> Any:
+        return Max.prepare(value)
+
+    def _size(self, value: Any) -> int:
+        return Max._size(value)
+
+    def steps(self, width: int) -> tuple[list[Step], bool]:
+        return [("max", 0, width, self._limit)], False
+
+    def shorten(self, values: list[Any]) -> list[Any]:
+        return _accumulators.greatest(values, self._limit)
+
+    def results(self, values: list[Any]) -> Sequence[Any]:
+        return [each for each in self.shorten(values) if each is not None]
+
+
+def _members_of(fold: Any) -> Sequence[_Aggregate]:
+    if isinstance(fold, _Aggregation):
+        return fold.aggregates
+    if isinstance(fold, Fold) and fold in _BASIC:
+        return [_BASIC[fold]]
+    raise TypeError(
+        f"{fold!r} is not an aggregate: give Aggregates() arguments such as millrace.Count, "
+        "millrace.Mean or millrace.Quantile(0.9)"
+    )
+
+
+def _copy_unless_null(copy: Callable[[Any], Any], part: Any) -> Any:
+    part = _values.plain(part)
+    return None if part is None else copy(part)
+
+
+def _number(value: Any) -> Any:
+    number = as_number(value)
+    if number is None:
+        raise BadRecord(
+            f"an aggregate of numbers got {_values.brief(value)}: convert it, or give None"
+        )
+    return number
+
+
+def _sum(counts: Sequence[int], terms: Sequence[Any]) -> Any:
+    return rounded_sum(terms) if any(counts) else None
+
+
+def _mean(counts: Sequence[int], terms: Sequence[Any]) -> float | None:
+    count = sum(counts)
+    return as_float(rounded_sum(terms)) / count if count else None
+
+
+def _dispersion(is_of_sample: bool, takes_root: bool) -> _Aggregate:
+    def result(counts: Any, floats: Any, squares: Any, errors: Any) -> float | None:
+        count = sum(counts)
+        divisor = count * (count - is_of_sample)
+        if divisor == 0:
+            return None
+        try:  # with exact sums, the subtraction loses nothing
+            (a, b), (c, d) = _exact_ratio(squares + errors), _exact_ratio(floats)
+            variance: float = max(0.0, (count * a * d * d - c * c * b) / (b * d * d)) / divisor
+        except (OverflowError, ValueError):  # a term or the result is not finite
+            return math.nan
+        return math.sqrt(variance) if takes_root else variance
+
+    sums = _accumulators.FLOATS, _accumulators.SQUARES, _accumulators.SQUARE_ERRORS
+    return _Aggregate(_number, result, COUNT, *sums)
+
+
+def _exact_ratio(terms: Sequence[float]) -> tuple[int, int]:
+    """The numerator and the denominator of their sum."""
+    ratios = [each.as_integer_ratio() for each in terms]
+    common = max(denominator for _, denominator in ratios)  # all are powers of two
+    return sum(numerator * (common // denominator) for numerator, denominator in ratios), common
+
+
+def _quantile_at(numerator: int, denominator: int) -> _Aggregate:
+    result = functools.partial(_quantile, numerator, denominator)
+    return _Aggregate(_number, result, _accumulators.ALL_NUMBERS)
+
+
+def _quantile(numerator: int, denominator: int, lists: Sequence[Any]) -> float | None:
+    values = list(map(as_float, _accumulators.values_in(lists)))
+    if not values:
+        return None
+    rank, rest = divmod((len(values) - 1) * numerator, denominator)
+    numbers = sorted(itertools.filterfalse(math.isnan, values))
+    if rank + (rest > 0) >= len(numbers):
+        return math.nan  # the greatest value
+    low, high = numbers[rank], numbers[rank + (rest > 0)]
+    if math.isinf(low) or math.isinf(high):
+        return low + high
+    (a, b), (c, d) = low.as_integer_ratio(), high.as_integer_ratio()
+    return (a * d * (denominator - rest) + c * b * rest) / (b * d * denominator)
+
+
+def _count_distinct(lists: Sequence[Any]) -> int:
+    return len(_accumulators.distinct_in(lists))
+
+
+_BASIC = {
+    Count: _Aggregate(None, sum, COUNT),
+    Sum: _Aggregate(_number, _sum, COUNT, SUM),
+    Min: _Aggregate(Min.prepare, lambda terms: _accumulators.least(terms)[0], _accumulators.MIN),
+    Max: _Aggregate(Max.prepare, lambda terms: _accumulators.greatest(terms)[0], _accumulators.MAX),
+}
+
+Mean: Fold = _Aggregation("Mean", _Aggregate(_number, _mean, COUNT, SUM))
+"""The exact sum as a float, divided by the number of values."""
+CountValues: Fold = _Aggregation("CountValues", _Aggregate(lambda value: 1, sum, COUNT))
+"""The number of values that are not None."""
+CountDistinct: Fold = _Aggregation(
+    "CountDistinct", _Aggregate(Max.prepare, _count_distinct, _accumulators.DISTINCT)
+)
+Median: Fold = _Aggregation("Median", _quantile_at(1, 2))
+Variance: Fold = _Aggregation("Variance", _dispersion(is_of_sample=True, takes_root=False))
+StdDev: Fold = _Aggregation("StdDev", _dispersion(is_of_sample=True, takes_root=True))
+PopulationVariance: Fold = _Aggregation(
+    "PopulationVariance", _dispersion(is_of_sample=False, takes_root=False)
+)
+PopulationStdDev: Fold = _Aggregation(
+    "PopulationStdDev", _dispersion(is_of_sample=False, takes_root=True)
+)

@@ -1,0 +1,76 @@
+"""Turns the groups of a named reduce into the items of the output, and applies then() and top()."""
+
+from __future__ import annotations
+
+import heapq
+import types
+
+from .._api._folds import Fold, Query, Unique, value_order
+from . import _calls
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from typing import Any
+
+
+class FoldResults:
+    """`has_fields`: as in C++, the parts of a key or a result become fields of their own.
+    `writes_rows`: as for _calls.Method."""
+
+    def __init__(self, job: Any, reduce: Fold | Query, has_fields: bool, writes_rows: bool) -> None:
+        self._query = query = reduce if isinstance(reduce, Query) else Query(reduce)
+        self._has_fields = has_fields
+        self._then: _calls.Method | None = None
+        if query.method is not None:
+            bound = types.SimpleNamespace(then=types.MethodType(query.method, job))
+            self._then = _calls.Method(bound, "then", False, writes_rows)
+        self._best: list[tuple[bytes, int, list[Any]]] = []  # a heap of (rank, -arrival, items)
+        self._arrivals = 0
+
+    def of_groups(self, keys: list[Any], groups: list[Any], position: Any) -> Iterator[Any]:
+        query, results = self._query, self._query.fold.results
+        is_plain = query.method is None and query.limit is None
+        for position[0], (key, values) in enumerate(zip(keys, groups)):  # noqa: B020
+            for result in results(values):
+                if is_plain:
+                    yield self._item(key, result)
+                elif query.limit is None:
+                    yield from self._items(key, result)
+                else:
+                    self._rank(key, result, query.limit)
+
+    def finish(self) -> list[Any]:
+        """The items that top() has held back."""
+        return [item for _, _, items in sorted(self._best, reverse=True) for item in items]
+
+    def _item(self, key: Any, result: Any) -> tuple[Any, ...]:
+        if not self._has_fields:
+            return key, result
+        fields = result if type(result) is list else () if self._query.fold is Unique else (result,)
+        return (*key, *fields) if type(key) is tuple else (key, *fields)
+
+    def _arguments(self, result: Any) -> Any:
+        fold = self._query.fold
+        return result if fold.has_several_results else () if fold is Unique else (result,)
+
+    def _items(self, key: Any, result: Any) -> Iterable[Any]:
+        if self._then is None:
+            return (self._item(key, result),)
+        return self._then.call(key, *self._arguments(result))
+
+    def _rank(self, key: Any, result: Any, limit: int) -> None:
+        from copy import deepcopy
+
+        items = iter(self._items(key, result))
+        for first in items:  # `by` never sees a group that then() leaves out
+            by = self._query.by
+            rank = value_order(result if by is None else by(key, *self._arguments(result)))
+            is_full = len(self._best) == limit
+            if is_full and rank <= self._best[0][0]:
+                list(items)  # the method runs to its end, because it may count
+                return
+            self._arrivals += 1
+            # The job may change an object after it has yielded it.
+            entry = rank, -self._arrivals, [deepcopy(first), *map(deepcopy, items)]
+            (heapq.heapreplace if is_full else heapq.heappush)(self._best, entry)
