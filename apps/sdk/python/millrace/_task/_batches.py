@@ -163,7 +163,7 @@ def each_batch(result: Any, input_rows: int) -> Iterator[Any]:
     if isinstance(result, pa.RecordBatch):
         yield result
     elif isinstance(result, pa.Table):
-        yield from result.to_batches() or [pa.RecordBatch.from_pylist([], result.schema)]
+        yield from result.to_batches() or [_empty_batch(result.schema)]
     elif hasattr(result, "__arrow_c_stream__"):
         yield from pa.RecordBatchReader.from_stream(result)
     elif hasattr(result, "__arrow_c_array__") and not isinstance(result, pa.Array):
@@ -179,6 +179,11 @@ def each_batch(result: Any, input_rows: int) -> Iterator[Any]:
             "map_batch() must return or yield tables of Arrow, such as a pyarrow.RecordBatch, or "
             f"dicts of arrays, but gave the {type(result).__name__} {shown}"
         )
+
+
+def _empty_batch(schema: Any) -> Any:
+    """from_pylist() refuses some types, such as a dictionary of decimals."""
+    return pa.RecordBatch.from_arrays([pa.nulls(0, kind) for kind in schema.types], schema=schema)
 
 
 def _of_columns(columns: dict[Any, Any]) -> Any:
