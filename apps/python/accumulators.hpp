@@ -256,7 +256,7 @@ class AllValues final : public Accumulator {
     Resize(packed_);
     ForEachValue(groups, [this](Cell cell, std::uint32_t group) {
       PackCell(cell, packed_[group]);
-      heap_bytes_ += cell.size() + 2 * sizeof cell;  // with the memory that TakeTerms() needs
+      heap_bytes_ += cell.size() + 2 * sizeof(Cell);  // with the memory that TakeTerms() needs
     });
   }
   void TakeTerms(std::uint32_t group, std::string& out) override {

@@ -6,7 +6,7 @@ import heapq
 import itertools
 import math
 
-from ._folds import exact_terms, value_order
+from ._folds import as_float, exact_terms, value_order
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,13 +31,6 @@ class Accumulator:
         self.start = start
         self.merge = merge
         self.neutral = neutral
-
-
-def as_float(number: Any) -> float:
-    try:
-        return float(number)
-    except OverflowError:
-        return math.inf if number > 0 else -math.inf
 
 
 def _floats(numbers: list[Any]) -> list[float]:

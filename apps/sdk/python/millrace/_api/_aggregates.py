@@ -7,8 +7,19 @@ import itertools
 import math
 
 from . import _accumulators, _values
-from ._accumulators import COUNT, SUM, Accumulator, as_float
-from ._folds import NUMBERS, Count, Fold, Max, Min, Sum, as_number, checked_limit, rounded_sum
+from ._accumulators import COUNT, SUM, Accumulator
+from ._folds import (
+    NUMBERS,
+    Count,
+    Fold,
+    Max,
+    Min,
+    Sum,
+    as_float,
+    as_number,
+    checked_limit,
+    rounded_sum,
+)
 from ._job import BadRecord, Fatal
 
 TYPE_CHECKING = False

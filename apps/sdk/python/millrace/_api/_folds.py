@@ -285,11 +285,14 @@ def rounded_sum(numbers: Sequence[float]) -> float:
         return terms[0]
     from fractions import Fraction
 
-    total = sum(map(Fraction, terms))
+    return as_float(sum(map(Fraction, terms)))
+
+
+def as_float(number: Any) -> float:
     try:
-        return float(total)
+        return float(number)
     except OverflowError:
-        return math.inf if total > 0 else -math.inf
+        return math.inf if number > 0 else -math.inf
 
 
 class _Extreme(Fold):
