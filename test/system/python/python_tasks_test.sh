@@ -26,5 +26,10 @@ case_tables() {
   [[ -d $source_dir/build/tools/python/pyarrow ]] || skip 'scripts/setup --tests installs pyarrow'
   python_tasks tables "$source_dir/build/tools/python"
 }
+case_folds() {
+  [[ -d $source_dir/build/tools/python/pyarrow ]] || skip 'scripts/setup --tests installs pyarrow'
+  python_tasks folds "$source_dir/build/tools/python"
+  python_tasks random_folds "$source_dir/build/tools/python"
+}
 
 run_cases

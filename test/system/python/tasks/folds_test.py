@@ -1,0 +1,166 @@
+"""Named reduces: their output, then() and top(), their memory, and their errors."""
+
+import random
+import re
+import statistics
+import sys
+import unittest
+from collections import defaultdict
+from decimal import Decimal
+
+import millrace
+import pyarrow as pa
+import pyarrow.parquet as pq
+from millrace import Aggregates, Count, CountValues, Max, Mean, Median, Min, Sum, Top
+from support import JobTest
+
+SALES = [("tea", 3), ("tea", 1), ("rum", 2), ("tea", None), ("gin", None), ("ale", 2)]
+
+
+def run(reduce, pairs=SALES, **members):
+    job = type("J", (millrace.Job,), {"map": lambda self, p: [p], "reduce": reduce, **members})
+    return [line.replace("\t", "|") for line in millrace.run(job, pairs, tasks=2)]
+
+
+class InProcess(unittest.TestCase):
+    def test_output(self):
+        self.assertEqual(run(Mean), ["ale|2.0", "gin", "rum|2.0", "tea|2.0"])
+        self.assertEqual(run(Top(2)), ["ale|2", "rum|2", "tea|3", "tea|1"])
+        fold = Aggregates(Count, CountValues, Sum)
+        self.assertEqual(run(fold)[1::2], ["gin|1|0|", "tea|3|2|4"])
+        rows = run(fold, schema={"k": str, "a": int, "b": int, "c": int})
+        self.assertEqual(rows[1], '{"k":"gin","a":1,"b":0,"c":null}')
+
+    def test_huge_integers_and_equal_values(self):
+        self.assertEqual(run(Aggregates(Sum), [(0, 10**400), (0, 1)]), [f"0|{10**400 + 1}"])
+        for values in [1, 1.0, -0.0, 0.0], [0.0, -0.0, 1.0, 1]:
+            self.assertEqual(run(Aggregates(Min, Max), [(0, v) for v in values]), ["0|0.0|1.0"])
+
+    def test_with_methods(self):
+        self.assertEqual(run(Aggregates(Sum, Median), combine=Top(5))[-1], "tea|4|2.0")
+        self.assertEqual(run(lambda self, key, values: Mean(key, values)), run(Mean))
+
+    def test_then_and_top(self):
+        def having(self, key, count, mean):
+            if mean is not None:
+                yield key.upper(), count
+
+        query = Aggregates(Count, Mean).then(having)
+        self.assertEqual(run(query), ["ALE|1", "RUM|1", "TEA|3"])
+        self.assertEqual(run(query.top(2, by=lambda key, n, mean: mean / n)), ["ALE|1", "RUM|1"])
+        self.assertEqual(run(Count.top(2)), ["tea|3", "ale|1"])
+        self.assertEqual(run(Top(2), [((), (n, k)) for k, n in SALES]), ["3|tea", "2|rum"])
+
+    def test_a_list_in_a_column_is_one_value(self):
+        class Lists(millrace.Job):
+            key = []
+            reduce = CountValues
+
+            def map_batch(self, batch):
+                return batch
+
+        self.assertEqual(millrace.run(Lists, pa.table({"v": [[None], None, [1, 2]]})), ["2"])
+
+    def test_star_import_keeps_a_programs_names(self):
+        names = {"Mean": 1, "Top": 2}
+        exec("from millrace import *", names)
+        self.assertEqual((names["Mean"], names["Top"], names["Sum"]), (1, 2, Sum))
+
+    def test_errors(self):
+        for error, text, call in [
+            (TypeError, "needs an aggregate", Aggregates),
+            (TypeError, "Top(2) is not an aggregate", lambda: Aggregates(Top(2))),
+            (ValueError, "above 0", lambda: Top(0)),
+            (ValueError, "from 0 to 1", lambda: millrace.Quantile(99)),
+            (TypeError, "needs a function", lambda: Sum.top(1, by="n")),
+            (TypeError, "before top()", lambda: Sum.top(1).then(print)),
+            (TypeError, "add its arguments", lambda: run(Top)),
+            (TypeError, "assign it to reduce", lambda: run(Mean, combine=Mean)),
+            (millrace.BadRecord, "numbers got 'x'", lambda: run(Mean, [(0, "x")])),
+            (millrace.Fatal, "2 parts or columns", lambda: run(Mean, [(0, (1, 2))])),
+            (millrace.Fatal, "decimals and floats", lambda: run(Mean, [(0, 0.5), (0, Decimal(1))])),
+        ]:
+            with self.subTest(text), self.assertRaisesRegex(error, re.escape(text)):
+                call()
+
+
+class InEngine(JobTest):
+    def passing_job(self, reduce, key="k", before=""):
+        self.job(
+            f"""
+            key = {key!r}
+            reduce = {reduce}
+            def map_batch(self, batch):
+                return batch
+            """,
+            "from millrace import Aggregates, Count, Mean, Median, Sum, Top\n" + before,
+        )
+
+    def test_small_memory_and_no_objects(self):
+        rng, groups = random.Random(1), defaultdict(list)
+        names = ["", *(f"{n:0{n % 40}}" for n in range(1, 2000))]
+        keys = [rng.choice([None, rng.choice(names)]) for _ in range(40_000)]
+        values = [rng.randrange(2**40) for _ in keys]
+        for key, value in zip(keys, values):
+            groups[key].append(value)
+        pq.write_table(pa.table({"k": keys, "v": values}), "in.parquet")
+        expected = [
+            f"{key or ''}\t{len(each)}\t{sum(each)}\t{float(statistics.median(each))}"
+            for key, each in groups.items()
+        ]
+        no_objects = "from millrace._task import _batches\n_batches.pairs = None\n"
+        self.passing_job("Aggregates(Count, Sum, Median)", before=no_objects)
+        records = []
+        for memory in "512Mi", "2Mi":
+            found = self.engine("in.parquet", "--json", f"--task-memory={memory}")
+            self.assertCountEqual(found, expected)
+            records.append(int(re.findall(r'map_output_records": ?(\d+)', self.report)[-1]))
+        self.assertGreater(records[1], 2 * records[0])  # the table was emptied several times
+
+    def test_a_bad_row_is_named(self):
+        invalid = pa.array([b"a", b"\xff", b"a"]).view(pa.string())
+        for keys, values, text in [
+            ([1.0, float("nan"), 1.0], [1, 77, 2], "cannot be NaN"),
+            (invalid, [1, 77, 2], "utf-8"),
+            ([1, 77, 1], [1, None, 2], "Sum adds numbers"),
+        ]:
+            pq.write_table(pa.table({"k": keys, "v": values}), "in.parquet")
+            self.passing_job("Sum")
+            report = self.fails("in.parquet")
+            self.assertIn(text, report)
+            self.assertIn(":77", report)
+        self.assertEqual(self.engine("in.parquet", "--skip-bad-records=1", attempts=4), ["1\t3"])
+
+    def test_top_rows_of_a_job(self):
+        self.write("in.csv", "n,k\n1,a\n7,b\n5,c\n")
+        self.passing_job("Top(2)", key=[])
+        self.assertEqual(self.both("in.csv"), ["7\tb", "5\tc"])
+        self.passing_job("Sum.top(2)")
+        self.submit("in.csv", "-r", "2", code=2)
+        self.assertIn("leave out --reducers", self.report)
+
+    def test_top_keys_with_make(self):
+        self.write("in", "".join(f"{n}\n" for n in range(100)))
+        self.write("made.py", MADE)
+        rows = [{"k": 8, "mean": 53.0}, {"k": 7, "mean": 52.0}]
+        self.assertEqual(self.command([sys.executable, "made.py"]), f"{rows} 1 True\n")
+        self.assertEqual(self.errors, "")
+
+
+MADE = """
+import millrace
+LIMIT = 54
+class J(millrace.Job):
+    schema = {"k": int, "mean": float}
+    def map(self, line):
+        yield int(line) % 10, int(line)
+    def finalize(self, key, mean, median):
+        if median < LIMIT:
+            yield key, mean
+    reduce = millrace.Aggregates(millrace.Mean, millrace.Quantile(0.5)).then(finalize).top(2)
+first, second = [millrace.make(J, "in", "out", local=2, progress=False) for _ in range(2)]
+print(first.to_arrow().to_pylist(), len(first.files), second.up_to_date)
+"""
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,212 @@
+"""Named reduces on random batches: python.so, plain Python and a reference must agree.
+
+MR_SEED=N chooses other batches.
+"""
+
+import datetime
+import decimal
+import math
+import os
+import random
+import sys
+import unittest
+from collections import defaultdict
+from fractions import Fraction
+from pathlib import Path
+
+import millrace
+import pyarrow as pa
+from support import JobTest
+
+SEED = int(os.environ.get("MR_SEED", "1"))
+decimal.getcontext().prec = 100
+TEXTS = ["", "a", "a\0", 'é"\n', "😀", "x" * 16, "x" * 16 + "a", "x" * 16 + "b"]
+REALS = [0.0, -0.0, 0.1, 1e-30, -1e30, 1e30, 1 / 3, 2.0**53]
+TIMES = [datetime.datetime(year, 7, 1, tzinfo=datetime.timezone.utc) for year in (1960, 2026)]
+DECIMALS = [decimal.Decimal(each) for each in ("0.00", "-1.10", "9" * 36 + ".99")]
+# A type, and the values that its columns have.
+NUMBERS = [
+    (pa.bool_(), [False, True]),
+    (pa.int8(), [-128, 0, 1, 127]),
+    (pa.uint16(), [1, 65535]),
+    (pa.int32(), range(-500, 500)),
+    (pa.int64(), [-(2**63), 2**63 - 1, 2**53 + 1]),
+    (pa.uint64(), [0, 2**64 - 1]),
+    (pa.float32(), [0.1, -2.5, 1.0]),
+    (pa.float64(), REALS),
+    (pa.float64(), [*REALS, 5e-324, 1.7e308, -1.7e308]),
+    (pa.float64(), [*REALS, math.inf, -math.inf, math.nan]),
+    (pa.decimal128(38, 2), DECIMALS),
+]
+OTHERS = [
+    (pa.string(), TEXTS),
+    (pa.large_string(), TEXTS),
+    (pa.binary(), [b"", b"\0", b"\xff"]),
+    (pa.binary(2), [b"ab", b"\xff\0"]),
+    (pa.date32(), [each.date() for each in TIMES]),
+    (pa.timestamp("ms", "+02:00"), TIMES),
+    (pa.duration("ns"), [datetime.timedelta(-1), datetime.timedelta(0, 5)]),
+]
+KEYS = [*OTHERS, *NUMBERS[:6], NUMBERS[-1], (pa.float64(), [0.5, math.inf])]
+
+
+def column(rng, kind, rows, null_share):
+    """Sliced, chunked, and sometimes a dictionary."""
+    arrow_type, pool = kind
+    values = [None if rng.random() < null_share else rng.choice(pool) for _ in range(rows + 3)]
+    array = pa.array(values, arrow_type)
+    if rng.random() < 0.2:
+        array = pa.DictionaryArray.from_arrays(pa.array(range(len(array))), array)
+    cut = 3 + rng.choice([0, rows // 2])
+    return pa.chunked_array([array[3:cut], array[cut:]])
+
+
+def tables(case, line):
+    """The results of map_batch() for a line. The first key column tells the types of the others."""
+    _, pools, _, has_nulls = CASES[case]
+    rng = random.Random(f"{SEED} {case} {line}")
+    for family in range(len(NUMBERS + OTHERS)):
+        rows = rng.choice([0, 1, 5, 40])
+        # python.so cannot fold a decimal256, so these rows meet the others only in the reduce.
+        family_type = pa.decimal256(5) if rng.random() < 0.25 else pa.int16()
+        columns = [pa.array([family] * rows, family_type)]
+        columns.append(column(rng, KEYS[(family + SEED) % len(KEYS)], rows, 0.1))
+        for index, pool in enumerate(pools):
+            null_share = rng.choice([0, 0.3, 1]) if has_nulls else 0
+            columns.append(column(rng, pool[(family + index) % len(pool)], rows, null_share))
+        yield pa.table(columns, ["family", "key", *map(str, range(len(pools)))])
+
+
+def rows_of(table):
+    for family, key, *parts in zip(*table.to_pydict().values()):
+        yield (int(family), key), parts[0] if len(parts) == 1 else tuple(parts)
+
+
+def shown(key, *results):
+    """With the types, but without the sign of a zero, which Min and Max take from its first row."""
+
+    def plain(value):
+        if isinstance(value, (list, tuple)):
+            return [plain(each) for each in value]
+        if isinstance(value, datetime.datetime):
+            return value.isoformat()
+        return value + 0.0 if type(value) is float else value
+
+    return ascii(plain([int(key[0]), key[1], *results]))
+
+
+# ---- the reference
+
+
+def order(value):
+    if isinstance(value, tuple):
+        return [order(each) for each in value]
+    return (0, 0) if value is None else (2, 0) if value != value else (1, value)
+
+
+def total(values):
+    if type(values[0]) is not float:
+        return sum(values)
+    if special := [each for each in values if not math.isfinite(each)]:
+        return sum(special)
+    exact = sum(map(Fraction, values))
+    return float(exact) if abs(exact) <= sys.float_info.max else math.inf * (1 if exact > 0 else -1)
+
+
+def variance(values, lost):
+    if len(values) == lost:
+        return None
+    if not all(abs(each) < 1e150 for each in values):
+        return math.nan
+    exact = [Fraction(float(each)) for each in values]
+    count, mean = len(exact), sum(exact) / len(exact)
+    return float(count * sum((each - mean) ** 2 for each in exact)) / (count * (count - lost))
+
+
+def quantile(values, fraction):
+    numbers, at = sorted(map(float, values), key=order), (len(values) - 1) * fraction
+    low, high = numbers[math.floor(at)], numbers[math.ceil(at)]
+    if not (math.isfinite(low) and math.isfinite(high)):
+        return low + high
+    return float(Fraction(low) + (Fraction(high) - Fraction(low)) * (at % 1))
+
+
+ANY = NUMBERS + OTHERS
+# An aggregate, its types, its result, and its result without values.
+AGGREGATES = [
+    (millrace.CountValues, ANY, len, 0),
+    (millrace.CountDistinct, ANY, lambda values: len(set(map(order, values))), 0),
+    (millrace.Sum, NUMBERS, total, None),
+    (millrace.Mean, NUMBERS, lambda values: float(total(values)) / len(values), None),
+    (millrace.Min, ANY, lambda values: min(values, key=order), None),
+    (millrace.Max, ANY, lambda values: max(values, key=order), None),
+    (millrace.Variance, NUMBERS, lambda values: variance(values, 1), None),
+    (millrace.PopulationStdDev, NUMBERS, lambda values: math.sqrt(variance(values, 0)), None),
+    (millrace.Median, NUMBERS, lambda values: quantile(values, Fraction(1, 2)), None),
+    (millrace.Quantile(0.9), NUMBERS, lambda values: quantile(values, Fraction(9, 10)), None),
+]
+
+
+def aggregates(rows):
+    results = [len(rows)]
+    for (_, _, result, of_none), part in zip(AGGREGATES, zip(*rows)):
+        values = [each for each in part if each is not None]
+        results.append(result(values) if values else of_none)
+    return [results]
+
+
+def top_three(rows):
+    return [[each] for each in sorted(rows, key=order, reverse=True)[:3]]
+
+
+ALL = millrace.Aggregates(millrace.Count, *(each[0] for each in AGGREGATES))
+# A reduce, the types of each value column, a group's results, and whether values may be null.
+CASES = {
+    "aggregates": (ALL, [each[1] for each in AGGREGATES], aggregates, True),
+    "sum": (millrace.Sum, [NUMBERS] * 2, lambda rows: [[list(map(total, zip(*rows)))]], False),
+    "min": (millrace.Min, [ANY], lambda rows: [[min(rows, key=order)]], True),
+    "top": (millrace.Top(3), [ANY] * 2, top_three, True),
+}
+
+
+class RandomFolds(JobTest):
+    def check(self, case):
+        fold, _, reference, _ = CASES[case]
+        lines = list("abcd")
+        pairs = [pair for line in lines for each in tables(case, line) for pair in rows_of(each)]
+        groups = defaultdict(list)
+        for key, value in pairs:
+            groups[key].append(value)
+        expected = [shown(key, *each) for key, rows in groups.items() for each in reference(rows)]
+        self.assertGreater(len(expected), 40)
+
+        class Plain(millrace.Job):
+            reduce = fold.then(lambda self, *results: [shown(*results)])
+
+            def map(self, index):
+                yield pairs[index]
+
+        self.assertCountEqual(millrace.run(Plain, range(len(pairs)), tasks=3), expected)
+        for name in Path(__file__).name, "support.py":
+            self.write(name, Path(__file__).with_name(name).read_text())
+        self.write("in", "\n".join(lines))
+        self.job(
+            f"""
+            key = ["family", "key"]
+            reduce = t.CASES[{case!r}][0].then(lambda self, *results: [t.shown(*results)])
+            def map_batch(self, batch):
+                return [t.tables({case!r}, line) for line in batch["line"].to_pylist()]
+            """,
+            "import random_folds_test as t\n",
+        )
+        found = self.engine("in", "--input-format=lines", "--split-lines=2")
+        self.assertCountEqual(found, expected)
+
+    def test_cases(self):
+        for case in CASES:
+            with self.subTest(case=case, seed=SEED):
+                self.check(case)
+
+
+if __name__ == "__main__":
+    unittest.main()
