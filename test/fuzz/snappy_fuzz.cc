@@ -18,7 +18,11 @@ std::optional<std::string> Decompress(std::string_view bytes) {
   const std::vector<uint8_t> stream(bytes.begin(), bytes.end());
   const std::optional<size_t> size = Snappy::SizeOf(stream);
   std::vector<uint8_t> output(size.value_or(0));
-  if (!Snappy::Decompress(stream, output)) return std::nullopt;
+  std::vector<uint8_t> numbers = output;
+  const bool is_valid = Snappy::Decompress(stream, output);
+  CHECK_EQ(Snappy::Decompress<true>(stream, numbers), is_valid);
+  if (!is_valid) return std::nullopt;
+  CHECK(numbers == output);
   return std::string(output.begin(), output.end());
 }
 

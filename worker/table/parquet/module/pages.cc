@@ -318,7 +318,9 @@ void PageSource::DecompressSnappy(parquet::Page& page, int64_t announced_bytes) 
   if (!decompressed_) decompressed_ = ValueOf(arrow::AllocateResizableBuffer(bytes, &pool_));
   Check(decompressed_->Resize(bytes, /*shrink_to_fit=*/false));
   uint8_t* const values = std::copy_n(page.data(), level_bytes, decompressed_->mutable_data());
-  if (!Snappy::Decompress(stream, {values, *value_bytes})) ThrowDamaged(kCorrupt);
+  const bool has_numbers = chunk_.column->physical_type() != parquet::Type::BYTE_ARRAY;
+  const auto decompress = has_numbers ? Snappy::Decompress<true> : Snappy::Decompress<false>;
+  if (!decompress(stream, {values, *value_bytes})) ThrowDamaged(kCorrupt);
   page = parquet::Page(decompressed_, page.type());  // the members of the subclass stay
 }
 

@@ -24,14 +24,17 @@ class Snappy {
   }
 
   // Returns false unless `stream` is valid and fills `output` exactly. It never reads or writes
-  // outside of the two.
-  static bool Decompress(std::span<const uint8_t> stream, std::span<uint8_t> output) {
+  // outside of the two. kHasNumbers affects only the speed.
+  template <bool kHasNumbers = false>
+  [[gnu::flatten]] static bool Decompress(std::span<const uint8_t> stream,
+                                          std::span<uint8_t> output) {
     Snappy decoder(stream, output);
     if (decoder.ReadSize() != output.size()) return false;
-    for (decoder.DecodeCommonElements(); decoder.input_left() > 0; decoder.DecodeCommonElements()) {
-      if (!decoder.DecodeElement()) return false;
-    }
-    return decoder.output_left() == 0;
+    do {
+      decoder.DecodeCommonElements<kHasNumbers>();
+      if (decoder.input_left() == 0) return decoder.output_left() == 0;
+    } while (decoder.DecodeElement());
+    return false;
   }
 
  private:
@@ -93,8 +96,14 @@ class Snappy {
 
   // Stops near the end of a buffer, and before an element that is rare, invalid, or overlaps its
   // source. It has no branch on the kind of a copy, which a processor cannot predict.
+  template <bool kHasNumbers>
   void DecodeCommonElements() {
-    while (input_left() > 2 * kCopyBytesMax && output_left() >= 2 * kCopyBytesMax) {
+    if (input_left() <= 2 * kCopyBytesMax || output_left() < 2 * kCopyBytesMax) return;
+    const uint8_t* const in_limit = in_end_ - 2 * kCopyBytesMax;
+    const uint8_t* const out_limit = out_end_ - 2 * kCopyBytesMax;
+    while (in_ < in_limit && out_ <= out_limit) {
+      if (kHasNumbers && DecodeShortPair()) [[likely]]
+        continue;
       size_t byte = *in_;
       if (byte % 4 == 0) {
         const size_t length = byte / 4 + 1;
@@ -112,6 +121,26 @@ class Snappy {
       Append(out_ - offset, tag.length);
       in_ += byte % 4 + 1;
     }
+  }
+
+  // Most numbers are a literal of up to 4 bytes and a copy of up to 8. One load has both elements,
+  // so the second tag is known sooner. Returns false for any other elements.
+  bool DecodeShortPair() {
+    uint64_t word = 0;
+    std::memcpy(&word, in_, sizeof word);
+    if ((word & 0xf3) != 0) return false;
+    const size_t byte = word & 0xff, literal = byte / 4 + 1;
+    const uint64_t copy = word >> 16 >> 2 * byte;
+    const Tag& tag = kTags[copy & 0xff];
+    const size_t offset = (copy >> 8 & tag.offset_mask) | tag.offset_high;
+    if (tag.length > 8 || offset < literal + tag.length || offset > written()) return false;
+    uint64_t copied = 0;
+    std::memcpy(&copied, out_ + literal - offset, sizeof copied);
+    std::memcpy(out_, in_ + 1, 4);
+    std::memcpy(out_ + literal, &copied, sizeof copied);
+    out_ += literal + tag.length;
+    in_ += literal + 2 + copy % 4;
+    return true;
   }
 
   // Needs room for kCopyBytesMax on both sides.
