@@ -27,14 +27,18 @@ class DictionaryBuilder {
 
   // Writes the index of each value. Moves the new values to the front, and returns them.
   std::span<T> Add(std::span<T> values, uint32_t* indices) {
-    MakeRoom(size_ + std::ssize(values));
+    MakeRoom(values);
+    if constexpr (kMayBeDense) {
+      if (is_dense_) return AddDense(values, indices);
+    }
     uint32_t* const slots = slots_.data();
     Key* const keys = keys_.data();
     const uint32_t mask = mask_;
     // In separate passes, the cache misses of a large dictionary overlap.
     Key wanted[kValuesMax];
     for (size_t i = 0; i < values.size(); ++i) {
-      wanted[i] = KeyOf(values[i]);
+      wanted[i] =
+          i > 0 && IsSameLongText(values[i - 1], values[i]) ? wanted[i - 1] : KeyOf(values[i]);
       indices[i] = HashOf(wanted[i]) & mask;
       __builtin_prefetch(&slots[indices[i]]);
     }
@@ -48,11 +52,12 @@ class DictionaryBuilder {
         slots[at] = static_cast<uint32_t>(++size_);
         if constexpr (kIsText<T>) wanted[i].offset = static_cast<uint32_t>(page_.size() + 4);
         keys[size_] = wanted[i];
-        page_.Append(values.subspan(i, 1));
+        if constexpr (kIsText<T>) page_.Append(values.subspan(i, 1));
         values[added++] = values[i];
       }
       indices[i] = slots[at] - 1;
     }
+    if constexpr (!kIsText<T>) page_.Append(values.first(added));
     return values.first(added);
   }
 
@@ -67,6 +72,35 @@ class DictionaryBuilder {
   using Bits = std::conditional_t<sizeof(T) == 4, uint32_t,
                                   std::conditional_t<sizeof(T) == 8, uint64_t, __uint128_t>>;
   using Key = std::conditional_t<kIsText<T>, TextKey, Bits>;
+
+  static constexpr bool kMayBeDense = !kIsText<T> && !std::is_floating_point_v<T>;
+
+  // Integers that span fewer values than there are slots are their own hashes, and never collide.
+  std::span<T> AddDense(std::span<T> values, uint32_t* indices) {
+    uint32_t* const slots = slots_.data();
+    Key* const keys = keys_.data();
+    const uint32_t mask = mask_;
+    for (const T value : values) __builtin_prefetch(&slots[value & mask]);
+    auto size = static_cast<uint32_t>(size_);
+    for (const T value : values) {
+      uint32_t& slot = slots[value & mask];
+      const uint32_t is_new = slot == 0 ? 1 : 0;
+      keys[size + 1] = KeyOf(value);
+      size += is_new;
+      slot |= size & -is_new;
+      *indices++ = slot - 1;
+    }
+    values = values.first(size - size_);
+    std::memcpy(values.data(), keys + std::exchange(size_, size) + 1, values.size_bytes());
+    page_.Append(values);
+    return values;
+  }
+
+  // Sorted and joined rows often repeat their neighbours, and comparing is faster than hashing.
+  static bool IsSameLongText([[maybe_unused]] T a, [[maybe_unused]] T b) {
+    if constexpr (kIsText<T>) return a.size() > kShortTextBytes && a == b;
+    return false;
+  }
 
   static Key KeyOf(T value) {
     if constexpr (kIsText<T>) {
@@ -97,16 +131,33 @@ class DictionaryBuilder {
   }
 
   // A collision costs a misprediction, so the table is sparse, and a small one even more so.
-  void MakeRoom(int64_t entries) {
+  void MakeRoom(std::span<const T> values) {
+    const int64_t entries = size_ + std::ssize(values);
     const Key* const keys = keys_.Reserve(entries + 1);
     const int64_t needed = std::max(4 * entries, std::min<int64_t>(16 * entries, 1 << 15));
-    if (needed <= int64_t{mask_} + 1) return;
-    mask_ = std::bit_ceil(static_cast<uint32_t>(needed)) - 1;
+    auto mask = std::max(mask_, std::bit_ceil(static_cast<uint32_t>(needed)) - 1);
+    bool is_dense = false;
+    if constexpr (kMayBeDense) {
+      if (size_ == 0) least_ = greatest_ = values[0];
+      T least = least_, greatest = greatest_;
+      for (const T value : values) {
+        least = std::min(least, value);
+        greatest = std::max(greatest, value);
+      }
+      const Key span = KeyOf(greatest_ = greatest) - KeyOf(least_ = least);
+      if (span < static_cast<Key>(2 * needed) || span <= mask_) {
+        is_dense = true;
+        mask = std::max(mask_, std::bit_ceil(static_cast<uint32_t>(span) + 2) - 1);
+      }
+    }
+    if (mask == mask_ && is_dense == is_dense_) return;
+    mask_ = mask;
+    is_dense_ = is_dense;
     slots_.Release();
     uint32_t* const slots = slots_.Reserve(int64_t{mask_} + 1);
     std::fill_n(slots, mask_ + 1, 0);
     for (uint32_t entry = 1; entry <= size_; ++entry) {
-      uint32_t at = HashOf(keys[entry]);
+      uint32_t at = is_dense ? LoadWord<uint32_t>(&keys[entry]) : HashOf(keys[entry]);
       while (slots[at & mask_] != 0) ++at;
       slots[at & mask_] = entry;
     }
@@ -117,6 +168,8 @@ class DictionaryBuilder {
   PoolArray<uint32_t> slots_;  // index + 1, or 0
   uint32_t mask_ = 0;
   int64_t size_ = 0;
+  bool is_dense_ = false;
+  T least_{}, greatest_{};  // if kMayBeDense
 };
 
 // The most bytes that EncodeRuns() writes.
