@@ -11,6 +11,7 @@
 #include "worker/table/column_sources.h"
 #include "worker/table/input_warnings.h"
 #include "worker/table/text/field_kinds.h"
+#include "worker/table/text/json_layout.h"
 #include "worker/table/text/partition_columns.h"
 #include "worker/table/text/text_columns.h"
 #include "worker/table/text/text_values.h"
@@ -155,8 +156,14 @@ class JsonColumns final : public TextColumns {
     bad.clear();
     builder_.Clear();
     for (size_t row = 0; row < lines.size(); ++row) {
-      if (ReadRow(mr::detail::ToView(lines[row]))) [[likely]]
+      const std::string_view line = mr::detail::ToView(lines[row]);
+      if (has_layout_ && ReadByLayout(line)) [[likely]]
         continue;
+      has_layout_ = false;
+      if (ReadRow(line)) [[likely]] {
+        LearnLayout();
+        continue;
+      }
       if (std::exchange(is_misfit_, false) && !misfit_)
         misfit_ = {static_cast<uint32_t>(row), why_};
       bad.push_back({static_cast<uint32_t>(row), std::move(why_)});
@@ -168,6 +175,52 @@ class JsonColumns final : public TextColumns {
   }
 
  private:
+  // A row that is read by the layout earns one unit of credit.
+  static constexpr int kCreditMax = 32;
+  static constexpr int kCostOfLearning = 2;
+  static constexpr int kRowsWithoutLayout = 256;  // when the credit is used up
+
+  // Appends nothing unless it succeeds. The members still have the entries of the example.
+  [[gnu::always_inline]] bool ReadByLayout(std::string_view line) {
+    if (!layout_.Split(line)) return false;
+    for (const JsonTarget& member : root_.children) {
+      if (AppendByLayout(member)) [[likely]]
+        continue;
+      builder_.Truncate(builder_.length());
+      return false;
+    }
+    builder_.EndStruct();
+    credit_ = std::min(credit_ + 1, kCreditMax);
+    return true;
+  }
+  [[gnu::always_inline]] bool AppendByLayout(const JsonTarget& member) {
+    if (member.entry == JsonDocument::kNone) return ReadAbsent(member);
+    std::string_view text = layout_.value(member.entry);
+    const JsonForm form = FormOfJson(*text.data());
+    if (form != member.form)
+      return form == JsonForm::kNull && member.column->nullable && ReadNull(member);
+    if (form == JsonForm::kString) text = {text.data() + 1, text.size() - 2};
+    return member.append(*member.column, text, *member.out);
+  }
+
+  // Takes the row that ReadRow() has just read as the example for the next ones.
+  void LearnLayout() {
+    if (credit_ < 0) {
+      if (++credit_ == 0) credit_ = kCostOfLearning;
+      return;
+    }
+    credit_ = credit_ >= kCostOfLearning ? credit_ - kCostOfLearning : -kRowsWithoutLayout;
+    if (credit_ < 0) return;
+    size_t present = 0;
+    for (const JsonTarget& member : root_.children) {
+      if (member.is_indirect) return;  // its entry may depend on values
+      present += member.entry != JsonDocument::kNone ? 1 : 0;
+    }
+    // With takes_all, a member without a column is allowed only while it is null.
+    if (root_.takes_all && present != document_.root().count) return;
+    has_layout_ = layout_.Learn(document_);
+  }
+
   // These functions return false with why_ set, and may then leave an unfinished value.
   bool ReadRow(std::string_view line) {
     try {
@@ -349,6 +402,9 @@ class JsonColumns final : public TextColumns {
   ColumnBuilder builder_;
   JsonTarget root_;
   JsonDocument document_;
+  JsonLayout layout_;
+  bool has_layout_ = false;
+  int credit_ = kCreditMax;
   std::string why_;
   bool is_misfit_ = false;  // why_ is about a guess
 };

@@ -56,6 +56,17 @@ template <class T>
   return AreDigits(word);
 }
 
+// For more than 16 digits, as hashes and identifiers have them. Returns false beyond INT64_MAX.
+inline bool ReadLongDigits(View text, std::uint64_t& digits) {
+  if (text.size() > 19) return false;
+  const char* const end = text.data() + text.size();
+  const std::uint64_t high = LoadDigits(text.data(), 8) << (8 * (24 - text.size()));
+  const std::uint64_t middle = LoadDigits(end - 16, 8), low = LoadDigits(end - 8, 8);
+  digits = (ValueOfDigits(high) * 100'000'000 + ValueOfDigits(middle)) * 100'000'000 +
+           ValueOfDigits(low);
+  return AreDigits(high) && AreDigits(middle) && AreDigits(low) && digits <= INT64_MAX;
+}
+
 template <class T>
 [[gnu::always_inline]] inline bool ReadShortInteger(View text, T& value) {
   if (sizeof(T) > 8 || std::endian::native != std::endian::little) return false;
@@ -67,8 +78,10 @@ template <class T>
     const std::uint64_t word = LoadDigits(text.data(), size);
     if (!AreDigits(word)) return false;
     digits = ValueOfDigits(word);
+  } else if (size > kShortNumberBytes) {
+    if (sizeof(T) < 8 || !ReadLongDigits(text, digits)) return false;
   } else {
-    if (size == 0 || size > kShortNumberBytes) return false;
+    if (size == 0) return false;
     const std::uint64_t high = LoadDigits(text.data(), 8) << (8 * (16 - size));
     const std::uint64_t low = LoadDigits(text.data() + size - 8, 8);
     if (!AreDigits(high) || !AreDigits(low)) return false;
