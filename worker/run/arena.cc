@@ -9,19 +9,23 @@ namespace mr::worker {
 namespace {
 
 constexpr uint64_t kHugePageBytes = 2u << 20;
+constexpr uint64_t kMarginBytes = 256u << 10;
 
 }  // namespace
 
 Arena::Arena(uint64_t bytes) : size_(bytes) {
   if (bytes == 0) return;
-  // Align the arena to a huge page, and unmap the part before it.
+  // Both ends lie well within a huge page, so they get small pages, and a small job clears no huge
+  // one. The part before the arena is unmapped.
+  const bool ends_at_boundary = (bytes - kMarginBytes) % kHugePageBytes < kMarginBytes;
+  const uint64_t margin = ends_at_boundary ? 2 * kMarginBytes : kMarginBytes;
   const uint64_t slack = bytes >= kHugePageBytes ? kHugePageBytes : 0;
   void* mapped = ::mmap(nullptr, bytes + slack, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (mapped == MAP_FAILED) throw std::bad_alloc();
   data_ = static_cast<char*>(mapped);
   if (slack == 0) return;
-  const uint64_t before = -reinterpret_cast<uintptr_t>(mapped) % kHugePageBytes;
+  const uint64_t before = -(reinterpret_cast<uintptr_t>(mapped) + margin) % kHugePageBytes;
   if (before > 0) ::munmap(mapped, before);
   data_ += before;
   // Unmap whole pages past the end too. On aarch64, a page may have 16 or 64 KiB.
