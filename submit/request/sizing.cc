@@ -29,6 +29,8 @@ constexpr uint64_t kSmallestStoreSplitBytes = uint64_t{8} << 20;  // a request t
 // could read this much.
 constexpr uint32_t kStoreOpenBytes = 256u << 10;
 constexpr uint64_t kLargestSplitBytes = uint64_t{64} << 20;
+constexpr uint32_t kSplitsOfListsMax = 4;
+constexpr uint64_t kLargestFoldedSplitBytes = uint64_t{256} << 20;
 // Nothing hides the latency of a task's first requests, so tasks in a store are longer.
 constexpr uint64_t kLargestStoreSplitBytes = uint64_t{128} << 20;
 constexpr uint64_t kSmallestPartitionBytes = uint64_t{16} << 20;
@@ -94,7 +96,10 @@ void ChooseRowDivision(const SizingFacts& facts, Sizing& sizing) {
   if (facts.record_cost == RecordCost::kSlow || sizing.splits_small_tables) threshold = 1;
   if (threshold > facts.largest_file_bytes) return;
   sizing.divided_group_bytes = threshold;
-  sizing.row_step = is_cheap ? 0 : facts.batch_rows;
+  // A step also divides row groups with lists, although each split decodes the lists before it.
+  const bool has_few_splits = QuotientUp(facts.largest_file_bytes, sizing.split_bytes) <=
+                              std::min(facts.slots, kSplitsOfListsMax);
+  sizing.row_step = is_cheap && !has_few_splits ? 0 : facts.batch_rows;
 }
 
 void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
@@ -117,7 +122,11 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
   const uint64_t smallest = in_store ? kSmallestStoreSplitBytes : kSmallestSplitBytes;
   const char* const where = in_store ? " in a store" : "";
   const bool is_brief = facts.expected_seconds && *facts.expected_seconds < kBriefJobSeconds;
-  const uint64_t per_slot = is_brief ? 1 : kSplitsPerSlot;
+  // Each map of an aggregation passes on all of its keys, and one machine has no stragglers.
+  const bool folds_locally = facts.local && facts.has_combiner && facts.reads_all_rows && !in_store;
+  const uint64_t waves =
+      QuotientUp(std::max<uint64_t>(bytes, 1), facts.slots * kLargestFoldedSplitBytes);
+  const uint64_t per_slot = folds_locally ? waves : is_brief ? 1 : kSplitsPerSlot;
   const uint64_t splits = per_slot * facts.slots;
   uint64_t even = (bytes + splits - 1) / splits;
   // Small files are packed whole. Without room for one more, those left over would form a task.
@@ -141,7 +150,7 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
   }
   if (even < smallest) return choose(smallest, StrCat("the smallest default", where));
   const uint64_t most = in_store ? kLargestStoreSplitBytes : kLargestSplitBytes;
-  if (even > most) return choose(most, StrCat("the largest default", where));
+  if (even > most && !folds_locally) return choose(most, StrCat("the largest default", where));
   choose(even, StrCat(per_slot, " per slot for ", Counted(facts.slots, "slot")));
 }
 

@@ -41,6 +41,7 @@ struct SizingFacts {
   uint64_t rows = 0;  // an estimate, only for kSlow; 0 = unknown
   bool files_as_rows = false;
   bool may_divide_groups = false;  // the job reads tables, and nothing needs whole row groups
+  bool reads_all_rows = false;     // of tables, so that splits of equal sizes take equally long
   // The user's choices, which always win.
   std::optional<uint64_t> split_bytes = {};
   std::optional<uint32_t> reducers = {};

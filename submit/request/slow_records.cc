@@ -67,6 +67,7 @@ void DescribeRecords(const wire::JobConfig& config, ClusterSize cluster, bool ex
   const bool keeps_offsets = !config.column.empty() && facts.record_cost == RecordCost::kCheap;
   facts.may_divide_groups =
       wire::ReadsTables(config) && !facts.files_as_rows && !config.per_file && !keeps_offsets;
+  facts.reads_all_rows = facts.may_divide_groups && config.where.empty();
 }
 
 Status SetFilesAsRows(const RunOptions& options, const PluginJob& job, wire::JobConfig& config) {
