@@ -26,7 +26,7 @@ extern "C" {
 
 #define MR_ABI_MAGIC 0x3150524du /* "MRP1" in memory */
 #define MR_ABI_MAJOR 1
-#define MR_ABI_MINOR 3
+#define MR_ABI_MINOR 4
 #define MR_ABI_MINOR_WITH_ROWS 2    /* enough for any plugin that can do without share_side */
 #define MR_ABI_MINOR_WITHOUT_ROWS 1 /* enough for a plugin whose jobs neither read nor write rows */
 #define MR_EXPORT __attribute__((visibility("default")))
@@ -150,7 +150,8 @@ typedef struct mr_sink {
   int (*write_batch)(struct mr_sink*, const struct ArrowSchema*, const struct ArrowArray*);
   int (*keep)(struct mr_sink*, const uint8_t* bitmap);
   /* Only if `size` covers them. If `may_fold` is not 0, map() may fold records itself, as combine()
-   * would. It then adds the records that it has saved, and their bytes, to the other two. */
+   * would, with about that many bytes of memory. It then adds the records that it has saved, and
+   * their bytes, to the other two. */
   uint64_t may_fold, folded_records, folded_bytes;
   /*
    * Since 1.3, in map() of a job with mr_job_def.set_schema: gives a row of the current call a
@@ -159,6 +160,9 @@ typedef struct mr_sink {
    * b; .size == MR_UNSET is null. Returns 0 on success; on any other value, return MR_STOP.
    */
   int (*set)(struct mr_sink*, uint32_t row, uint32_t column, mr_bytes value);
+  /* Since 1.4: NULL, or `may_fold` bytes that the plugin may use until finish() returns. They are
+   * aligned for any type, and not initialised. */
+  void* fold_memory;
 } mr_sink;
 #define MR_OUTPUT_TSV 0u        /* key TAB value NEWLINE */
 #define MR_OUTPUT_JSON_LINES 1u /* {"key":…,"value":…} NEWLINE */
@@ -247,6 +251,9 @@ typedef struct mr_records {
   /* Like leave_out for the held record `index`, also in a later call or in finish(). After 0, which
    * an empty `why` always gives, the job must fail, and the failure names this record. */
   int (*blame_held)(void* host, uint32_t index, mr_bytes why);
+  /* Since 1.4: the dictionaries of earlier calls keep their address and content until this number
+   * changes, or finish() is called. It is 0 if `batch` cannot have any. */
+  uint64_t dictionary_epoch;
 } mr_records;
 
 /*
@@ -440,6 +447,14 @@ typedef struct mr_tagged_schema {
 #define MR_JOB_EXACT_OFFSETS 1024u
 /* Since 1.3: groups may reach reduce() in any order. The records of a group are still sorted. */
 #define MR_JOB_ANY_ORDER 2048u
+/*
+ * Since 1.4: the host may leave a top-level column of mr_records.batch in a compact form. If an
+ * array of text or binary has a `dictionary`, its values are int32 indices into that. A decimal of
+ * at most 18 digits has 64 bits if its format in mr_records.schema ends with ",64".
+ */
+#define MR_JOB_COMPACT_COLUMNS 4096u
+/* Since 1.4: map() wants mr_sink.may_fold, although the host knows the job's `fold`. */
+#define MR_JOB_MAP_FOLDS 8192u
 
 typedef struct mr_job_def {
   uint32_t size;

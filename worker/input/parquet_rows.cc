@@ -33,6 +33,7 @@ struct LastFooter {
 };
 
 thread_local LastFooter last_footer;
+thread_local uint64_t started_row_groups = 0;  // of all files
 
 // Until EndOpening(), reads through last_footer.
 class FooterCachingFile final : public ForwardingFile {
@@ -229,6 +230,7 @@ class ParquetRows final : public TableReader {
     if (*stored == nullptr) return false;
     batch.first_row = next_row_ + 1;
     batch.stored = **stored;
+    batch.dictionary_epoch = dictionary_epoch_;
     batch.stored_columns = &stored_columns_;
     if (selection_) KeepSelected(*selection_, batch, bad);
     if (!batch.records->empty()) batch.rows = converter_->Convert(batch.stored, bad);
@@ -249,6 +251,7 @@ class ParquetRows final : public TableReader {
       if (started_ == groups_.size()) return nullptr;
       if (started_ == run_end_) run_end_ = EnterRun(started_);
       const size_t group = groups_[started_++];
+      dictionary_epoch_ = ++started_row_groups;
       const uint64_t first_row = reader_->row_groups()[group].first_row;
       next_row_ = std::max(begin_row_, first_row);
       MR_RETURN_IF_ERROR(reader_->StartPart(group, next_row_ - first_row, end_row_ - first_row));
@@ -268,6 +271,7 @@ class ParquetRows final : public TableReader {
   std::vector<size_t> groups_;  // the row groups of the split
   size_t started_ = 0;          // how many of them
   size_t run_end_ = 0;          // see EnterRun()
+  uint64_t dictionary_epoch_ = 0;
   uint64_t rows_total_ = 0;
   uint64_t rows_done_ = 0;
   uint64_t next_row_ = 0;  // in the file, from 0

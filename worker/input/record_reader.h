@@ -91,6 +91,7 @@ class RecordReader {
     // Parquet, kRows: the same rows as the file has them, and their columns.
     ArrowArray stored = {};
     const table::Column* stored_columns = nullptr;
+    uint64_t dictionary_epoch = 0;  // for mr_records
     // Text: where the bytes of the file end in the records' buffer.
     const char* text_end = nullptr;
 

@@ -212,7 +212,7 @@ Result<std::unique_ptr<RecordReader>> OpenRecordsForJob(Env& env, const wire::Sp
 }
 
 Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobConfig& config,
-                          const wire::InputFile& file, TableReader& reader) {
+                          const wire::InputFile& file, bool is_compact, TableReader& reader) {
   const bool stores_all = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
   const ArrowSchema* const schema = table::InputSchemaOf(job, file.tag);
   const auto is_tag = [](const mr_tagged_schema& entry) {
@@ -228,7 +228,8 @@ Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobConfig& config,
   MR_ASSIGN_OR_RETURN(const table::Column declared,
                       table::ChosenColumns(job, *schema, config.params));
   MR_RETURN_IF_ERROR(table::CheckDeclarable(declared));
-  return reader.Select({.declared = &declared, .stores_all = stores_all});
+  return reader.Select(
+      {.declared = &declared, .stores_all = stores_all, .is_compact = is_compact && !stores_all});
 }
 
 }  // namespace
@@ -236,12 +237,13 @@ Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobConfig& config,
 Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
                                                  const wire::JobConfig& config,
                                                  const mr_job_def& job, mr_records& records,
-                                                 std::optional<uint64_t> task_bytes) {
+                                                 std::optional<uint64_t> task_bytes,
+                                                 bool is_compact) {
   if (!wire::ReadsTables(config)) return OpenRecordsForJob(env, split, config, job.flags, records);
   MR_ASSIGN_OR_RETURN(auto reader, TableReader::Open(env, split, config, task_bytes));
   if (config.input_format != wire::InputFormat::kRows)
     return MakeColumnReader(std::move(reader), config);
-  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, config, split.file, *reader));
+  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, config, split.file, is_compact, *reader));
   records.schema = &reader->schema();
   if (reader->columns().children.empty())
     records.head = {reader->partition_json().data(), reader->partition_json().size()};

@@ -18,11 +18,12 @@ namespace mr::worker {
 // as long as the reader. If `schema` is set, point `batch` to Batch::rows before each call of
 // map().
 // If the layout of a file of records is unclear, the first Next() fails with kInvalidArgument.
-// `task_bytes`: see TableReader::Open().
+// `task_bytes`: see TableReader::Open(). `is_compact`: see TableReader::Selection.
 Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& split,
                                                  const wire::JobConfig& config,
                                                  const mr_job_def& job, mr_records& records,
-                                                 std::optional<uint64_t> task_bytes = {});
+                                                 std::optional<uint64_t> task_bytes = {},
+                                                 bool is_compact = false);
 
 // The rows of a table in a text format, as text.
 struct TableLines {

@@ -280,10 +280,22 @@ Status TableReader::FindSources(const table::Column& found, table::Column& requi
   return {};
 }
 
+// Conditions copy the rows that pass, so their columns cannot stay compact.
+void TableReader::AllowCompactColumns() {
+  if (parquet() == nullptr || !conditions_.empty() || !parquet()->AllowCompactColumns()) return;
+  for (table::Column& column : columns_.children) {
+    if (column.kind != table::Kind::kDecimal || column.precision > 18) continue;
+    const table::Column* const found = parquet()->columns().Find(column.name);
+    if (found != nullptr && found->format == column.format)
+      column = table::Column::Of(column.name, column.format + ",64", column.nullable);
+  }
+}
+
 Status TableReader::Select(const Selection& selection) {
   MR_ASSIGN_OR_RETURN(columns_, selection.declared != nullptr
                                     ? Result<table::Column>(*selection.declared)
                                     : ColumnsOfJob());
+  if (selection.is_compact) AllowCompactColumns();
   table::Column wanted = columns_;
   if (!partition_.empty() && reads_partition_) MR_RETURN_IF_ERROR(TakeGivenColumns());
   table::Column required = columns_;

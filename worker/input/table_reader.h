@@ -83,6 +83,7 @@ class TableReader : public RecordReader {
     const table::Column* declared = nullptr;
     bool stores_all = false;  // Batch::stored has the undeclared columns, too
     bool needs_all = false;   // a Parquet or CSV file may not lack a nullable column either
+    bool is_compact = false;  // see MR_JOB_COMPACT_COLUMNS
   };
   // Errors: kInvalidArgument if a column is missing or has another type (table::MatchColumns());
   // those of FindColumns() and table::ParquetReader::Select(). With JobConfig::input_schema, a file
@@ -138,6 +139,7 @@ class TableReader : public RecordReader {
  private:
   Result<table::Column> ColumnsOfJob();
   Status FindSources(const table::Column& found, table::Column& required);
+  void AllowCompactColumns();
   Status TakeGivenColumns();
   void AddGivenColumns();
 

@@ -93,13 +93,26 @@ Collecting::Collecting(AttemptContext& context, UserJob& job, const wire::MapWor
 Collecting::~Collecting() = default;
 
 bool Collecting::lets_plugin_fold() const {
-  return mode_ == CombineMode::kUser && (job_.def().flags & MR_JOB_FOLDS) != 0;
+  const uint32_t flag = mode_ == CombineMode::kUser ? MR_JOB_FOLDS : MR_JOB_MAP_FOLDS;
+  return mode_ != CombineMode::kNone && (job_.def().flags & flag) != 0;
 }
 
 uint64_t Collecting::plugin_fold_bytes() const {
   // The larger a table is, the more of its accesses miss the processor's caches.
   constexpr uint64_t kBytesMax = 64u << 20;
   return lets_plugin_fold() ? std::min(budget_ / 4, kBytesMax) : 0;
+}
+
+void Collecting::OfferFolding(mr_sink& sink) {
+  sink.may_fold = plugin_fold_bytes();
+  Arena* const memory = context_.fold_memory;
+  if (memory == nullptr) return;
+  try {
+    *memory = Arena::Reuse(memory, sink.may_fold, sink.may_fold + 1);
+  } catch (const std::bad_alloc&) {
+    return;  // the plugin can do without
+  }
+  sink.fold_memory = memory->data();
 }
 
 // Creates the collector, and gives it the windows that were kept for the choice.

@@ -29,13 +29,14 @@ class Collecting {
   // Only after prefers_keys() was true. See KeyCollector.
   Attempted<void> Consume(std::string_view input, std::span<const mr_input_key> keys);
   bool prefers_keys() const;
-  // The part of the budget in which the plugin may fold records; see mr_sink.may_fold.
-  uint64_t plugin_fold_bytes() const;
+  // Sets mr_sink.may_fold, which is a part of the budget, and mr_sink.fold_memory.
+  void OfferFolding(mr_sink& sink);
   // Writes the run file, and counts the records.
   Attempted<wire::MapResult> Finish();
 
  private:
   bool lets_plugin_fold() const;
+  uint64_t plugin_fold_bytes() const;
   Attempted<void> Begin(bool packs);
 
   AttemptContext& context_;

@@ -115,7 +115,7 @@ Attempted<wire::MapResult> MapAttempt::RunCollecting() {
                     HasParquetInput(inputs, work_.splits, config_), inputs.memory_bytes());
   Collecting records(context_, **job, work_, memory.collector_bytes);
   WindowSink sink(box_, [&](std::string_view frames) { return records.Consume(frames); });
-  sink.abi().may_fold = records.plugin_fold_bytes();
+  records.OfferFolding(sink.abi());
   bool offers_keys = false;
   const auto offer_keys = [&] {
     if (records.prefers_keys() == offers_keys) return;

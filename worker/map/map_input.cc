@@ -113,11 +113,12 @@ Attempted<void> MapInput::MapSplit(const Target& target, const wire::Split& spli
   mr_records records = EnterSplit(split);
   records.host = this;
   records.leave_out = LeaveOut;
-  records.hold = Hold;
+  const bool is_compact = (def_.flags & MR_JOB_COMPACT_COLUMNS) != 0;
+  records.hold = is_compact ? nullptr : Hold;  // a held row would outlive its dictionary
   records.blame_held = BlameHeld;
   auto reader = [&] {
     const WaitScope opening(WaitKind::kInput);
-    return OpenForJob(prefetch_, split, config_, def_, records, task_bytes_);
+    return OpenForJob(prefetch_, split, config_, def_, records, task_bytes_, is_compact);
   }();
   if (!reader) return tl::unexpected(ReadFailure(reader.error(), split));
   box_.Beat();
@@ -208,7 +209,10 @@ Attempted<void> MapInput::MapRecords(const Target& target, mr_records& records) 
   records_ = &records;
   const ArrowArray rows = SliceOfRows(batch_.rows, begin_, records.count);
   const ArrowArray stored = SliceOfRows(batch_.stored, begin_, records.count);
-  if (records.schema != nullptr) records.batch = &rows;
+  if (records.schema != nullptr) {
+    records.batch = &rows;
+    records.dictionary_epoch = batch_.dictionary_epoch;
+  }
   if (records.schema != nullptr && target.outputs != nullptr) {
     target.outputs->EnterRows({batch_.stored_columns != nullptr ? &stored : nullptr,
                                {records.records, records.count},

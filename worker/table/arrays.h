@@ -88,8 +88,10 @@ inline int64_t OffsetAt(const Column& column, const ArrowArray& array, int64_t p
                                  : LoadValue<int32_t>(array.buffers[1], position);
 }
 
-// kText, kBinary.
+// kText, kBinary, also in the compact form.
 inline std::string_view BytesAt(const Column& column, const ArrowArray& array, int64_t position) {
+  if (array.dictionary != nullptr) [[unlikely]]
+    return BytesAt(*array.dictionary, LoadValue<int32_t>(array.buffers[1], position));
   const int64_t begin = OffsetAt(column, array, position);
   const int64_t end = OffsetAt(column, array, position + 1);
   return {static_cast<const char*>(array.buffers[2]) + begin, static_cast<size_t>(end - begin)};

@@ -210,6 +210,11 @@ class PlannedConverter final : public BatchConverter {
     const bool has_offsets =
         declared.list_size < 0 && (IsListOrMap(declared.kind) || IsTextOrBinary(declared.kind));
     step.result.Reset(slice, declared, std::min(BufferCount(declared), BufferCount(slice.column)));
+    if (slice.array.dictionary != nullptr) {  // text in the compact form
+      step.result.array.dictionary = slice.array.dictionary;
+      step.result.array.n_buffers = slice.array.n_buffers;
+      return &step.result.array;
+    }
     if (declared.width > 0) ConvertValues(step, slice);
     if (has_offsets && declared.format != slice.column.format) {
       step.result.buffers[1] =

@@ -59,6 +59,7 @@ struct AttemptContext {
   std::function<Status()> sources_fetched = {};
   // If only a part of the attempt is replayed. Null: user code gets all records and groups.
   RecordGate* gate = nullptr;
+  Arena* fold_memory = nullptr;  // like kept_memory, for mr_sink.fold_memory
   // Filled when user code fails with an exception: see CurrentThrowSite().
   std::vector<const void*> thrown_at = {};
   StageClock stages{};

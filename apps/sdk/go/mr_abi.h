@@ -9,7 +9,7 @@ extern "C" {
 #endif
 #define MR_ABI_MAGIC 0x3150524du
 #define MR_ABI_MAJOR 1
-#define MR_ABI_MINOR 3
+#define MR_ABI_MINOR 4
 #define MR_ABI_MINOR_WITH_ROWS 2
 #define MR_ABI_MINOR_WITHOUT_ROWS 1
 #define MR_EXPORT __attribute__((visibility("default")))
@@ -81,6 +81,7 @@ typedef struct mr_sink {
   int (*keep)(struct mr_sink*, const uint8_t* bitmap);
   uint64_t may_fold, folded_records, folded_bytes;
   int (*set)(struct mr_sink*, uint32_t row, uint32_t column, mr_bytes value);
+  void* fold_memory;
 } mr_sink;
 #define MR_OUTPUT_TSV 0u
 #define MR_OUTPUT_JSON_LINES 1u
@@ -128,6 +129,7 @@ typedef struct mr_records {
   const struct ArrowArray* batch;
   void (*hold)(void* host, uint32_t count);
   int (*blame_held)(void* host, uint32_t index, mr_bytes why);
+  uint64_t dictionary_epoch;
 } mr_records;
 typedef struct mr_group {
   uint32_t size;
@@ -235,6 +237,8 @@ typedef struct mr_tagged_schema {
 #define MR_JOB_KEEPS_ROWS 512u
 #define MR_JOB_EXACT_OFFSETS 1024u
 #define MR_JOB_ANY_ORDER 2048u
+#define MR_JOB_COMPACT_COLUMNS 4096u
+#define MR_JOB_MAP_FOLDS 8192u
 typedef struct mr_job_def {
   uint32_t size;
   uint32_t flags;

@@ -31,7 +31,7 @@ class Map : mr_sink {
     more = [](mr_sink* self, size_t) { return static_cast<Map*>(self)->Take(); };
     cursor = window_.data();
     end = cursor + window_.size();
-    table_.Attach(emit_, this);
+    table_.Attach(emit_, this, nullptr);
   }
 
   void Add(const std::string& key, bool has_gap = false) {

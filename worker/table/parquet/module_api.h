@@ -10,7 +10,7 @@
 extern "C" {
 
 // Changes with every change of this file. Both sides must have the same.
-#define MR_PARQUET_VERSION 6u
+#define MR_PARQUET_VERSION 7u
 #define MR_PARQUET_READING "mr_parquet_reading_table"
 #define MR_PARQUET_WRITING "mr_parquet_writing_table"
 
@@ -81,6 +81,7 @@ struct mr_parquet_reading {
   // Calls will_read for each read from a store that the row groups from `row_group` up to `end`
   // will cause, in their likely order.
   const mr_parquet_problem* (*forecast)(void* reader, uint64_t row_group, uint64_t end);
+  void (*allow_compact)(void* reader);
 };
 
 enum mr_parquet_codec : uint32_t {

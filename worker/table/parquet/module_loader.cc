@@ -23,11 +23,16 @@ class ArrowEnvironment {
   ArrowEnvironment() : original_(environ) {
     static char jemalloc[] = "JE_ARROW_MALLOC_CONF=background_thread:false,narenas:1";
     static char pool[] = "ARROW_DEFAULT_MEMORY_POOL=system";
+    [[maybe_unused]] static char simd[] =
+        "ARROW_USER_SIMD_LEVEL=AVX2";  // it unpacks bits faster than with AVX-512
     static auto* const kept = new std::vector<char*>;
     std::vector<char*>& entries = *kept;
     entries = {jemalloc, pool};
     for (char** entry = original_; entry != nullptr && *entry != nullptr; ++entry)
       entries.push_back(*entry);
+#if defined(__x86_64__)
+    entries.push_back(simd);
+#endif
     entries.push_back(nullptr);
     environ = entries.data();
   }

@@ -102,6 +102,10 @@ class ModuleReader final : public ParquetReader {
     return statistics;
   }
 
+  bool AllowCompactColumns() override {
+    module_.allow_compact(reader_);
+    return true;
+  }
   Status Select(const Column* wanted) override {
     return wanted != nullptr ? SelectIn(&ExportedSchema(*wanted).get(), false)
                              : SelectIn(nullptr, false);

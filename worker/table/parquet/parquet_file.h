@@ -68,6 +68,9 @@ class ParquetReader {
   // `path`: the indexes that lead through the structs of columns() to one that is not nested.
   virtual Result<ColumnStatistics> Statistics(size_t row_group, std::span<const size_t> path) = 0;
 
+  // Lets batches have the forms of MR_JOB_COMPACT_COLUMNS, or returns false. A decimal has 64 bits
+  // if Select() then wants that. A dictionary is valid until the next Start().
+  virtual bool AllowCompactColumns() { return false; }
   // Chooses the columns of the batches: those parts of columns() that `wanted` names at any depth,
   // or all if it is null. A struct of which it names no member keeps one, which tells its nulls.
   // Call it once, before the first Start().

@@ -537,6 +537,7 @@ wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size
                          [&](Duration wait) { return link_.NextSources(assignment.attempt, wait); },
                          [&] { return link_.SourcesFetched(assignment.attempt); },
                          gate};
+  context.fold_memory = &fold_memory_;
   context.output_env = output_env_.get();
   context.read_side = ReadSideTable;
   context.memory_limit_bytes = hello_.memory_limit_bytes;

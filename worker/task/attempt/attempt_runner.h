@@ -92,7 +92,8 @@ class AttemptRunner {
   std::string scratch_name_;  // of this process's own scratch directories
   // Those that exist. If a folder still has this modification time, it is empty; 0: look into it.
   std::map<std::string, int64_t> scratch_folders_;
-  Arena kept_memory_{0};        // of the last map attempt; a reduce uses or frees it
+  Arena kept_memory_{0};  // of the last map attempt; a reduce uses or frees it
+  Arena fold_memory_{0};
   ConnectionPool connections_;  // to segment servers, for the next reduce
 };
 

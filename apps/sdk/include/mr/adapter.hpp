@@ -205,17 +205,18 @@ struct Adapter {
   }
 
   // Calls body(emit). Its Emit writes records to `sink`, or text if there are no reduce tasks.
-  // `input`: the bytes that map() gets.
+  // `in`: the records that map() gets, or null.
   template <class F>
-  static void WithEmit(Self& self, mr_sink* sink, View input, F body) {
+  static void WithEmit(Self& self, mr_sink* sink, const mr_records* in, F body) {
     using K = typename T::Key;
     using V = typename T::Value;
     // There is only one call of `body`, so that the job's loop is compiled once.
     const bool is_text = self.task.partition_count == 0;
     TextSink<K, V, kRawOutput<T>, kForm<T>> text(sink, self.rows());
+    const View input = in != nullptr ? BytesOf(*in) : View();
     mr::Emit<K, V> emit(is_text ? text.Open() : sink, input, kCounts<T> && !is_text);
     const auto attach = [&](auto& to) {
-      if constexpr (requires { self.folds.Attach(to, sink); }) self.folds.Attach(to, sink);
+      if constexpr (requires { self.folds.Attach(to, sink, in); }) self.folds.Attach(to, sink, in);
     };
     attach(emit);
     if constexpr (SendsPartials<T>) {
@@ -247,8 +248,7 @@ struct Adapter {
         Out out = self.OutTo(sink);
         MapAll(self, *records, out);
       } else {
-        WithEmit(self, sink, BytesOf(*records),
-                 [&](auto& emit) { MapToEmit(self, *records, emit); });
+        WithEmit(self, sink, records, [&](auto& emit) { MapToEmit(self, *records, emit); });
       }
     });
   }
@@ -299,7 +299,7 @@ struct Adapter {
       } else {
         if (self.task.is_map) {
           if constexpr (requires(T& t, typename T::Emit& e) { t.finish(e); }) {
-            WithEmit(self, sink, View(), [&](auto& emit) { self.job.finish(emit); });
+            WithEmit(self, sink, nullptr, [&](auto& emit) { self.job.finish(emit); });
           }
           self.folds.Drain(sink);
         } else {
@@ -363,7 +363,7 @@ struct Adapter {
     if constexpr (kFilter<T>) {
       KeepRows(self.job, in, task, emit.sink());
     } else if constexpr (kReadsRows<T>) {
-      EachRow<InputStruct<T>>(
+      EachRow<InputStruct<T>, !std::is_empty_v<FoldTableOf<T>>>(
           in, task, [&](const InputStruct<T>& row, std::uint32_t) { self.job.map(row, emit); });
     } else if constexpr (kReadsAnyRows<T>) {
       self.row.Each(in, task, kWritesAnyRows<T>,

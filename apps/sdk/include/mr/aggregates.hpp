@@ -151,6 +151,7 @@ class Aggregator<R, T> {
 
  public:
   using Partial = std::pair<Weight, Terms>;
+  static constexpr bool kTakesNullAsZero = true;
   Aggregator() {}  // not defaulted, so that the digits of a RealSum are not filled with zeros
   static Partial Of(const auto& value) { return {1, Terms{static_cast<Wide>(value)}}; }
   [[gnu::always_inline]] static bool Step(Partial& sum, const Partial& next) {
@@ -216,19 +217,40 @@ class Partials<V, std::index_sequence<I...>, R...> {
   using At = Aggregator<Kind, std::remove_cvref_t<decltype(InputOf<kIndex>(std::declval<V>()))>>;
 
   template <class A, class T>
-  static typename A::Partial PartialOf(const T& input) {
-    if constexpr (Optional<T>) {
+  [[gnu::always_inline]] static typename A::Partial PartialOf(const T& input) {
+    if constexpr (Optional<T> && requires { A::kTakesNullAsZero; }) {
+      // Nulls are hard to predict, so an index takes the place of a branch.
+      static constexpr T kZero{std::in_place};
+      const T* const choices[] = {&kZero, &input};
+      return {input.has_value(), A::Of(**choices[input.has_value()]).second};
+    } else if constexpr (Optional<T>) {
       return input ? A::Of(*input) : typename A::Partial{};
     } else {
       return A::Of(input);
     }
   }
 
-  // Unlike a copy of the tuple, separate copies of its parts stay in registers.
-  [[gnu::always_inline]] bool StepCopies(const Partials& next, typename At<I, R>::Partial... copy) {
-    if (!(At<I, R>::Step(copy, std::get<I>(next.parts_)) && ...)) return false;
-    ((std::get<I>(parts_) = copy), ...);
-    return true;
+  // Whether a Partial begins with a flag that only the absence of all values leaves unset.
+  template <std::size_t kIndex, class Kind>
+  static constexpr bool kHasSpareFlag =
+      OneOf<Kind, Sum, Min, Max> &&
+      !Optional<std::remove_cvref_t<decltype(InputOf<kIndex>(std::declval<V>()))>>;
+
+  template <std::size_t kIndex, class Kind>
+  static auto Shrink(const typename At<kIndex, Kind>::Partial& partial) {
+    if constexpr (kHasSpareFlag<kIndex, Kind>) {
+      return partial.second;
+    } else {
+      return partial;
+    }
+  }
+  template <std::size_t kIndex, class Kind>
+  static typename At<kIndex, Kind>::Partial Expand(const auto& shrunk) {
+    if constexpr (kHasSpareFlag<kIndex, Kind>) {
+      return {true, shrunk};
+    } else {
+      return shrunk;
+    }
   }
 
   std::tuple<typename At<I, R>::Partial...> parts_;
@@ -241,10 +263,32 @@ class Partials<V, std::index_sequence<I...>, R...> {
     ((std::get<I>(one.parts_) = PartialOf<At<I, R>>(InputOf<I>(value))), ...);
     return one;
   }
-  // Adds the result of Of(). If a sum would be inexact, it changes nothing and returns false.
-  [[gnu::always_inline]] bool Step(const Partials& next) {
-    return StepCopies(next, std::get<I>(parts_)...);
-  }
+
+  // The partial results of one or more values, without their spare flags.
+  class Compact {
+   public:
+    explicit Compact(const Partials& first) : all_(Shrink<I, R>(std::get<I>(first.parts_))...) {}
+    // Adds the result of Of(). If a sum would be inexact, it changes nothing and returns false.
+    [[gnu::always_inline]] bool Step(const Partials& next) {
+      return StepCopies(next, Expand<I, R>(std::get<I>(all_))...);
+    }
+    Partials Expanded() const {
+      Partials whole;
+      ((std::get<I>(whole.parts_) = Expand<I, R>(std::get<I>(all_))), ...);
+      return whole;
+    }
+
+   private:
+    // Unlike a copy of the tuple, separate copies of its parts stay in registers.
+    [[gnu::always_inline]] bool StepCopies(const Partials& next,
+                                           typename At<I, R>::Partial... copy) {
+      if (!(At<I, R>::Step(copy, std::get<I>(next.parts_)) && ...)) return false;
+      ((std::get<I>(all_) = Shrink<I, R>(copy)), ...);
+      return true;
+    }
+
+    std::tuple<decltype(Shrink<I, R>({}))...> all_;
+  };
 
   class Total {
    public:

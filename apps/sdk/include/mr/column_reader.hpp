@@ -46,7 +46,34 @@ class ColumnReader {
   void Get(std::int64_t i, T& to) const { to = values_.template Load<T>(i); }
 
  private:
-  Items<kIsDecimal<T> ? sizeof(Int128) : sizeof(T)> values_;
+  Items<sizeof(T)> values_;
+};
+
+// `type` is null, or may say that decimals have 64 bits (MR_JOB_COMPACT_COLUMNS).
+template <class T>
+ColumnReader<T> ReaderOf(const ArrowArray& array, std::int64_t skipped,
+                         [[maybe_unused]] const ArrowSchema* type) {
+  if constexpr (kIsDecimal<WithoutNull<T>>) {
+    return {array, skipped, type};
+  } else {
+    return {array, skipped};
+  }
+}
+
+template <class T>
+  requires kIsDecimal<T>
+class ColumnReader<T> {
+ public:
+  ColumnReader(const ArrowArray& array, std::int64_t skipped, const ArrowSchema* type = nullptr)
+      : step_(sizeof(T) == 8 && type != nullptr && View(type->format).ends_with(",64") ? 8 : 16),
+        first_(static_cast<const char*>(array.buffers[1]) + (array.offset + skipped) * step_) {}
+  void Get(std::int64_t i, T& to) const {
+    std::memcpy(static_cast<void*>(&to), first_ + i * step_, sizeof to);
+  }
+
+ private:
+  std::int64_t step_;
+  const char* first_;
 };
 
 template <std::same_as<bool> T>
@@ -67,8 +94,12 @@ template <class T>
 class ColumnReader<T> {
  public:
   ColumnReader(const ArrowArray& array, std::int64_t skipped)
-      : offsets_(array, skipped), bytes_(static_cast<const char*>(array.buffers[2])) {}
+      : has_indices_(array.dictionary != nullptr),
+        indices_(array, skipped),
+        offsets_(has_indices_ ? Items<4>(*array.dictionary, 0) : indices_),
+        bytes_(static_cast<const char*>((has_indices_ ? *array.dictionary : array).buffers[2])) {}
   void Get(std::int64_t i, T& to) const {
+    if (has_indices_) i = indices_.Load<std::int32_t>(i);
     const auto begin = offsets_.Load<std::uint32_t>(i);
     const View bytes(bytes_ + begin, offsets_.Load<std::uint32_t>(i + 1) - begin);
     if constexpr (Text<T>) {
@@ -79,6 +110,8 @@ class ColumnReader<T> {
   }
 
  private:
+  bool has_indices_;
+  Items<4> indices_;
   Items<4> offsets_;
   const char* bytes_;
 };
@@ -86,12 +119,19 @@ class ColumnReader<T> {
 template <Optional T>
 class ColumnReader<T> {
  public:
-  ColumnReader(const ArrowArray& array, std::int64_t skipped)
+  ColumnReader(const ArrowArray& array, std::int64_t skipped, const ArrowSchema* type = nullptr)
       : valid_(array.null_count == 0 ? nullptr : array.buffers[0]),
         first_(array.offset + skipped),
-        values_(array, skipped) {}
+        values_(ReaderOf<Element<T>>(array, skipped, type)) {}
   void Get(std::int64_t i, T& to) const {
-    if (valid_ == nullptr || BitAt(valid_, first_ + i)) {
+    const bool is_valid = valid_ == nullptr || BitAt(valid_, first_ + i);
+    if constexpr (std::is_arithmetic_v<Element<T>> || ParsedValue<Element<T>>) {
+      // Nulls are hard to predict, so an index takes the place of a branch.
+      T unused;
+      T* const nulls[] = {&to, &unused};
+      values_.Get(i, **new (&to) T(std::in_place));
+      new (nulls[is_valid]) T;
+    } else if (is_valid) {
       values_.Get(i, to ? *to : to.emplace());
     } else {
       to.reset();
@@ -157,8 +197,10 @@ class MemberReaders;
 template <std::size_t... I, class... T>
 class MemberReaders<Members<std::index_sequence<I...>, T...>> : MemberAt<I, ColumnReader<T>>... {
  public:
-  MemberReaders(const ArrowArray& array, std::int64_t skipped)
-      : MemberAt<I, ColumnReader<T>>{{*array.children[I], array.offset + skipped}}... {}
+  static constexpr bool kHasOptionals = (Optional<T> || ...);
+  MemberReaders(const ArrowArray& array, std::int64_t skipped, const ArrowSchema* type = nullptr)
+      : MemberAt<I, ColumnReader<T>>{ReaderOf<T>(*array.children[I], array.offset + skipped,
+                                                 type ? type->children[I] : nullptr)}... {}
   template <class Row>
   [[gnu::always_inline]] void Get(std::int64_t i, Row& to) const {
     const auto members = to.mr_columns();

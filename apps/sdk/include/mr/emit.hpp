@@ -42,13 +42,13 @@ class Emit {
     }
     if constexpr (detail::PlainValue<V>) {
       if (queue_ != nullptr && queue_->Add(key, value, queue_sink_)) return;
-      Unqueued(key, detail::Arg<V>(value));  // only this copy needs an address
+      Unqueued(detail::PassCopy<K>(key), detail::Arg<V>(value));  // only copies need an address
     } else {
       Unqueued(key, value);
     }
   }
   // For jobs without values: emit(key).
-  void operator()(detail::Pass<K> key)
+  [[gnu::always_inline]] void operator()(detail::Pass<K> key)
     requires std::is_same_v<V, None>
   {
     (*this)(key, None{});

@@ -145,24 +145,28 @@ template <class J>
 inline constexpr bool kJoin = std::is_base_of_v<JoinBase, J>;
 
 // Calls visit(row, index) for each row of the batch. Small flat rows are decoded several at a time:
-// copying a View stalls the processor if its two halves have only just been stored.
-template <class Row, class Visit>
+// copying a View stalls the processor if its two halves have only just been stored. kFolds:
+// the rows go to a FoldTable, which takes their members from registers unless they are optional.
+template <class Row, bool kFolds = false, class Visit>
 void EachRow(const mr_records& in, Task& task, Visit visit) {
   if (in.count == 0) return;
   mr_where& where = *task.abi()->where;
   const mr_bytes* const records = in.records;
   const std::uint64_t first_no = in.first_no;
-  const ColumnReader<Row> reader(*in.batch, 0);
-  constexpr std::uint32_t kAtOnce =
-      std::is_trivially_copyable_v<Row> && sizeof(Row) <= 512 ? 16 : 1;
+  const ColumnReader<Row> reader(*in.batch, 0, in.schema);
+  constexpr std::uint32_t kAtOnce = (!kFolds || ColumnReader<Row>::kHasOptionals) &&
+                                            std::is_trivially_copyable_v<Row> && sizeof(Row) <= 512
+                                        ? 16
+                                        : 1;
   Row decoded[kAtOnce] = {};
-  for (std::uint32_t first = 0; first < in.count; first += kAtOnce) {
-    const std::uint32_t count = std::min(kAtOnce, in.count - first);
+  for (std::uint32_t first = 0, end = in.count; first < end; first += kAtOnce) {
+    const std::uint32_t count = kAtOnce == 1 ? 1 : std::min(kAtOnce, end - first);
     for (std::uint32_t k = 0; k < count; ++k) reader.Get(first + k, decoded[k]);
     for (std::uint32_t k = 0; k < count; ++k) {
       const std::uint32_t i = first + k;
-      where.record_data = records[i].data;
-      where.record_size = records[i].size;
+      const mr_bytes bytes = records[i];
+      where.record_data = bytes.data;
+      where.record_size = bytes.size;
       where.record_no = task.record_no = first_no + i;
       visit(std::as_const(decoded[k]), i);
     }

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <span>
 
+#include "worker/table/parquet/module/counting_pool.h"
 #include "worker/table/parquet/module/problem.h"
 
 namespace mr::parquet_module {
@@ -40,6 +41,26 @@ class Dictionary {
   template <class Entry>
   const Entry* entries() const {
     return static_cast<const Entry*>(entries_);
+  }
+
+  // The entries of a column of text, where libparquet has them. `memory` holds their offsets.
+  ArrowArray* ExportText(PoolArray<uint8_t>& memory) {
+    if (exported_.release != nullptr) return &exported_;
+    const auto* const texts = entries<parquet::ByteArray>();
+    auto* const offsets = reinterpret_cast<int32_t*>(memory.Reserve(4 * (size() + 1)));
+    offsets[0] = 0;
+    for (int32_t i = 0; i < size_; ++i) {
+      if (texts[i].ptr != texts[0].ptr + offsets[i])
+        Throw(MR_PARQUET_UNSUPPORTED, "libparquet has scattered a dictionary; use version 27");
+      offsets[i + 1] = offsets[i] + static_cast<int32_t>(texts[i].len);
+    }
+    buffers_[1] = offsets;
+    buffers_[2] = offsets[size_] > 0 ? static_cast<const void*>(texts[0].ptr) : "";
+    exported_.length = size_;
+    exported_.n_buffers = 3;
+    exported_.buffers = buffers_;
+    exported_.release = [](ArrowArray*) {};
+    return &exported_;
   }
 
  private:
@@ -79,6 +100,8 @@ class Dictionary {
 
   const void* entries_ = nullptr;
   int32_t size_ = 0;
+  ArrowArray exported_{};
+  const void* buffers_[3] = {};
 };
 
 // Writes the entries that `indices` name to `to`, each converted to a `To`.

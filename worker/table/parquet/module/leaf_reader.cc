@@ -51,26 +51,6 @@ auto ReadFunctionOf(parquet::Type::type stored) {
   }
 }
 
-// Both parts are signed, and the sum wraps around: that is how Spark writes the years near the end
-// of the range of microseconds.
-int64_t TicksOf(const parquet::Int96& stored, const Conversion& conversion) {
-  int64_t ticks = 0;
-  std::memcpy(&ticks, &stored.value, sizeof ticks);
-  uint64_t ticks_per_day = parquet::kNanosecondsPerDay;
-  if (!conversion.keeps_nanoseconds) {
-    if (ticks % 1000 != 0 && !conversion.rounds_down) {
-      Throw(MR_PARQUET_UNSUPPORTED,
-            "an INT96 timestamp has nanoseconds, which would be cut off; read only the other "
-            "columns, or write the file again with pyarrow, which stores them as INT64");
-    }
-    ticks = ticks / 1000 - (ticks % 1000 < 0);
-    ticks_per_day = parquet::kMicrosecondsPerDay;
-  }
-  const int64_t days = static_cast<int32_t>(stored.value[2]) - parquet::kJulianToUnixEpochDays;
-  return static_cast<int64_t>(static_cast<uint64_t>(days) * ticks_per_day +
-                              static_cast<uint64_t>(ticks));
-}
-
 bool IsSet(const uint8_t* bitmap, int64_t i) { return (bitmap[i / 8] >> (i % 8) & 1) != 0; }
 
 // Nulls become zeros. Reads one value behind the last, in the pool's padding.
@@ -85,45 +65,6 @@ void SpreadValues(const void* dense, const uint8_t* validity, int64_t length, vo
 }
 
 }  // namespace
-
-std::optional<Conversion> Conversion::Between(parquet::Type::type stored,
-                                              const arrow::DataType& type) {
-  const arrow::Type::type id = type.id();
-  const int64_t width = type.byte_width();
-  if (id == arrow::Type::NA) return Conversion{kNulls, 0};
-  const bool decimal = id == arrow::Type::DECIMAL128 || id == arrow::Type::DECIMAL256;
-  switch (stored) {
-    case parquet::Type::BOOLEAN:
-      return Conversion{kBits, 1};
-    case parquet::Type::INT32:
-    case parquet::Type::FLOAT:
-      if (id == arrow::Type::DECIMAL128) return Conversion{kWiden, width};
-      if (width == 1 || width == 2) return Conversion{kNarrow, width};
-      if (width == 4) return Conversion{kNone, width};
-      break;
-    case parquet::Type::INT64:
-    case parquet::Type::DOUBLE:
-      if (id == arrow::Type::DECIMAL128) return Conversion{kWiden, width};
-      if (width == 8) return Conversion{kNone, width};
-      break;
-    case parquet::Type::INT96:
-      return Conversion{
-          kInt96, 8,
-          static_cast<const arrow::TimestampType&>(type).unit() == arrow::TimeUnit::NANO};
-    case parquet::Type::BYTE_ARRAY:
-      if (decimal) return Conversion{kDecimalBytes, width};
-      if (id == arrow::Type::STRING || id == arrow::Type::BINARY) return Conversion{kText, 0};
-      break;
-    case parquet::Type::FIXED_LEN_BYTE_ARRAY:
-      if (decimal) return Conversion{kDecimalBytes, width};
-      if (id == arrow::Type::FIXED_SIZE_BINARY || id == arrow::Type::HALF_FLOAT)
-        return Conversion{kFixed, width};
-      break;
-    default:
-      break;
-  }
-  return std::nullopt;
-}
 
 LeafReader::LeafReader(Conversion conversion, parquet::internal::LevelInfo levels,
                        CountingPool& pool)
@@ -145,7 +86,8 @@ LeafReader::LeafReader(Conversion conversion, parquet::internal::LevelInfo level
 double LeafReader::BytesPerRow(const Chunk& chunk, int64_t rows) const {
   const double levels = static_cast<double>(chunk.levels);
   // The size of a chunk with a dictionary says little about the length of its values.
-  const double text = is_text() ? std::max<double>(chunk.uncompressed_bytes, 16 * levels) : 0;
+  const bool has_text = is_text() || conversion_.keeps_indices;
+  const double text = has_text ? std::max<double>(chunk.uncompressed_bytes, 16 * levels) : 0;
   return (levels * static_cast<double>(level_bytes_) + text) / static_cast<double>(rows);
 }
 
@@ -161,6 +103,17 @@ void LeafReader::Start(const Chunk& chunk, FileBytes& file, int64_t read_ahead_b
   staged_ = taken_ = {};
   copied_ = text_bytes_ = 0;
   if (is_text()) offsets_.Reserve(1)[0] = 0;
+}
+
+// Chooses between text and indices for the next page. Returns false if the piece must end first.
+bool LeafReader::FollowEncoding() {
+  if (is_text()) CopyText(staged_.values);  // the next page replaces what the views point to
+  if (!reader_->HasNext() || pages_->refers_to_dictionary() != is_text()) return true;
+  if (staged_.levels > 0) return false;
+  conversion_.form = is_text() ? Conversion::kIndices : Conversion::kText;
+  conversion_.width = is_text() ? 0 : sizeof(int32_t);
+  offsets_.Reserve(1)[0] = 0;
+  return true;
 }
 
 void LeafReader::Skip(int64_t rows, int64_t rows_max, bool seeks) {
@@ -201,6 +154,7 @@ int64_t LeafReader::Prepare(int64_t rows_max) {
   while (levels_left_ > 0 && complete_rows() < rows_max) {
     const int64_t room = (piece_bytes_ - staged_bytes()) / level_bytes_;
     if (room <= 0 && complete_rows() > 0) break;
+    if (conversion_.keeps_indices && !FollowEncoding()) break;
     // The end of a list shows only in the level behind it.
     Decode(info_.rep_level > 0
                ? std::clamp<int64_t>(piece_bytes_ / level_bytes_, 1, kConvertedValuesMax)
@@ -292,6 +246,10 @@ void LeafReader::Decode(int64_t levels_max) {
 
 int64_t LeafReader::DecodeValues(int64_t levels_max, int16_t* definitions, int16_t* repetitions,
                                  void* to, int64_t& values) {
+  if (conversion_.form == Conversion::kIndices) {
+    return dictionary_.ReadIndices(*reader_, std::min(levels_max, Dictionary::kIndicesMax),
+                                   definitions, repetitions, static_cast<int32_t*>(to), values);
+  }
   if (ReadsIndices()) {
     int32_t indices[Dictionary::kIndicesMax];
     const int64_t levels =
@@ -300,8 +258,10 @@ int64_t LeafReader::DecodeValues(int64_t levels_max, int16_t* definitions, int16
     if (entries_ == Entries::kUnseen) ConvertDictionary();
     if (is_text()) {
       LookUpText(Indices(indices, values));
+    } else if (conversion_.width == 8) {
+      LookUpNumbers<int64_t>(Indices(indices, values), to);
     } else {
-      LookUpNumbers(Indices(indices, values), to);
+      LookUpNumbers<__int128_t>(Indices(indices, values), to);
     }
     return levels;
   }
@@ -332,8 +292,8 @@ bool LeafReader::ReadsIndices() const {
   // Converting other decimals can fail, and an entry that no row uses must not cause an error.
   if (conversion_.form == Conversion::kDecimalBytes) {
     return reader_->type() == parquet::Type::FIXED_LEN_BYTE_ARRAY &&
-           conversion_.width == kConvertedEntryBytes &&
-           reader_->descr()->type_length() <= kConvertedEntryBytes;
+           conversion_.width <= kConvertedEntryBytes &&
+           reader_->descr()->type_length() <= conversion_.width;
   }
   return conversion_.form == Conversion::kNone || conversion_.form == Conversion::kWiden ||
          is_text();
@@ -366,16 +326,18 @@ void LeafReader::ConvertDictionary() {
   entries_ = Entries::kConverted;
 }
 
+// Unscaled is the type of a converted decimal.
+template <class Unscaled>
 void LeafReader::LookUpNumbers(Indices indices, void* to) const {
   if (entries_ == Entries::kConverted)
-    return Gather<__int128_t>(reinterpret_cast<const __int128_t*>(converted_.data()), indices, to);
+    return Gather<Unscaled>(reinterpret_cast<const Unscaled*>(converted_.data()), indices, to);
   const bool widens = conversion_.form == Conversion::kWiden;
   switch (reader_->type()) {
     case parquet::Type::INT32:
-      return widens ? Gather<__int128_t>(dictionary_.entries<int32_t>(), indices, to)
+      return widens ? Gather<Unscaled>(dictionary_.entries<int32_t>(), indices, to)
                     : Gather<int32_t>(dictionary_.entries<int32_t>(), indices, to);
     case parquet::Type::INT64:
-      return widens ? Gather<__int128_t>(dictionary_.entries<int64_t>(), indices, to)
+      return widens ? Gather<Unscaled>(dictionary_.entries<int64_t>(), indices, to)
                     : Gather<int64_t>(dictionary_.entries<int64_t>(), indices, to);
     case parquet::Type::FLOAT:
       return Gather<float>(dictionary_.entries<float>(), indices, to);
@@ -386,8 +348,8 @@ void LeafReader::LookUpNumbers(Indices indices, void* to) const {
       const int64_t size = reader_->descr()->type_length();
       auto* next = static_cast<uint8_t*>(to);
       for (const int32_t index : indices) {
-        ConvertDecimal(entries[index].ptr, size, next, kConvertedEntryBytes);
-        next += kConvertedEntryBytes;
+        ConvertDecimal(entries[index].ptr, size, next, sizeof(Unscaled));
+        next += sizeof(Unscaled);
       }
     }
   }
@@ -423,9 +385,10 @@ void LeafReader::Convert(const void* stored, int64_t count, uint8_t* to) const {
   auto* const words = reinterpret_cast<int64_t*>(to);
   switch (conversion_.form) {
     case Conversion::kNarrow:
-      return width == 1 ? NarrowIntegers<int8_t>(stored, count, to)
-                        : NarrowIntegers<int16_t>(stored, count, to);
+      return width == 1 ? CastIntegers<int8_t>(stored, count, to)
+                        : CastIntegers<int16_t>(stored, count, to);
     case Conversion::kWiden:
+      if (width == 8) return CastIntegers<int64_t>(stored, count, to);
       return type == parquet::Type::INT32
                  ? WidenIntegers(static_cast<const int32_t*>(stored), count, words)
                  : WidenIntegers(static_cast<const int64_t*>(stored), count, words);
@@ -475,6 +438,10 @@ void LeafReader::CopyText(int64_t end) {
     // Both sides are in the pool, and so have its padding. An empty value may have no address.
     if (size - 1 < 16) {
       std::memcpy(bytes + at, views[i].ptr, 16);
+    } else if (size - 1 < 64) {
+      std::memcpy(bytes + at, views[i].ptr, 32);
+      const uint32_t second = (size - 1) & 32;
+      std::memcpy(bytes + at + second, views[i].ptr + second, 32);
     } else if (size > 0) {
       std::memcpy(bytes + at, views[i].ptr, size);
     }
@@ -509,6 +476,8 @@ void LeafReader::Export(bool nullable, ArrowArray& array) {
   array.buffers[1] = values;
   array.buffers[2] = is_text() ? values_.data() : nullptr;
   array.n_buffers = is_text() ? 3 : 2;
+  array.dictionary =
+      conversion_.form == Conversion::kIndices ? dictionary_.ExportText(converted_) : nullptr;
 }
 
 const void* LeafReader::SpreadOverNulls(int64_t length) {
@@ -560,7 +529,10 @@ int64_t LeafReader::MemoryFor(const PageSurvey& pages, int64_t row_bytes) const 
   // A page that is stored without compression is still held while the next one is read.
   bytes += page + pages.stored_bytes + 4 * PageSource::kReadAheadBytesMax;
   bytes += 8 * pages.delta_levels + (pages.shares_prefixes ? kPrefixedValuesMax * page : 0);
-  const int64_t value = is_text() ? std::max(page, pages.dictionary_bytes) : 2 * level_bytes_;
+  if (conversion_.keeps_indices) bytes += 4 * pages.dictionary_entries;
+  const int64_t value = is_text() || conversion_.keeps_indices
+                            ? std::max(page, pages.dictionary_bytes)
+                            : 2 * level_bytes_;
   // Buffers grow by a quarter, and lists need a second copy of their values if these have nulls.
   return bytes + std::max(value, 2 * row_bytes) * 5 / 4;
 }

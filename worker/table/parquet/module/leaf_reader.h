@@ -14,34 +14,12 @@
 #include <optional>
 
 #include "common/abi/mr_abi.h"
+#include "worker/table/parquet/module/conversion.h"
 #include "worker/table/parquet/module/counting_pool.h"
 #include "worker/table/parquet/module/dictionary.h"
 #include "worker/table/parquet/module/pages.h"
 
 namespace mr::parquet_module {
-
-// How the stored values become those of a batch.
-struct Conversion {
-  enum Form {
-    kNone,          // they are the same
-    kBits,          // booleans
-    kNarrow,        // integers of 8 or 16 bits
-    kWiden,         // decimals that are stored as integers
-    kInt96,         // to a timestamp
-    kFixed,         // bytes of a fixed length
-    kDecimalBytes,  // decimals that are stored in big-endian bytes
-    kText,          // or binary
-    kNulls,         // the type that has no values
-  };
-  // Returns nothing if there is none.
-  static std::optional<Conversion> Between(parquet::Type::type stored, const arrow::DataType& type);
-
-  Form form = kNone;
-  int64_t width = 0;  // bytes of a converted value; 0 for kText and kNulls
-  // For kInt96. Without either, a value that is no whole number of microseconds is refused.
-  bool keeps_nanoseconds = false;
-  bool rounds_down = false;
-};
 
 class LeafReader {
  public:
@@ -95,11 +73,13 @@ class LeafReader {
   int64_t complete_rows() const;
   int64_t RowsWithinPiece(int64_t rows_max) const;
   void DropTaken();
+  bool FollowEncoding();
   void Decode(int64_t levels_max);
   int64_t DecodeValues(int64_t levels_max, int16_t* definitions, int16_t* repetitions, void* to,
                        int64_t& values);
   bool ReadsIndices() const;
   void ConvertDictionary();
+  template <class Unscaled>
   void LookUpNumbers(Indices indices, void* to) const;
   void LookUpText(Indices indices);
   void Convert(const void* stored, int64_t count, uint8_t* to) const;
@@ -109,7 +89,7 @@ class LeafReader {
   const void* SpreadOverNulls(int64_t length);
   const void* PackBits(const uint8_t* bytes, int64_t length);
 
-  const Conversion conversion_;
+  Conversion conversion_;
   const parquet::internal::LevelInfo info_;
   const int64_t level_bytes_;  // what one level adds to a piece, apart from text
   CountingPool& pool_;
@@ -120,7 +100,8 @@ class LeafReader {
   int64_t piece_bytes_ = 0;
 
   Dictionary dictionary_;
-  // A small dictionary of decimals or of short texts, with 16 bytes for each entry.
+  // A small dictionary of decimals or of short texts, with up to 16 bytes for each entry; or the
+  // offsets of a dictionary that is exported.
   enum class Entries { kUnseen, kAsStored, kConverted };
   Entries entries_ = Entries::kUnseen;
   PoolArray<uint8_t> converted_;

@@ -1,5 +1,6 @@
 // Chooses the leaves of a file, and assembles their pieces into batches.
 #include <arrow/c/bridge.h>
+#include <arrow/config.h>
 #include <arrow/type.h>
 #include <parquet/arrow/schema.h>
 #include <parquet/metadata.h>
@@ -32,6 +33,7 @@ using parquet::arrow::SchemaField;
 
 // The module asks for it while the host's settings for Arrow's allocators are in force.
 [[maybe_unused]] const arrow::MemoryPool* const kDefaultPool = arrow::default_memory_pool();
+[[maybe_unused]] const arrow::RuntimeInfo kRuntime = arrow::GetRuntimeInfo();  // likewise
 
 constexpr int64_t kSpareBytesMax = 12 << 20;
 
@@ -121,6 +123,8 @@ class Reader {
     result = {&columns_, row_groups_.data(), row_groups_.size(),
               footer_.metadata->created_by().c_str()};
   }
+
+  void AllowCompactColumns() { allows_compact_ = true; }
 
   const ArrowSchema* Select(const ArrowSchema* wanted, bool for_copy) {
     arrow::FieldVector fields;
@@ -311,8 +315,10 @@ class Reader {
       // See ReadsAnyTimestamp() in worker/table/value_conversion.h.
       const std::string_view format = wanted != nullptr ? wanted->format : "";
       conversion->rounds_down = format.starts_with("tsu:") && format != "tsu:";
+      const bool is_compact = allows_compact_ && &parent == &root_;
+      node.field = is_compact ? conversion->MakeCompact(column.physical_type(), from.field, format)
+                              : from.field;
       node.leaf = &leaves_.emplace_back(index, path, *conversion, from.level_info, pool_);
-      node.field = from.field;
     } else if (type.id() == arrow::Type::STRUCT) {
       const bool entries =
           parent.field != nullptr && parent.field->type()->id() == arrow::Type::MAP;
@@ -513,6 +519,7 @@ class Reader {
   std::vector<int> ordered_leaves_;
   OwnedSchema columns_;
 
+  bool allows_compact_ = false;
   OwnedSchema selected_;
   std::deque<Leaf> leaves_;
   std::vector<Leaf*> order_;
@@ -592,7 +599,14 @@ void DestroyReader(void* handle) {
 }  // namespace
 
 extern "C" MR_EXPORT const mr_parquet_reading mr_parquet_reading_table = {
-    MR_PARQUET_VERSION, OpenReader,    SelectColumns,  StartRowGroup,
-    NextBatch,          DestroyReader, FindStatistics, ForecastReads};
+    MR_PARQUET_VERSION,
+    OpenReader,
+    SelectColumns,
+    StartRowGroup,
+    NextBatch,
+    DestroyReader,
+    FindStatistics,
+    ForecastReads,
+    [](void* reader) { static_cast<Reader*>(reader)->AllowCompactColumns(); }};
 
 }  // namespace mr::parquet_module

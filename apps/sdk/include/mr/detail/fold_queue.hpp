@@ -14,6 +14,7 @@
 #include <tuple>
 #include <type_traits>
 
+#include <mr/detail/key_cache.hpp>
 #include <mr/key_parts.hpp>
 #include <mr/order.hpp>
 
@@ -68,52 +69,110 @@ template <class V>
   }
 }
 
+// The size of every encoded T, or more than kFixedKeyBytesMax if it may vary.
+inline constexpr std::size_t kFixedKeyBytesMax = 32;
+template <class T>
+consteval std::size_t FixedSize();
+template <class... T>
+consteval std::size_t FixedSizeOfParts(const std::tuple<T...>*) {
+  return (0 + ... + FixedSize<T>());
+}
+template <class T>
+consteval std::size_t FixedSize() {
+  if constexpr (kStandardCodec<T> && !std::is_void_v<Parts<T>>) {
+    return FixedSizeOfParts(static_cast<const Parts<T>*>(nullptr));
+  } else {
+    return kStandardCodec<T> && std::is_arithmetic_v<T> ? sizeof(T) : kFixedKeyBytesMax + 1;
+  }
+}
+template <class K>
+inline constexpr std::size_t kFixedKeyBytes =
+    FixedSize<K>() <= kFixedKeyBytesMax ? FixedSize<K>() : 0;
+
 // An encoded key is padded with zeros to whole blocks, of which it has at least one.
 inline constexpr std::size_t kKeyBlockBytes = 16;
 constexpr std::size_t PaddedKeyBytes(std::size_t size) {
   return (size - (size > 0)) / kKeyBlockBytes * kKeyBlockBytes + kKeyBlockBytes;
 }
 
+// A record refers to an entry of the table. If the cache does not know that, it refers to a lookup,
+// which has the encoded key. Lookups are numbered from 1, and entries have larger numbers.
+inline constexpr std::size_t kLookupsMax = 128;
+
 template <class K, class V>
 class FoldQueue {
+  using CacheSlot = typename KeyCache<K>::Slot;
+
  public:
   // Returns false if the key is too long. `sink` takes the records that the table evicts.
-  [[gnu::always_inline]] bool Add(Pass<K> key, Pass<V> value, mr_sink* sink) {
-    if (SizeBound<K>(key, true) > kKeyBytesMax) [[unlikely]]
-      return false;
-    const std::size_t count = count_;
-    const std::size_t begin = key_bytes_;
-    const std::size_t size = Encode(key, keys_ + begin);
-    places_[count] = {static_cast<std::uint32_t>(begin), static_cast<std::uint32_t>(size)};
+  [[gnu::always_inline]] bool Add(Pass<K> key, Pass<V> value, mr_sink* const& sink) {
+    CacheSlot* slot = nullptr;
+    std::size_t entry = 0, size = 0;
+    if (IsCached(key, slot)) {
+      entry = slot->entry;
+      size = slot->key_size;
+    } else {
+      if (SizeBound<K>(key, true) > kKeyBytesMax) [[unlikely]]
+        return false;
+      entry = ++lookup_count_;
+      char* const to = keys_end_;
+      size = Encode(key, to);
+      keys_end_ = to + PaddedKeyBytes(size);
+      lookups_[entry] = {to, slot, static_cast<std::uint32_t>(size),
+                         static_cast<std::uint32_t>(count_)};
+      if constexpr (KeyCache<K>::kTakesKeys) {
+        if (slot != nullptr) cache_.Offer(key, *slot, entry, size);
+      }
+    }
+    const std::size_t count = count_++;
+    entries_[count] = static_cast<std::uint32_t>(entry);
     AssignPlain(values_[count], value);
-    count_ = count + 1;
-    key_bytes_ = begin + PaddedKeyBytes(size);
-    if (count_ == kRecordsMax || key_bytes_ > kAllKeysBytesMax) [[unlikely]]
+    const bool has_room_for_key = kFixedKeyBytes<K> > 0 || (key_bytes_ += size) <= kFullKeyBytes;
+    if (count + 1 == kRecordsMax || !has_room_for_key) [[unlikely]]
       flush_(*this, sink);
     return true;
   }
 
  protected:
-  static constexpr std::size_t kRecordsMax = sizeof(V) <= 64 ? 128 : 32;
+  static constexpr std::size_t kRecordsMax = sizeof(V) <= 64 ? kLookupsMax : kLookupsMax / 4;
+  static constexpr std::size_t kKeyBytesMax = 4096;
+  static constexpr std::size_t kFullKeyBytes = 8192;
+  static constexpr std::size_t kAllKeysBytesMax = kFullKeyBytes + kKeyBytesMax;
+
+  struct KeyLookup {
+    View key() const { return {data, kFixedKeyBytes<K> > 0 ? kFixedKeyBytes<K> : size}; }
+
+    const char* data;
+    CacheSlot* slot;  // may be null
+    std::uint32_t size;
+    std::uint32_t record;  // the first one that refers to it
+  };
+  struct Counts {
+    std::size_t records, lookups, key_bytes;
+  };
 
   using Flush = void (*)(FoldQueue&, mr_sink*);
-  explicit FoldQueue(Flush flush) : flush_(flush), values_() {}
+  explicit FoldQueue(Flush flush) : values_(), flush_(flush) {}
 
-  // Empties the queue, and returns the number of records. They stay readable until the next Add().
-  std::size_t TakeAll() {
-    key_bytes_ = 0;
-    return std::exchange(count_, 0);
+  // Empties the queue. Its arrays stay readable until the next Add().
+  Counts TakeAll() {
+    keys_end_ = keys_;
+    key_bytes_ += count_ * kFixedKeyBytes<K>;
+    return {std::exchange(count_, 0), std::exchange(lookup_count_, 0),
+            std::exchange(key_bytes_, 0)};
   }
-  View key_at(std::size_t i) const { return {keys_ + places_[i].begin, places_[i].size}; }
-  const V& value_at(std::size_t i) const { return values_[i]; }
+
+  KeyCache<K> cache_;
+  std::uint32_t entries_[kRecordsMax] = {};
+  V values_[kRecordsMax];
+  KeyLookup lookups_[kRecordsMax + 1] = {};
 
  private:
-  static constexpr std::size_t kKeyBytesMax = 4096;
-  static constexpr std::size_t kAllKeysBytesMax = 8192;
-
-  struct Place {
-    std::uint32_t begin, size;
-  };
+  [[gnu::always_inline]] bool IsCached([[maybe_unused]] const Arg<K>& key,
+                                       [[maybe_unused]] CacheSlot*& slot) const {
+    if constexpr (KeyCache<K>::kTakesKeys) return cache_.is_active() && cache_.Find(key, slot);
+    return false;
+  }
 
   // Returns the size without the padding.
   [[gnu::always_inline]] static std::size_t Encode(Pass<K> key, char* to) {
@@ -126,16 +185,17 @@ class FoldQueue {
       }
     }
     char* const end = Codec<K>::put(to, key, true);
-    std::memset(end, 0, kKeyBlockBytes);
+    // Keys of one size never overwrite their padding.
+    if (kFixedKeyBytes<K> == 0) std::memset(end, 0, kKeyBlockBytes);
     return static_cast<std::size_t>(end - to);
   }
 
   const Flush flush_;
   std::size_t count_ = 0;
-  std::size_t key_bytes_ = 0;
-  Place places_[kRecordsMax] = {};
-  V values_[kRecordsMax];
-  alignas(kKeyBlockBytes) char keys_[kAllKeysBytesMax + kKeyBytesMax + kKeyBlockBytes] = {};
+  std::size_t lookup_count_ = 0;
+  std::size_t key_bytes_ = 0;  // of all records, so that the cache has no effect on the flushes
+  alignas(kKeyBlockBytes) char keys_[kAllKeysBytesMax + kRecordsMax * kKeyBlockBytes] = {};
+  char* keys_end_ = keys_;
 };
 
 }  // namespace mr::detail

@@ -26,7 +26,7 @@ struct StateOfValues {
 template <class R, class V>
 class StepState : public StateOfValues<V> {
  public:
-  static constexpr bool kRunsUserCode = true;
+  static constexpr bool kRunsUserCode = !OneOf<R, Min, Max>;
   explicit StepState(const V& value) : value_(value) {}
   // An exception here would blame the current record. The combiner will meet it again.
   [[gnu::always_inline]] bool Add(const V& value) {
@@ -45,7 +45,25 @@ class StepState : public StateOfValues<V> {
   V value_;
 };
 
-// For mr::Sum of real numbers and decimals.
+// For mr::Count, and for mr::Unique of keys alone.
+template <class V, class Sent>
+class CountState {
+ public:
+  using Value = V;
+  static constexpr bool kRunsUserCode = false;
+  static std::size_t SentBytes(const V&) { return Codec<Sent>::size({}, true); }
+  explicit CountState(const V& value) { Add(value); }
+  bool Add(const V&) {
+    if constexpr (!std::is_same_v<Sent, None>) ++count_;
+    return true;
+  }
+  void Write(auto put) const { put(count_); }
+
+ private:
+  Sent count_{};
+};
+
+// For mr::Sum of numbers.
 template <class V>
 class SumState : public StateOfValues<V> {
  public:
@@ -113,7 +131,7 @@ class PartialsState {
   static std::size_t SentBytes(const V& value) { return Codec<P>::size(PartialsOf(value), true); }
   explicit PartialsState(const V& value) : partials_(PartialsOf(value)) {}
   [[gnu::always_inline]] bool Add(const V& value) { return partials_.Step(PartialsOf(value)); }
-  void Write(auto put) const { put(partials_); }
+  void Write(auto put) const { put(partials_.Expanded()); }
 
  private:
   [[gnu::always_inline]] static P PartialsOf(const V& value) {
@@ -123,7 +141,7 @@ class PartialsState {
       return P::Of(value);
     }
   }
-  P partials_;
+  typename P::Compact partials_;
 };
 
 template <class R>
@@ -134,12 +152,16 @@ inline constexpr std::size_t kTopCount<Top<N>> = N;
 // Returns the std::type_identity of the state for job J, or nothing if the host combines for it.
 template <class J, class C = typename CombinerOf<J>::type, class V = typename J::Value>
 auto ChooseFoldState() {
+  constexpr bool kIsNative = kCounts<J> || kHasNativeFold<C, V>;
+  constexpr bool kHasCacheableKeys = kReadsRows<J> || kReadsTags<J> || IsPlain<typename J::Key>();
   if constexpr (SendsPartials<J>) {
     using P = Sent<J>;
     if constexpr (PlainValue<P>)
       return std::type_identity<PartialsState<P, std::conditional_t<PlainValue<V>, V, P>>>();
-  } else if constexpr (!PlainValue<V> || kHasNativeFold<C, V>) {
-    return;
+  } else if constexpr (!PlainValue<V> || (kIsNative && !kHasCacheableKeys)) {
+    return;  // the host reads keys of text where they are, and the plugin compiles faster
+  } else if constexpr (kCounts<J> || (std::is_same_v<C, Unique> && kIsNative)) {
+    return std::type_identity<CountState<V, Sent<J>>>();
   } else if constexpr (ExactFold<C, V>) {
     if constexpr (std::is_same_v<C, Sum>) return std::type_identity<SumState<V>>();
   } else if constexpr (Fold<C, V>) {

@@ -59,17 +59,23 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
   FoldTable()
       : Queue(
             [](Queue& queue, mr_sink* sink) { static_cast<FoldTable&>(queue).FoldQueued(sink); }) {}
+  ~FoldTable() { std::free(own_memory_); }
 
-  // Makes `emit` pass its records to this table, if the host's `sink` allows that.
-  void Attach(Emit<K, Value>& emit, mr_sink* sink) {
-    if (MayFold(sink)) emit.UseQueue(*this, sink);
+  // Makes `emit` pass its records to this table, if the host's `sink` allows that. Call it for each
+  // `input` of map(), and with null for finish().
+  void Attach(Emit<K, Value>& emit, mr_sink* sink, const mr_records* input) {
+    if (!MayFold(sink)) return;
+    this->cache_.Enter(input);
+    if (!std::exchange(is_open_, true)) Open(sink);
+    emit.UseQueue(*this, sink);
   }
   // Writes all records that are left, and frees the memory.
   void Drain(mr_sink* sink) {
-    if (!MayFold(sink)) return;
+    if (!is_open_) return;
     FoldQueued(sink);
     Evict(sink);
-    table_.Release();
+    std::free(std::exchange(own_memory_, nullptr));
+    this->cache_.Release();
   }
 
  private:
@@ -84,86 +90,135 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
     return sink->size > offsetof(mr_sink, may_fold) && sink->may_fold != 0;
   }
 
+  static std::size_t BudgetOf(const mr_sink* sink) {
+    return std::clamp<std::size_t>(sink->may_fold, kBudgetBytesMin, kBudgetBytesMax);
+  }
+
+  // The host's memory has huge pages, which earlier tasks have already touched.
+  [[gnu::noinline, gnu::cold]] void Open(mr_sink* sink) {
+    const std::size_t bytes = BudgetOf(sink) - KeyCache<K>::BytesWithin(BudgetOf(sink));
+    const bool may_lend = sink->size > offsetof(mr_sink, fold_memory) && sink->may_fold >= bytes;
+    void* memory = may_lend ? sink->fold_memory : nullptr;
+    if (memory == nullptr) memory = own_memory_ = std::malloc(bytes);
+    table_.Open(static_cast<char*>(memory), memory != nullptr ? bytes : 0);
+    KeepRoom(sink);
+  }
+
   [[gnu::noinline]] void FoldQueued(mr_sink* sink) {
-    const std::size_t count = this->TakeAll();
-    std::uint32_t hashes[Queue::kRecordsMax];
-    std::size_t key_bytes = 0, value_bytes = 0;
-    const bool bypasses = records_to_bypass_ > 0;
-    for (std::size_t i = 0; i < count; ++i) {
-      key_bytes += this->key_at(i).size();
-      value_bytes += State::SentBytes(this->value_at(i));
-      hashes[i] = bypasses ? 0 : table_.HashOf(this->key_at(i));
-      table_.PrefetchSlot(hashes[i]);
-    }
+    const auto [count, lookups, key_bytes] = this->TakeAll();
+    std::size_t value_bytes = 0;
+    for (std::size_t i = 0; i < count; ++i) value_bytes += State::SentBytes(this->values_[i]);
     // Write() subtracts the records that remain.
     sink->folded_records += count;
     sink->folded_bytes += key_bytes + value_bytes;
-    std::size_t done = 0;
-    if (!bypasses && (table_.HasRoom(count, key_bytes) || MakeRoom(count, key_bytes, sink))) {
-      done = FoldAll(hashes, count, sink);
-      if (done == count) return;
-      // The combiner must get the state and the refused value as they are, to fail on them too.
-      records_to_bypass_ = SIZE_MAX;
-      Evict(sink);
+    if (records_to_bypass_ > 0 || count == 0) {
+      for (std::size_t i = 0; i < count; ++i)
+        Write(this->lookups_[i + 1].key(), State(this->values_[i]), sink);
+      records_to_bypass_ -= std::min(records_to_bypass_, count);
+    } else {
+      if (lookups > 0) LookUp(lookups, count);
+      this->cache_.Adapt(count, lookups, BudgetOf(sink));
+      if (const std::size_t done = FoldAll(count, sink); done < count) GiveUp(done, count, sink);
     }
-    records_to_bypass_ -= std::min(records_to_bypass_, count);
-    for (; done < count; ++done) Write(this->key_at(done), State(this->value_at(done)), sink);
+    KeepRoom(sink);
+  }
+
+  // Gives each record its entry. The first record of a new key becomes its state, and gets 0.
+  [[gnu::noinline]] void LookUp(std::size_t lookups, std::size_t count) {
+    std::uint32_t hashes[Queue::kRecordsMax + 1], found[Queue::kRecordsMax + 1];
+    for (std::size_t i = 1; i <= lookups; ++i) {
+      hashes[i] = table_.HashOf(this->lookups_[i].key());
+      table_.PrefetchSlot(hashes[i]);
+    }
+    for (std::size_t i = 1; i <= lookups; ++i)
+      found[i] = table_.Guess(this->lookups_[i].key(), hashes[i]);
+    for (std::size_t i = 1; i <= lookups; ++i) {
+      const auto& lookup = this->lookups_[i];
+      std::uint32_t entry = found[i];
+      if (entry == 0 || !table_.HasKey(entry, lookup.key())) [[unlikely]] {
+        entry = found[i] = table_.Find(lookup.key(), hashes[i]);
+        if (entry == 0) {
+          found[i] = static_cast<std::uint32_t>(table_.end());
+          new (table_.Insert(lookup.key(), hashes[i])) State(this->values_[lookup.record]);
+        }
+      }
+      this->entries_[lookup.record] = entry;
+      if (lookup.slot != nullptr && lookup.slot->entry == i) lookup.slot->entry = found[i];
+    }
+    if (lookups == count) return;
+    // The cache may have given the number of a lookup to further records.
+    found[0] = 0;
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::uint32_t lookup = this->entries_[i] & -std::uint32_t{this->entries_[i] <= lookups};
+      this->entries_[i] += found[lookup] - lookup;
+    }
   }
 
   // Returns the number of records before the first error.
-  std::size_t FoldAll(const std::uint32_t* hashes, std::size_t count, mr_sink* sink) {
+  std::size_t FoldAll(std::size_t count, mr_sink* sink) {
     [[maybe_unused]] const std::conditional_t<State::kRunsUserCode, CombinePhase, None> phase{};
-    std::uint32_t guesses[Queue::kRecordsMax];
-    for (std::size_t i = 0; i < count; ++i) guesses[i] = table_.Guess(this->key_at(i), hashes[i]);
-    std::size_t old_hits = 0;
-    const std::size_t old_end = table_.end() / 2;
-    for (std::size_t i = 0; i < count; ++i) {
-      const View key = this->key_at(i);
-      const Value& value = this->value_at(i);
-      std::uint32_t entry = guesses[i];
-      if (entry == 0 || !table_.HasKey(entry, key)) [[unlikely]] {
-        entry = table_.Find(key, hashes[i]);
-        if (entry == 0) {
-          new (table_.Insert(key, hashes[i])) State(value);
-          continue;
-        }
+    char* const states = static_cast<char*>(table_.state_at(0));
+    if (table_.bytes() > kCachedBytes / 2) {
+      const std::size_t old_end = table_.end() / 2;
+      std::size_t old_hits = 0;
+      for (std::size_t i = 0; i < count; ++i) {
+        __builtin_prefetch(states + this->entries_[i]);
+        old_hits += this->entries_[i] - 1 < old_end;
       }
-      old_hits += entry < old_end;
-      State& state = *static_cast<State*>(table_.state_at(entry));
-      if constexpr (State::kRunsUserCode) phase.ShowKey(key);
-      if (!state.Add(value)) [[unlikely]] {
+      old_hits_ += old_hits;
+    }
+    records_ += count;
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::uint32_t entry = this->entries_[i];
+      if (entry == 0) [[unlikely]]
+        continue;
+      State& state = *reinterpret_cast<State*>(states + entry);
+      if constexpr (State::kRunsUserCode) phase.ShowKey(table_.key_at(entry));
+      if (!state.Add(this->values_[i])) [[unlikely]] {
         if (State::kRunsUserCode) return i;
-        Write(key, state, sink);
-        state = State(value);
+        Write(table_.key_at(entry), state, sink);
+        state = State(this->values_[i]);
       }
     }
-    old_hits_ += old_hits;
-    records_ += count;
     return count;
   }
 
-  // If the result is false, the table is empty, and the records must bypass it.
-  [[gnu::noinline, gnu::cold]] bool MakeRoom(std::size_t keys, std::size_t key_bytes,
-                                             mr_sink* sink) {
-    const std::size_t budget =
-        std::clamp<std::size_t>(sink->may_fold, kBudgetBytesMin, kBudgetBytesMax);
-    if (GrowthPays(budget) && table_.Grow(keys, key_bytes, budget)) return true;
+  // The combiner must get the state and the refused value as they are, to fail on them too.
+  [[gnu::cold]] void GiveUp(std::size_t refused, std::size_t count, mr_sink* sink) {
+    records_to_bypass_ = SIZE_MAX;
+    Evict(sink);
+    for (std::size_t i = refused; i < count; ++i) {
+      if (const std::uint32_t entry = this->entries_[i]; entry != 0)
+        Write(table_.key_at(entry), State(this->values_[i]), sink);
+    }
+  }
+
+  // Queued records refer to entries, so the table makes room for a full queue in advance.
+  void KeepRoom(mr_sink* sink) {
+    if (records_to_bypass_ == 0 && !table_.HasRoom(Queue::kRecordsMax, Queue::kAllKeysBytesMax))
+      MakeRoom(sink);
+  }
+  [[gnu::noinline, gnu::cold]] void MakeRoom(mr_sink* sink) {
+    const auto grow = [&] { return table_.Grow(Queue::kRecordsMax, Queue::kAllKeysBytesMax); };
+    if (GrowthPays() && grow()) return;
     if (records_ - table_.count() < records_ / kFewHits)
       records_to_bypass_ = kBypassedPerTried * records_;
     Evict(sink);
-    return records_to_bypass_ == 0 && table_.Grow(keys, key_bytes, budget);
+    if (records_to_bypass_ == 0 && !grow()) records_to_bypass_ = SIZE_MAX;
   }
 
   // If equal keys are neighbours, a small table finds them all, so only hits in the older half of
   // the entries count. Among N equally frequent keys, n entries have had n * n / (4 * N) such hits.
   // Growth pays if the budget holds about half of N.
-  bool GrowthPays(std::size_t budget) const {
+  bool GrowthPays() const {
     return table_.bytes() < kCachedBytes ||
-           old_hits_ > table_.count() * table_.bytes() / (8 * budget);
+           old_hits_ > table_.count() * table_.bytes() / (8 * table_.budget());
   }
 
   [[gnu::noinline]] void Evict(mr_sink* sink) {
     records_ = old_hits_ = 0;
+    this->cache_.Clear();
+    this->cache_.Pause();  // each record that bypasses the table needs its key
     table_.TakeAll(
         [sink](View key, void* state) { Write(key, *static_cast<State*>(state), sink); });
   }
@@ -176,7 +231,9 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
     });
   }
 
-  KeyTable<sizeof(State), alignof(State)> table_;
+  KeyTable<sizeof(State), alignof(State), kFixedKeyBytes<K>> table_;
+  bool is_open_ = false;
+  void* own_memory_ = nullptr;
   std::size_t records_ = 0;   // since the last eviction
   std::size_t old_hits_ = 0;  // since the last eviction
   std::size_t records_to_bypass_ = 0;

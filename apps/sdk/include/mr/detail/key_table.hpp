@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
 #include <cstring>
 
 #include <mr/detail/fold_queue.hpp>
@@ -17,21 +16,28 @@ namespace mr::detail {
 
 // Entries lie one after the other, in the order of their insertion: a state, the size of the key,
 // and the key. An entry is known by its offset, which is never 0. All keys that are passed in must
-// be padded; see PaddedKeyBytes().
-template <std::size_t kStateBytes, std::size_t kStateAlignment>
+// be padded; see PaddedKeyBytes(). Unless kKeyBytes is 0, all have that size, and it is not stored.
+template <std::size_t kStateBytes, std::size_t kStateAlignment, std::size_t kKeyBytes = 0>
 class KeyTable {
  public:
   KeyTable() = default;
   KeyTable(const KeyTable&) = delete;
   KeyTable& operator=(const KeyTable&) = delete;
-  ~KeyTable() { Release(); }
+
+  // Gives the table its memory, once. Entries grow from its front, and the index from its back.
+  void Open(char* memory, std::size_t bytes) {
+    entries_ = memory;
+    budget_ = bytes / sizeof(Slot) * sizeof(Slot);
+  }
+  std::size_t budget() const { return budget_; }
 
   [[gnu::always_inline]] static std::uint32_t HashOf(View key) {
     std::uint64_t hash = key.size();
     std::size_t at = 0;
     do {
+      const bool has_second = kKeyBytes == 0 || at + 8 < kKeyBytes;
       const Uint128 product = Uint128{Word(key.data() + at) ^ 0xbf58476d1ce4e5b9} *
-                              (Word(key.data() + at + 8) ^ 0x94d049bb133111eb);
+                              ((has_second ? Word(key.data() + at + 8) : 0) ^ 0x94d049bb133111eb);
       hash = (hash + static_cast<std::uint64_t>(product ^ product >> 64)) * 0x9e3779b97f4a7c15;
       at += kKeyBlockBytes;
     } while (at < key.size());
@@ -43,19 +49,27 @@ class KeyTable {
   std::size_t bytes() const { return capacity_ + (mask_ + 1) * sizeof(Slot); }
   void* state_at(std::size_t entry) const { return entries_ + entry; }
 
+  View key_at(std::size_t entry) const {
+    std::uint32_t size = kKeyBytes;
+    if (kKeyBytes == 0) std::memcpy(&size, entries_ + entry + kStateBytes, sizeof size);
+    return {entries_ + entry + kHeadBytes, size};
+  }
+
   void PrefetchSlot(std::uint32_t hash) const { __builtin_prefetch(&slots_[hash & mask_]); }
   // Returns the entry that most likely has the key, or 0, and prefetches it. Most keys are in their
   // own slot or in the next one, and choosing without a branch avoids mispredictions.
   [[gnu::always_inline]] std::uint32_t Guess(View key, std::uint32_t hash) const {
-    const Slot slot = slots_[(hash + (slots_[hash & mask_].hash != hash)) & mask_];
-    const std::uint32_t entry = slot.entry & -std::uint32_t{slot.hash == hash};
+    std::size_t at = hash + (slots_[hash & mask_].hash != hash);
+    while (std::min(slots_[at & mask_].hash ^ hash, slots_[at & mask_].entry) != 0) ++at;
+    const std::uint32_t entry = slots_[at & mask_].entry;
     const auto address = reinterpret_cast<std::uintptr_t>(entries_) + entry;
-    for (const std::size_t offset : {std::size_t{0}, kHeadBytes, kHeadBytes + (key.size() | 15)})
-      __builtin_prefetch(reinterpret_cast<void*>(address + offset));  // NOLINT(*-int-to-ptr)
+    Prefetch(address);
+    Prefetch(address + EntryBytes(key.size()) - 1);
     return entry;
   }
   [[gnu::always_inline]] bool HasKey(std::size_t entry, View key) const {
     const View held = key_at(entry);
+    if (kKeyBytes > 0) return std::memcmp(held.data(), key.data(), StoredKeyBytes(0)) == 0;
     if (held.size() != key.size()) return false;
     std::uint64_t differences = 0;
     std::size_t at = 0;
@@ -78,34 +92,30 @@ class KeyTable {
   bool HasRoom(std::size_t keys, std::size_t key_bytes) const {
     return SlotsFor(count_ + keys) <= mask_ + 1 && EndAfter(keys, key_bytes) <= capacity_;
   }
-  // Makes that room. Returns false if `budget_bytes` or the system does not allow it.
-  [[gnu::noinline]] bool Grow(std::size_t keys, std::size_t key_bytes, std::size_t budget_bytes) {
+  // Makes that room. Returns false if the budget does not allow it.
+  [[gnu::noinline]] bool Grow(std::size_t keys, std::size_t key_bytes) {
     const std::size_t slots = std::max(std::bit_ceil(SlotsFor(count_ + keys)), mask_ + 1);
-    const std::size_t index_bytes = slots * sizeof(Slot) * 3 / 2;  // while it is being doubled
     const std::size_t needed = EndAfter(keys, key_bytes);
-    if (index_bytes + std::max(needed, capacity_) > budget_bytes) return false;
-    if (needed > capacity_) {
-      const std::size_t capacity = std::min(needed + needed / 2, budget_bytes - index_bytes);
-      void* const grown = std::realloc(entries_, capacity);
-      if (grown == nullptr) return false;
-      entries_ = static_cast<char*>(grown);
-      capacity_ = capacity;
-    }
-    return slots == mask_ + 1 || Rehash(slots);
+    if (slots * sizeof(Slot) + needed > budget_) return false;
+    if (needed > capacity_) capacity_ = needed + needed / 2;
+    capacity_ = std::min(capacity_, budget_ - slots * sizeof(Slot));
+    if (slots != mask_ + 1) Rehash(slots);
+    return true;
   }
   // Adds a key that the table lacks, and returns the memory for its state.
   void* Insert(View key, std::uint32_t hash) {
     Place({hash, static_cast<std::uint32_t>(end_)});
     char* const entry = entries_ + end_;
     const auto size = static_cast<std::uint32_t>(key.size());
-    std::memcpy(entry + kStateBytes, &size, sizeof size);
-    Copy(entry + kHeadBytes, key.data(), PaddedKeyBytes(size));
-    end_ += kHeadBytes + PaddedKeyBytes(size);
+    if (kKeyBytes == 0) std::memcpy(entry + kStateBytes, &size, sizeof size);
+    Copy(entry + kHeadBytes, key.data(), StoredKeyBytes(size));
+    end_ += EntryBytes(size);
     ++count_;
     return entry;
   }
 
   // Calls visit(key, state) for each entry, and leaves the table empty even if that throws.
+  // The entries stay readable until the next change.
   template <class Visit>
   void TakeAll(Visit visit) {
     if (std::exchange(count_, 0) > 0) std::memset(slots_, 0, (mask_ + 1) * sizeof(Slot));
@@ -113,21 +123,14 @@ class KeyTable {
     for (std::size_t entry = kFirstEntry; entry < last;) {
       const View key = key_at(entry);
       visit(key, state_at(entry));
-      entry += kHeadBytes + PaddedKeyBytes(key.size());
+      entry += EntryBytes(key.size());
     }
-  }
-  // Frees the memory of an empty table.
-  void Release() {
-    std::free(std::exchange(entries_, nullptr));
-    if (mask_ > 0) std::free(std::exchange(slots_, &no_slot_));
-    capacity_ = mask_ = 0;
   }
 
  private:
   static constexpr std::size_t kAlignment = std::max<std::size_t>(kStateAlignment, 8);
-  static constexpr std::size_t kHeadBytes =
-      (kStateBytes + sizeof(std::uint32_t) + kAlignment - 1) / kAlignment * kAlignment;
-  static constexpr std::size_t kFirstEntry = 16;
+  static constexpr std::size_t kHeadBytes = (kStateBytes + (kKeyBytes > 0 ? 0 : 4) + 7) / 8 * 8;
+  static constexpr std::size_t kFirstEntry = 2 * kLookupsMax;
   static constexpr std::size_t kSparseSlotsMax = 1 << 15;
 
   struct Slot {
@@ -145,38 +148,39 @@ class KeyTable {
     return std::max(2 * keys, std::min(8 * keys, kSparseSlotsMax));
   }
   std::size_t EndAfter(std::size_t keys, std::size_t key_bytes) const {
-    return end_ + keys * (kHeadBytes + kKeyBlockBytes) + key_bytes;
+    return end_ + keys * EntryBytes(0) + key_bytes;
   }
-  View key_at(std::size_t entry) const {
-    std::uint32_t size = 0;
-    std::memcpy(&size, entries_ + entry + kStateBytes, sizeof size);
-    return {entries_ + entry + kHeadBytes, size};
+  static constexpr std::size_t StoredKeyBytes(std::size_t size) {
+    return kKeyBytes > 0 ? (kKeyBytes + 7) / 8 * 8 : PaddedKeyBytes(size);
+  }
+  static constexpr std::size_t EntryBytes(std::size_t key_size) {
+    return (kHeadBytes + StoredKeyBytes(key_size) + kAlignment - 1) / kAlignment * kAlignment;
+  }
+  static void Prefetch(std::uintptr_t address) {
+    __builtin_prefetch(reinterpret_cast<void*>(address));  // NOLINT(*-int-to-ptr)
   }
   void Place(Slot slot) {
     std::size_t at = slot.hash;
     while (slots_[at & mask_].entry != 0) ++at;
     slots_[at & mask_] = slot;
   }
-  bool Rehash(std::size_t slots) {
-    // With calloc(), each page would fault twice: when it is read, and when it is written.
-    Slot* const fresh = static_cast<Slot*>(std::aligned_alloc(sizeof(Slot), slots * sizeof(Slot)));
-    if (fresh == nullptr) return false;
-    std::memset(fresh, 0, slots * sizeof(Slot));
-    Slot* const old = std::exchange(slots_, fresh);
-    const std::size_t old_mask = std::exchange(mask_, slots - 1);
-    // Moves the used slots to the front without a branch.
-    std::size_t used = 0;
-    for (std::size_t i = 0; i <= old_mask; ++i) {
-      old[used] = old[i];
-      used += old[i].entry != 0;
+  void Rehash(std::size_t slots) {
+    slots_ = reinterpret_cast<Slot*>(entries_ + budget_) - slots;
+    mask_ = slots - 1;
+    std::memset(slots_, 0, slots * sizeof(Slot));
+    for (std::size_t entry = kFirstEntry; entry < end_;) {
+      Slot batch[32];  // whose cache misses overlap
+      std::size_t count = 0;
+      for (; count < std::size(batch) && entry < end_; entry += EntryBytes(key_at(entry).size())) {
+        batch[count] = {HashOf(key_at(entry)), static_cast<std::uint32_t>(entry)};
+        PrefetchSlot(batch[count++].hash);
+      }
+      for (std::size_t i = 0; i < count; ++i) Place(batch[i]);
     }
-    for (std::size_t i = 0; i < used; ++i) Place(old[i]);
-    if (old_mask > 0) std::free(old);
-    return true;
   }
 
-  Slot no_slot_{};  // the index until the first key arrives
-  Slot* slots_ = &no_slot_;
+  Slot* slots_ = nullptr;
+  std::size_t budget_ = 0;
   std::size_t mask_ = 0;
   std::size_t count_ = 0;
   char* entries_ = nullptr;
