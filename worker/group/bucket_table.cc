@@ -29,8 +29,12 @@ uint64_t BucketTable::ShareOf(uint64_t budget_bytes) {
   return PackBytesLimit(budget_bytes) * kTableBytesPerPackByte;
 }
 
-BucketTable::BucketTable(uint64_t budget_bytes, const FoldSpec& fold)
-    : fold_(fold), limit_(PackBytesLimit(budget_bytes)), slots_(kFewestBucketSlots), groups_(1) {}
+BucketTable::BucketTable(uint64_t budget_bytes, const FoldSpec& fold, GroupSize group_size)
+    : fold_(fold),
+      group_size_(group_size),
+      limit_(PackBytesLimit(budget_bytes)),
+      slots_(kFewestBucketSlots),
+      groups_(1) {}
 
 // Works on batches, so that the cache misses of their slots overlap.
 Status BucketTable::Add(std::string_view pack) {
@@ -58,6 +62,13 @@ Status BucketTable::Add(std::string_view pack) {
         return Fail(ErrorCode::kDataLoss, "a record does not end within its pack");
       if (folds && record.value_size != width) [[unlikely]]
         return Fail(ErrorCode::kInvalidArgument, WrongWidthText(record.value_size, width));
+      if (group_size_ != nullptr) {
+        const size_t group = group_size_({record.key_data, record.key_size});
+        const auto suffix =
+            static_cast<uint32_t>(record.key_size - std::min<size_t>(group, record.key_size));
+        record = {record.key_data, record.key_size - suffix, record.value_size + suffix};
+        suffix_sizes_.push_back(suffix);
+      }
       const auto hash = static_cast<uint32_t>(HashOfKey(record.key_data, record.key_size) >> 32);
       __builtin_prefetch(slots + (hash & mask));
       *next++ = {record, hash, 0};
@@ -102,11 +113,13 @@ template <bool kFolds>
   const size_t mask = slots_.size() - 1;
   Group* const groups = groups_.data();
   uint32_t count = group_count_;
+  const bool lists_frames = group_size_ != nullptr;
   Member* member = kFolds ? nullptr : members_.data() + records_;
   for (const auto& [record, hash, found] : batch) {
     const auto key_offset = static_cast<uint32_t>(record.key_data - packs);
-    const uint64_t value =
-        kFolds ? fold.Load(record.value().data()) : BytesInList(record.value_size);
+    const uint64_t value = kFolds         ? fold.Load(record.value().data())
+                           : lists_frames ? kFrameHeaderBytes + record.value_size
+                                          : BytesInList(record.value_size);
     uint32_t number = found;
     uint64_t position = 0;
     const auto add = [&] {
@@ -156,6 +169,7 @@ void BucketTable::Clear() {
   slots_.assign(std::bit_ceil(std::max(wanted, kFewestBucketSlots)), Slot{});
   group_count_ = 0;
   used_ = records_ = 0;
+  suffix_sizes_.clear();
 }
 
 uint64_t BucketTable::GroupBytes() const {
@@ -197,8 +211,18 @@ void BucketTable::WriteGroups(char* arena, uint64_t offset, std::span<IndexEntry
   const std::span<Member> members = std::span(members_).first(records_);
   // Two loops, so that no load waits for the address of the store before it.
   for (Member& member : members) member.position += static_cast<uint32_t>(all[member.group].value);
-  for (const Member member : members)
-    PutInList(first + member.position, {packs + member.value_offset, member.value_size});
+  if (group_size_ == nullptr) {
+    for (const Member member : members)
+      PutInList(first + member.position, {packs + member.value_offset, member.value_size});
+    return;
+  }
+  const uint32_t* suffix = suffix_sizes_.data();
+  for (const Member member : members) {
+    char* const frame = first + member.position;
+    WriteFrameHeader(frame, *suffix, member.value_size - *suffix);
+    CopyBytes(frame + kFrameHeaderBytes, packs + member.value_offset, member.value_size);
+    ++suffix;
+  }
 }
 
 bool BucketTable::WritePacks(const std::function<bool(std::string_view pack)>& take) const {

@@ -22,8 +22,11 @@ class BucketTable {
   // The table takes at most this part of a task's budget, unless a pack is larger.
   static uint64_t ShareOf(uint64_t budget_bytes);
 
-  // Collects the values if fold.kind is MR_FOLD_NONE.
-  BucketTable(uint64_t budget_bytes, const FoldSpec& fold);
+  using GroupSize = size_t (*)(mr_bytes key);
+
+  // Collects the values if fold.kind is MR_FOLD_NONE. With `group_size` instead of a fold, only that
+  // many bytes of a key count, and a list consists of frames with the rest of a key and its value.
+  BucketTable(uint64_t budget_bytes, const FoldSpec& fold, GroupSize group_size = nullptr);
 
   // An empty table has room for any pack.
   bool HasRoomFor(std::string_view pack) const {
@@ -79,6 +82,7 @@ class BucketTable {
   void Grow();
 
   const FoldSpec fold_;
+  const GroupSize group_size_;
   const uint64_t limit_;  // of used_
   Arena packs_{0};        // copies, which hold the keys and the values
   uint64_t used_ = 0;
@@ -87,6 +91,7 @@ class BucketTable {
   uint32_t group_count_ = 0;
   std::vector<Group> groups_;    // an unused one, group_count_ more, and spare room
   std::vector<Member> members_;  // without a fold: the records in their order, and spare room
+  std::vector<uint32_t> suffix_sizes_;  // with group_size_: how much of each value is of its key
 };
 
 }  // namespace mr::worker

@@ -6,6 +6,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "worker/group/key_words.h"
 #include "worker/run/process_budget.h"
 #include "worker/run/run_writer.h"
 
@@ -23,7 +24,7 @@ GroupedRecords::GroupedRecords(Env& env, std::vector<SegmentInput> inputs, Group
       inputs_(std::move(inputs)),
       options_(std::move(options)),
       by_bucket_(options_.any_order && std::ranges::all_of(inputs_, &SegmentInput::is_packed)),
-      table_(options_.merge.memory_bytes, options_.fold) {
+      table_(options_.merge.memory_bytes, options_.fold, options_.group_size) {
   const uint64_t memory = options_.merge.memory_bytes;
   for (const SegmentInput& input : inputs_) {
     input_bytes_ += input.bytes;
@@ -70,6 +71,53 @@ void GroupedRecords::Prepare() {
   }
 }
 
+// Replaces the list of the group that was just entered, and those of its other parts, by entries.
+[[gnu::noinline]] void GroupedRecords::SortMembers() {
+  const char* const arena = arena_.data();
+  IndexEntry* end = members_;
+  bool is_sorted = true;
+  IndexEntry last{};
+  for (;; ++next_entry_) {
+    for (Frame member; ReadFrame(values_, values_end_, member); values_ += member.size()) {
+      const uint64_t prefix =
+          __builtin_bswap64(LoadKeyWords(member.key().data(), std::min(member.key_size, 8u))[0]);
+      const auto entry =
+          IndexEntry::Make(prefix, member.key_size, 0, static_cast<uint64_t>(values_ - arena));
+      is_sorted &= (last.prefix < prefix) |
+                   ((last.prefix == prefix) & (last.place < entry.place) & !last.has_long_key());
+      *end++ = last = entry;
+    }
+    Frame part;
+    if (next_entry_ == entries_end_ ||
+        !ReadFrame(arena + next_entry_->offset(), arena + arena_.size(), part) ||
+        !SameBytes(part.key(), key_))
+      break;
+    values_ = part.value().data();
+    values_end_ = values_ + part.value_size;
+  }
+  const auto count = static_cast<size_t>(end - members_);
+  if (!is_sorted) SortIndexInto({members_, count}, {end, count}, arena);
+  values_ = reinterpret_cast<const char*>(is_sorted ? members_ : end);
+  values_end_ = values_ + count * sizeof(IndexEntry);
+  group_bytes_ = key_.size();
+  if (member_key_.size() < group_bytes_) member_key_.resize(group_bytes_);
+  CopyBytes(member_key_.data(), key_.data(), group_bytes_);
+}
+
+std::string_view GroupedRecords::NextMember() {
+  const auto* const entry = reinterpret_cast<const IndexEntry*>(values_);
+  values_ += sizeof(IndexEntry);
+  constexpr std::ptrdiff_t kMembersAhead = 16;
+  if (reinterpret_cast<const IndexEntry*>(values_end_) - entry > kMembersAhead)
+    __builtin_prefetch(arena_.data() + entry[kMembersAhead].offset());
+  const char* const frame = arena_.data() + entry->offset();
+  const size_t suffix = LoadLittle<uint32_t>(frame);
+  if (member_key_.size() < group_bytes_ + suffix) member_key_.resize(group_bytes_ + suffix);
+  CopyBytes(member_key_.data() + group_bytes_, frame + kFrameHeaderBytes, suffix);
+  key_ = {member_key_.data(), group_bytes_ + suffix};
+  return {frame + kFrameHeaderBytes + suffix, LoadLittle<uint32_t>(frame + 4)};
+}
+
 // Called when the arena has no more groups.
 Step GroupedRecords::NextElsewhere() {
   while (!has_failed_) {
@@ -103,7 +151,10 @@ bool GroupedRecords::Load() {
     return false;
   }
   if (runs_.empty()) {
-    SortGroups();
+    // A table has each group once, unless it holds keys of groups or has divided a sum.
+    const bool has_whole_groups = table_count_ == 1 && options_.fold.kind == MR_FOLD_NONE &&
+                                  (options_.groups_are_keys || options_.group_size != nullptr);
+    SortGroups(!by_bucket_ || !has_whole_groups);
     return true;
   }
   if (!Spill()) return false;
@@ -193,8 +244,10 @@ bool GroupedRecords::GroupBucket() {
 // Moves the table's groups to the arena.
 bool GroupedRecords::EmptyTable() {
   const uint64_t frame_bytes = table_.GroupBytes();
-  const uint64_t bytes = frame_bytes + 2 * sizeof(IndexEntry) * table_.groups();
-  const uint64_t taken = used_ + 2 * sizeof(IndexEntry) * group_count_;
+  // Only the largest group touches the room for members. One more member covers its alignment.
+  const uint64_t members = options_.group_size != nullptr ? table_.records() + 1 : 0;
+  const uint64_t bytes = frame_bytes + 2 * sizeof(IndexEntry) * (table_.groups() + members);
+  const uint64_t taken = used_ + 2 * sizeof(IndexEntry) * (group_count_ + member_count_);
   if (taken + bytes > arena_.size() && !Spill()) return false;
   // Only a record that is larger than the budget, or a tiny budget, needs a larger arena.
   if (group_count_ == 0 && (bytes > arena_.size() || arena_.size() > arena_bytes_)) {
@@ -203,6 +256,8 @@ bool GroupedRecords::EmptyTable() {
     arena_ = Arena::AtMost(std::max(arena_bytes_, least), least);
   }
   group_count_ += table_.groups();
+  member_count_ += members;
+  ++table_count_;
   table_.WriteGroups(arena_.data(), std::exchange(used_, used_ + frame_bytes),
                      {IndexEnd() - group_count_, table_.groups()});
   if (options_.fold.kind != MR_FOLD_NONE) folded_records_ += table_.records() - table_.groups();
@@ -216,14 +271,17 @@ IndexEntry* GroupedRecords::IndexEnd() const {
 }
 
 // Afterwards, Next() returns the arena's groups, and new ones may overwrite them when it is done.
-void GroupedRecords::SortGroups() {
+void GroupedRecords::SortGroups(bool needs_order) {
+  member_count_ = table_count_ = 0;
   entry_count_ = std::exchange(group_count_, 0);
   if (entry_count_ == 0) return;
+  members_ = reinterpret_cast<IndexEntry*>(arena_.data() + (used_ + 15) / 16 * 16);
   reach_ = std::min(std::exchange(used_, 0) / entry_count_, kGroupReachMax) - 1;
   IndexEntry* const entries = IndexEnd() - entry_count_;
-  SortIndexInto({entries, entry_count_}, {entries - entry_count_, entry_count_}, arena_.data());
-  next_entry_ = entries - entry_count_;
-  entries_end_ = entries;
+  if (needs_order)
+    SortIndexInto({entries, entry_count_}, {entries - entry_count_, entry_count_}, arena_.data());
+  next_entry_ = needs_order ? entries - entry_count_ : entries;
+  entries_end_ = next_entry_ + entry_count_;
 }
 
 bool GroupedRecords::Spill() {
@@ -235,11 +293,12 @@ bool GroupedRecords::Spill() {
   spill_paths_.push_back(path);
   RunWriter& run = **created;
   run.StartPartition(0);
-  SortGroups();
+  SortGroups(true);
   uint64_t records = 0;
   while (next_entry_ != entries_end_) {
     for (EnterGroup(); values_ != values_end_;) {
-      if (!run.Append(key_, TakeFromList(values_))) return Fail(run.status().error());
+      const std::string_view value = NextValue();
+      if (!run.Append(key_, value)) return Fail(run.status().error());
       if (++records % kSpilledRecordsPerBeat == 0 && options_.merge.beat) options_.merge.beat();
     }
   }

@@ -19,7 +19,10 @@ namespace mr::worker {
 
 struct GroupingOptions {
   FoldSpec fold;  // MR_FOLD_NONE: all values are passed on
-  // Keys need to ascend only within a bucket. That has an effect if all segments are packed.
+  // For a job with MR_JOB_PREFIX_GROUPS and without a fold; otherwise null.
+  BucketTable::GroupSize group_size = nullptr;
+  bool groups_are_keys = true;  // false if the job has any mr_job_def.group_size
+  // Keys need to ascend only within a group. That has an effect if all segments are packed.
   bool any_order = false;
   // Its memory_bytes are for everything, and its fan_in is the limit of each merge.
   MergeOptions merge;
@@ -27,7 +30,7 @@ struct GroupingOptions {
 };
 
 // Each bucket is grouped by hash. Its groups are collected in an arena, and only their keys are
-// sorted. If the arena is full, it is spilled as a sorted run. Spills and sorted segments are
+// sorted. The keys within a group are sorted when it is read, in the cache. If the arena is full, it is spilled as a sorted run. Spills and sorted segments are
 // merged. Records with equal keys keep the order of their segments, as in a Merger. One thread.
 class GroupedRecords {
  public:
@@ -42,19 +45,21 @@ class GroupedRecords {
 
   // kError: see error().
   [[gnu::always_inline]] Step Next() {
-    repeats_ = values_ != values_end_;
+    repeats_ = has_next_value();
     if (!repeats_) {
       if (next_entry_ == entries_end_) [[unlikely]]
         return NextElsewhere();
       EnterGroup();
     }
-    value_ = TakeFromList(values_);
+    value_ = NextValue();
     return Step::kRecord;
   }
-  // Whether the next record has the same key, and is in memory. NextValue() then moves to it.
+  // Whether the next record is of the same group, and in memory. NextValue() then moves to it.
   bool has_next_value() const { return values_ != values_end_; }
-  std::string_view NextValue() { return TakeFromList(values_); }
-  // These mean the same as in a Merger.
+  [[gnu::always_inline]] std::string_view NextValue() {
+    return options_.group_size == nullptr ? TakeFromList(values_) : NextMember();
+  }
+  // These mean the same as in a Merger, but repeats() may also be true for another key of a group.
   bool repeats() const { return repeats_; }
   std::string_view key() const { return key_; }
   std::string_view value() const { return value_; }
@@ -76,8 +81,11 @@ class GroupedRecords {
     key_ = {frame + kFrameHeaderBytes, LoadLittle<uint32_t>(frame)};
     values_ = key_.data() + key_.size();
     values_end_ = values_ + LoadLittle<uint32_t>(frame + 4);
+    if (options_.group_size != nullptr) SortMembers();
   }
 
+  void SortMembers();
+  std::string_view NextMember();
   void FetchAhead() const;
   Step NextElsewhere();
   bool Load();
@@ -87,7 +95,7 @@ class GroupedRecords {
   bool GroupBucket();
   bool EmptyTable();
   IndexEntry* IndexEnd() const;
-  void SortGroups();
+  void SortGroups(bool needs_order);
   bool Spill();
   void CloseMerger();
   uint32_t FanInOf(std::span<const SegmentInput> inputs, uint64_t memory_bytes) const;
@@ -111,7 +119,10 @@ class GroupedRecords {
   Arena arena_{0};
   uint64_t used_ = 0;
   uint64_t group_count_ = 0;
-  uint64_t reach_ = 0;  // the last byte of a group that is fetched ahead
+  uint64_t member_count_ = 0;      // with group_size: records, which need room for sorting too
+  uint64_t table_count_ = 0;       // how often the table was emptied into the arena
+  IndexEntry* members_ = nullptr;  // that room
+  uint64_t reach_ = 0;             // the last byte of a group that is fetched ahead
 
   std::vector<SegmentInput> runs_;  // sorted ones, which wait for merger_
   std::vector<std::string> spill_paths_;
@@ -121,9 +132,11 @@ class GroupedRecords {
   const IndexEntry* next_entry_ = nullptr;
   const IndexEntry* entries_end_ = nullptr;
   uint64_t entry_count_ = 0;
-  const char* values_ = nullptr;
+  const char* values_ = nullptr;  // a list; with group_size, the entries of the group's members
   const char* values_end_ = nullptr;
   std::string_view key_;
+  std::string member_key_;  // with group_size: begins with the group
+  size_t group_bytes_ = 0;
   std::string_view value_;
   bool repeats_ = false;
 

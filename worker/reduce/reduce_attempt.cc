@@ -237,12 +237,16 @@ Attempted<std::vector<wire::BadRecord>> ReduceSorted(AttemptContext& context, Us
 Attempted<std::vector<wire::BadRecord>> ReducePacked(AttemptContext& context, UserJob& job,
                                                      std::vector<SegmentInput> inputs,
                                                      MergeOptions options, OutputSinks& sinks) {
-  GroupedRecords records(
-      context.env, std::move(inputs),
-      {.fold = context.assignment.config.combine ? FoldSpec::Of(job.def()) : FoldSpec(),
-       .any_order = (job.def().flags & MR_JOB_ANY_ORDER) != 0,
-       .merge = std::move(options),
-       .kept = context.kept_memory});
+  const mr_job_def& def = job.def();
+  const FoldSpec fold = context.assignment.config.combine ? FoldSpec::Of(def) : FoldSpec();
+  const bool hashes_groups = fold.kind == MR_FOLD_NONE && (def.flags & MR_JOB_PREFIX_GROUPS) != 0;
+  GroupedRecords records(context.env, std::move(inputs),
+                         {.fold = fold,
+                          .group_size = hashes_groups ? def.group_size : nullptr,
+                          .groups_are_keys = def.group_size == nullptr,
+                          .any_order = (def.flags & MR_JOB_ANY_ORDER) != 0,
+                          .merge = std::move(options),
+                          .kept = context.kept_memory});
   {
     const StageScope merging(context.stages, wire::Stage::kMerge);
     records.Prepare();
@@ -318,6 +322,7 @@ Attempted<wire::ReduceResult> RunReduceAttempt(AttemptContext& context, const mr
                                                const FetchOptions& options) {
   const ReduceMemory memory = ReduceMemory::Of(context.assignment.config);
   KeepHeapBetweenReduces(memory, context.assignment.map_count);
+  if (context.fold_memory != nullptr) *context.fold_memory = Arena(0);
   // The pages that the last map has touched can hold groups, as far as the fetch leaves room.
   if (Arena* const kept = context.kept_memory) {
     if (!MayBePacked(context.assignment.config, job)) *kept = Arena(0);
