@@ -50,14 +50,15 @@ Status BucketTable::Add(std::string_view pack) {
   used_ += pack.size();
   const bool folds = fold_.kind != MR_FOLD_NONE;
   const uint32_t width = fold_.width;
-  std::array<Incoming, kBatch> batch;
+  const auto add = [this](auto batch) { AddBatch(batch); };
+  PackedRecord records[kBatch];
   while (at != end) {
-    if (2 * (group_count_ + kBatch) > slots_.size()) Grow();
-    if (groups_.size() <= group_count_ + kBatch) groups_.resize(2 * (group_count_ + kBatch));
-    const Slot* const slots = slots_.data();
-    const size_t mask = slots_.size() - 1;
-    Incoming* next = batch.data();
-    for (PackedRecord record; next != batch.end() && at != end; at = record.end()) {
+    // The arena has room behind the last pack.
+    const bool needs_parsing =
+        group_size_ != nullptr || (folds && static_cast<uint8_t>(at[1]) != width);
+    if (!needs_parsing && VisitUniformRecords<uint8_t>(at, end, add)) continue;
+    size_t count = 0;
+    for (PackedRecord record; count < kBatch && at != end; at = record.end()) {
       if (!ReadPacked(at, end, record)) [[unlikely]]
         return Fail(ErrorCode::kDataLoss, "a record does not end within its pack");
       if (folds && record.value_size != width) [[unlikely]]
@@ -69,42 +70,55 @@ Status BucketTable::Add(std::string_view pack) {
         record = {record.key_data, record.key_size - suffix, record.value_size + suffix};
         suffix_sizes_.push_back(suffix);
       }
-      const auto hash = static_cast<uint32_t>(HashOfKey(record.key_data, record.key_size) >> 32);
-      __builtin_prefetch(slots + (hash & mask));
-      *next++ = {record, hash, 0};
+      records[count++] = record;
     }
-    FindGroups({batch.data(), next});
-    folds ? Insert<true>({batch.data(), next}) : Insert<false>({batch.data(), next});
+    add(ParsedRecords{records, count});
   }
   return {};
 }
 
+template <class Records>
+void BucketTable::AddBatch(Records records) {
+  if (2 * (group_count_ + kBatch) > slots_.size()) Grow();
+  if (groups_.size() <= group_count_ + kBatch) groups_.resize(2 * (group_count_ + kBatch));
+  Incoming batch[kBatch];
+  FindGroups(records, batch);
+  fold_.kind != MR_FOLD_NONE ? Insert<true>(records, batch) : Insert<false>(records, batch);
+}
+
 // Finds the groups of the keys that are in their own slots. It changes no table, so the searches
 // overlap.
-[[gnu::noinline]] void BucketTable::FindGroups(std::span<Incoming> batch) const {
+template <class Records>
+[[gnu::noinline]] void BucketTable::FindGroups(Records records, Incoming* batch) const {
   const char* const packs = packs_.data();
   const Slot* const slots = slots_.data();
   const size_t mask = slots_.size() - 1;
   const Group* const groups = groups_.data();
-  for (Incoming& incoming : batch) {
+  for (size_t i = 0; i < records.count; ++i) {
+    batch[i].hash =
+        static_cast<uint32_t>(HashOfKey(records[i].key_data, records[i].key_size) >> 32);
+    __builtin_prefetch(slots + (batch[i].hash & mask));
+  }
+  for (Incoming& incoming : std::span(batch, records.count)) {
     const Slot slot = slots[incoming.hash & mask];
     incoming.group = slot.group & -static_cast<uint32_t>(slot.hash == incoming.hash);
     __builtin_prefetch(packs + groups[incoming.group].key_offset);
   }
-  for (Incoming& incoming : batch)
-    incoming.group &= -static_cast<uint32_t>(HasKeyOf(groups[incoming.group], incoming.record));
+  for (size_t i = 0; i < records.count; ++i)
+    batch[i].group &= -static_cast<uint32_t>(HasKeyOf(groups[batch[i].group], records[i]));
 }
 
 [[gnu::always_inline]] inline bool BucketTable::HasKeyOf(const Group& group,
                                                          const PackedRecord& record) const {
-  const bool has_same_bytes = SameKey(packs_.data() + group.key_offset, record.key_data,
-                                      std::min(group.key_size, record.key_size));
+  // The group's key precedes the record in the arena, so as many bytes are readable there.
+  const bool has_same_bytes =
+      SameKey(packs_.data() + group.key_offset, record.key_data, record.key_size);
   return (static_cast<uint32_t>(has_same_bytes) &
           static_cast<uint32_t>(group.key_size == record.key_size)) != 0;
 }
 
-template <bool kFolds>
-[[gnu::noinline]] void BucketTable::Insert(std::span<const Incoming> batch) {
+template <bool kFolds, class Records>
+[[gnu::noinline]] void BucketTable::Insert(Records records, const Incoming* batch) {
   if (!kFolds && members_.size() < records_ + kBatch) members_.resize(2 * records_ + kBatch);
   // Local copies: writes to the tables cannot alias them.
   const FoldSpec fold = fold_;
@@ -115,7 +129,9 @@ template <bool kFolds>
   uint32_t count = group_count_;
   const bool lists_frames = group_size_ != nullptr;
   Member* member = kFolds ? nullptr : members_.data() + records_;
-  for (const auto& [record, hash, found] : batch) {
+  for (size_t i = 0; i < records.count; ++i) {
+    const PackedRecord record = records[i];
+    const auto [hash, found] = batch[i];
     const auto key_offset = static_cast<uint32_t>(record.key_data - packs);
     const uint64_t value = kFolds         ? fold.Load(record.value().data())
                            : lists_frames ? kFrameHeaderBytes + record.value_size
@@ -145,7 +161,7 @@ template <bool kFolds>
     }
   }
   group_count_ = count;
-  records_ += batch.size();
+  records_ += records.count;
 }
 
 void BucketTable::Grow() {

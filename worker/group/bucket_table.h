@@ -11,7 +11,7 @@
 #include "worker/group/fold.h"
 #include "worker/group/index_sort.h"
 #include "worker/run/arena.h"
-#include "worker/run/pack.h"
+#include "worker/run/record_batch.h"
 
 namespace mr::worker {
 
@@ -48,7 +48,7 @@ class BucketTable {
   bool WritePacks(const std::function<bool(std::string_view pack)>& take) const;
 
  private:
-  static constexpr size_t kBatch = 64;
+  static constexpr size_t kBatch = kBatchRecordsMax;
   static constexpr uint64_t kBytesPerRecord = 16;  // of the limit; smaller records count as that
 
   struct Slot {
@@ -67,7 +67,6 @@ class BucketTable {
     uint32_t value_size;
   };
   struct Incoming {
-    PackedRecord record;
     uint32_t hash;
     uint32_t group;  // 0: not known yet
   };
@@ -76,9 +75,13 @@ class BucketTable {
     return {packs_.data() + group.key_offset, group.key_size};
   }
   bool HasKeyOf(const Group& group, const PackedRecord& record) const;
-  void FindGroups(std::span<Incoming> batch) const;
-  template <bool kFolds>
-  void Insert(std::span<const Incoming> batch);
+  // Records is one of the types of record_batch.h.
+  template <class Records>
+  void AddBatch(Records records);
+  template <class Records>
+  void FindGroups(Records records, Incoming* batch) const;
+  template <bool kFolds, class Records>
+  void Insert(Records records, const Incoming* batch);
   void Grow();
 
   const FoldSpec fold_;

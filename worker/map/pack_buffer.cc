@@ -44,88 +44,96 @@ PackBuffer::~PackBuffer() { Arena::Keep(kept_, std::move(arena_), budget_); }
 // Each step takes a batch of records, so that their cache misses overlap, and so that no load
 // waits for the address of the store before it.
 Attempted<void> PackBuffer::Consume(std::string_view frames, const Spill& spill) {
-  for (size_t offset = 0; offset < frames.size();) {
-    const auto count = Parse(frames, offset);
-    if (!count) return tl::unexpected(count.error());
-    for (std::span<Incoming> rest(batch_.data(), *count); !rest.empty();) {
-      const size_t placed = Place(rest);
-      Copy(rest.first(placed));
-      rest = rest.subspan(placed);
-      if (rest.empty()) break;
-      if (auto made = MakeRoom(rest.front(), spill); !made) return made;
+  const char* const end = frames.data() + frames.size();
+  PackedRecord records[kBatchRecordsMax];
+  Attempted<void> added = Succeeded();
+  const auto add = [&](auto batch) {
+    if (auto done = Add(batch, spill); !done) added = std::move(done);
+  };
+  for (const char* at = frames.data(); added && at != end;) {
+    if (VisitUniformRecords<uint32_t>(at, end, add)) continue;
+    size_t count = 0;
+    for (Frame frame; count < kBatchRecordsMax && at != end; at += frame.size()) {
+      if (!ReadFrame(at, end, frame))
+        return tl::unexpected(TornFrame(static_cast<size_t>(at - frames.data()), frames.size()));
+      records[count++] = {frame.key().data(), frame.key_size, frame.value_size};
     }
+    add(ParsedRecords{records, count});
+  }
+  return added;
+}
+
+template <class Batch>
+Attempted<void> PackBuffer::Add(Batch records, const Spill& spill) {
+  uint32_t chains[kBatchRecordsMax];
+  if (!ChooseChains(records, chains)) return tl::unexpected(partitioner_.TakeFailure());
+  const auto bytes = static_cast<size_t>(records[records.count - 1].end() - records[0].key_data);
+  stats_.records += records.count;
+  stats_.bytes += bytes - (records.count - 1) * kFrameHeaderBytes;
+  for (size_t next = 0; (next = Append(records, chains, next)) < records.count;) {
+    if (auto made = MakeRoom(records[next], chains[next], spill); !made) return made;
   }
   return Succeeded();
 }
 
-// Parses up to kBatch frames into batch_ and moves `offset` behind them.
-[[gnu::noinline, gnu::flatten]] Attempted<size_t> PackBuffer::Parse(std::string_view frames,
-                                                                    size_t& offset) {
-  const char* const begin = frames.data() + offset;
-  const char* const end = frames.data() + frames.size();
-  const char* at = begin;
-  size_t count = 0;
-  for (Frame frame; count < kBatch && at != end; at += frame.size()) {
-    if (!ReadFrame(at, end, frame))
-      return tl::unexpected(TornFrame(static_cast<size_t>(at - frames.data()), frames.size()));
-    Incoming& incoming = batch_[count++];
-    const std::string_view group = partitioner_.GroupOf(frame.key());
-    incoming.frame = frame;
-    incoming.group_size = static_cast<uint32_t>(group.size());
-    incoming.hash = InlineHash64(group);
+// Returns false if the partitioner has failed.
+template <class Batch>
+[[gnu::noinline, gnu::flatten]] bool PackBuffer::ChooseChains(Batch records, uint32_t* chains) {
+  const uint32_t buckets = buckets_;
+  const auto choose = [&](size_t i, std::string_view group, uint64_t hash, uint32_t partition) {
+    chains[i] = partition * buckets + static_cast<uint32_t>(hash & (buckets - 1));
+    sampler_.Add(group, hash, partition, uint64_t{records[i].key_size} + records[i].value_size);
+  };
+  if (partitioner_.hashes_keys()) {
+    for (size_t i = 0; i < records.count; ++i) {
+      const uint64_t hash = InlineHash64(records[i].key());
+      choose(i, records[i].key(), hash, partitioner_.Scale(hash));
+    }
+    return true;
   }
-  for (Incoming& incoming : std::span(batch_).first(count)) {
-    const Frame& frame = incoming.frame;
+  for (size_t i = 0; i < records.count; ++i) {
+    const std::string_view group = partitioner_.GroupOf(records[i].key());
+    const uint64_t hash = InlineHash64(group);
     uint32_t partition = 0;
-    if (!partitioner_.OfHashedGroup(frame.key(), incoming.hash, partition))
-      return tl::unexpected(partitioner_.TakeFailure());
-    incoming.chain = partition * buckets_ + static_cast<uint32_t>(incoming.hash & (buckets_ - 1));
-    sampler_.Add({frame.key().data(), incoming.group_size}, incoming.hash, partition,
-                 frame.size() - kFrameHeaderBytes);
+    if (!partitioner_.OfHashedGroup(records[i].key(), hash, partition)) return false;
+    choose(i, group, hash, partition);
   }
-  const auto bytes = static_cast<size_t>(at - begin);
-  offset += bytes;
-  stats_.records += count;
-  stats_.bytes += bytes - count * kFrameHeaderBytes;
-  return count;
+  return true;
 }
 
-// Reserves room for the first records, until a pack is full. Returns their number.
-[[gnu::noinline]] size_t PackBuffer::Place(std::span<Incoming> batch) {
+// Copies the records from `first` on, until a pack is full. Returns the first one that is left.
+template <class Batch>
+[[gnu::noinline]] size_t PackBuffer::Append(Batch records, const uint32_t* chains, size_t first) {
   Room* const rooms = rooms_.data();
-  size_t count = 0;
-  for (Incoming& incoming : batch) {
-    const size_t bytes = PackedBytes(incoming.frame.key_size, incoming.frame.value_size);
-    Room& room = rooms[incoming.chain];
+  char* places[kBatchRecordsMax];
+  size_t end = first;
+  for (; end < records.count; ++end) {
+    const size_t bytes = PackedBytes(records[end].key_size, records[end].value_size);
+    Room& room = rooms[chains[end]];
     char* const to = room.cursor;
     if (static_cast<size_t>(room.end - to) < bytes) [[unlikely]]
       break;
     room.cursor = to + bytes;
-    incoming.to = to;
+    places[end] = to;
     // The processor does not follow this many streams by itself.
     __builtin_prefetch(to + bytes + kPackPrefetchBytes, 1);
-    ++count;
   }
-  return count;
-}
-
-// In their order, because the copy of a short record overwrites the room of the next one.
-[[gnu::noinline]] void PackBuffer::Copy(std::span<const Incoming> batch) {
-  for (const Incoming& incoming : batch) {
-    const Frame frame = incoming.frame;
-    const size_t payload = frame.size() - kFrameHeaderBytes;
-    char* const to = WritePackedSizes(incoming.to, frame.key_size, frame.value_size);
+  // In their order, because the copy of a short record overwrites the room of the next one.
+  for (size_t i = first; i < end; ++i) {
+    const PackedRecord record = records[i];
+    const size_t payload = size_t{record.key_size} + record.value_size;
+    char* const to = WritePackedSizes(places[i], record.key_size, record.value_size);
     if (payload <= kPackSlackBytes) {
-      std::memcpy(to, frame.key().data(), kPackSlackBytes);
+      std::memcpy(to, record.key_data, kPackSlackBytes);
     } else {
-      CopyBytes(to, frame.key().data(), payload);
+      CopyBytes(to, record.key_data, payload);
     }
   }
+  return end;
 }
 
-Attempted<void> PackBuffer::MakeRoom(const Incoming& incoming, const Spill& spill) {
-  const size_t chain = incoming.chain;
-  const size_t bytes = PackedBytes(incoming.frame.key_size, incoming.frame.value_size);
+Attempted<void> PackBuffer::MakeRoom(const PackedRecord& record, size_t chain, const Spill& spill) {
+  const size_t bytes = PackedBytes(record.key_size, record.value_size);
   if (kFrameHeaderBytes + sizeof(BucketKey) + bytes > kMaxFrameBytes)
     return tl::unexpected(TooLargeToPack(bytes));
   if (AddPack(chain, bytes)) return Succeeded();

@@ -73,20 +73,14 @@ class PackBuffer {
   }
 
  private:
-  static constexpr size_t kBatch = 64;
-
-  struct Incoming {
-    Frame frame;
-    uint64_t hash;  // of its group
-    uint32_t group_size;
-    uint32_t chain;
-    char* to;
-  };
-
-  Attempted<size_t> Parse(std::string_view frames, size_t& offset);
-  size_t Place(std::span<Incoming> batch);
-  static void Copy(std::span<const Incoming> batch);
-  Attempted<void> MakeRoom(const Incoming& incoming, const Spill& spill);
+  // Batch is one of the types of record_batch.h.
+  template <class Batch>
+  Attempted<void> Add(Batch records, const Spill& spill);
+  template <class Batch>
+  bool ChooseChains(Batch records, uint32_t* chains);
+  template <class Batch>
+  size_t Append(Batch records, const uint32_t* chains, size_t first);
+  Attempted<void> MakeRoom(const PackedRecord& record, size_t chain, const Spill& spill);
   bool AddPack(size_t chain, size_t bytes);
   void Close(size_t chain);
 
@@ -99,7 +93,6 @@ class PackBuffer {
   uint64_t budget_;          // size of arena_, except while it holds a larger record
   uint64_t pack_bytes_max_;  // so that the open packs waste little of the budget
   uint64_t used_ = 0;
-  std::array<Incoming, kBatch> batch_{};
   HashSampler sampler_;
   EmitStats stats_;
 };

@@ -46,6 +46,11 @@ class Partitioner {
     partition = Scale(hash);
     return true;
   }
+  // Whether the partition of each key is Scale(Hash64(key)).
+  bool hashes_keys() const { return how_ == How::kHash; }
+  uint32_t Scale(uint64_t hash) const {
+    return static_cast<uint32_t>((static_cast<unsigned __int128>(hash) * count_) >> 64);
+  }
   std::string_view GroupOf(std::string_view key) const {
     return how_ == How::kHash ? key : job_.GroupOf(key);
   }
@@ -55,9 +60,6 @@ class Partitioner {
  private:
   enum class How : uint8_t { kHash, kGroupHash, kRange, kAsk };
 
-  uint32_t Scale(uint64_t hash) const {
-    return static_cast<uint32_t>((static_cast<unsigned __int128>(hash) * count_) >> 64);
-  }
   bool Ask(std::string_view key, uint32_t& partition);
   uint32_t RangeOf(std::string_view key) const;
 

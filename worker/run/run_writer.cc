@@ -6,7 +6,7 @@
 #include "common/base/hash_inline.h"
 #include "common/base/logging.h"
 #include "common/io/wait_meter.h"
-#include "worker/run/pack.h"
+#include "worker/run/record_batch.h"
 #include "worker/run/short_bytes.h"
 
 namespace mr::worker {
@@ -85,6 +85,12 @@ char* RunWriter::Room(size_t bytes) {
   const char* const end = frame.data() + frame.size();
   const bool digests = options_.digests;
   uint64_t records = 0, digest = 0;
+  const auto note_all = [&](auto batch) {
+    records += batch.count;
+    for (size_t i = 0; digests && i < batch.count; ++i)
+      digest += InlineHash64({batch[i].end() - batch.stride, batch.stride});
+  };
+  while (VisitUniformRecords<uint8_t>(at, end, note_all)) continue;
   for (PackedRecord record; ReadPacked(at, end, record); at = record.end(), ++records) {
     if (digests) digest += InlineHash64({at, record.end()});
   }
