@@ -97,6 +97,7 @@ Merger MapOutputBase::OpenPartition(uint32_t partition) {
 
 Attempted<void> MapOutputBase::MergeSpills(RunWriter& run, bool combines) {
   const StageScope merging(context_.stages, wire::Stage::kMerge);
+  if (context_.fold_memory != nullptr) *context_.fold_memory = Arena(0);  // the merge may need it
   if (spills_.size() <= memory_.fan_in) {
     for (SpillFile& spill : spills_) {
       auto file = context_.env.OpenForRead(spill.path);
