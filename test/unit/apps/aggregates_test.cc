@@ -203,6 +203,33 @@ TEST(Aggregates, Then_GetsTheResults_AndMapsStillCombine) {
   EXPECT_EQ(result.shuffled_records, 3u);
 }
 
+struct LargestSums : OfOne<int32_t, mr::Count> {
+  using Reduce = mr::Aggregates<mr::Sum, mr::Count>::TopGroups<3>;
+};
+struct LowestMeans : OfOne<int32_t, mr::Count> {
+  optional<mr::Desc<double>> rank(View, uint64_t count, optional<double> mean) const {
+    if (count < 2 || !mean) return std::nullopt;
+    return mr::Desc<double>{*mean};
+  }
+  int place = 0;
+  void write(View key, uint64_t, optional<double>, Out& out) { out.kv(++place, key); }
+  using Reduce =
+      mr::Aggregates<mr::Count, mr::Mean>::TopGroups<2,
+                                                     &LowestMeans::rank>::Then<&LowestMeans::write>;
+};
+
+TEST(Aggregates, TopGroups_AreThoseOfTheWholeJob_AndTiesGoToTheLesserKey) {
+  const std::string input = "g,5\na,\na,\nb,1\nb,4\nc,-7\nd,5\ne,9\ne,9\nf,0\nf,1\n";
+  for (const uint32_t partitions : {1, 5}) {
+    EXPECT_EQ(Given<LargestSums>(input).partitions(partitions).run().text(),
+              "e\t18\t2\nb\t5\t2\nd\t5\t1\n");
+    EXPECT_EQ(Given<LowestMeans>(input).partitions(partitions).run().text(), "1\tf\n2\tb\n");
+  }
+  EXPECT_EQ(Given<LargestSums>("a,\n").run().text(), "a\t\t1\n");
+  const auto verdict = mr::test::laws(Folding<LowestMeans>(), {{"a", input, ""}});
+  EXPECT_TRUE(verdict.ok) << verdict.message;
+}
+
 TEST(Aggregates, SumThatDoesNotFit_IsABadRecord_ButAMeanAlwaysFits) {
   EXPECT_THAT((Given<OfOne<int64_t, mr::Sum>>("a,9223372036854775807\na,1\n").run().text()),
               HasSubstr("BadRecord: the sum of key 'a' is 9223372036854775808, which int64"));

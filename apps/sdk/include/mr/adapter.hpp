@@ -159,6 +159,7 @@ struct Instance {
       typename OutputOf<T>::type()};
 
   [[no_unique_address]] FoldTableOf<T> folds;
+  [[no_unique_address]] HeldGroupsOf<T> held_groups;
 
   RowSink* rows() {
     if constexpr (kWritesRows<T>) return &outputs;
@@ -257,11 +258,13 @@ struct Adapter {
     return Guarded(instance, [&](Self& self) {
       WithGroup(self, group, self.reduce_loops,
                 [&](const typename T::Group& name, typename T::Values& values) {
-                  Out out = self.OutTo(sink);
+                  [[maybe_unused]] Out out = self.OutTo(sink);
                   if constexpr (kHasReduce<T>) {
                     self.job.reduce(name, values, out);
                   } else if constexpr (Fold<typename T::Reduce, typename T::Value>) {
                     FoldReduce<T, typename T::Reduce>(name, values, out);
+                  } else if constexpr (HoldsGroups<T>) {
+                    self.held_groups.Add(self.job, name, values);
                   } else if constexpr (requires { T::Reduce::kMrCallsJob; }) {
                     T::Reduce::ReduceWith(self.job, name, values, out);
                   } else {
@@ -305,6 +308,10 @@ struct Adapter {
         } else {
           if constexpr (kHasReduce<T>) {
             if (self.reduce_loops.has_starved_loop()) WarnOfSecondLoop(self.task);
+          }
+          if constexpr (HoldsGroups<T>) {
+            Out out = self.OutTo(sink);
+            self.held_groups.Write(self.job, out);
           }
           if constexpr (requires(T& t, Out& o) { t.finish(o); }) {
             Out out = self.OutTo(sink);

@@ -19,6 +19,7 @@
 #include <type_traits>
 #include <utility>
 
+#include <mr/detail/top_groups.hpp>
 #include <mr/folds.hpp>
 
 namespace mr {
@@ -154,7 +155,15 @@ class Aggregator<R, T> {
   static constexpr bool kTakesNullAsZero = true;
   Aggregator() {}  // not defaulted, so that the digits of a RealSum are not filled with zeros
   static Partial Of(const auto& value) { return {1, Terms{static_cast<Wide>(value)}}; }
-  [[gnu::always_inline]] static bool Step(Partial& sum, const Partial& next) {
+  // A running sum of short decimals has 64 bits. Narrow() takes the partial result of one value.
+  static constexpr bool kNarrows = kIsDecimal<Wide> && sizeof(WithoutNull<T>) == 8;
+  static std::pair<Weight, SumTerms<std::int64_t>> Narrow(const Partial& one) {
+    return {one.first, {static_cast<std::int64_t>(one.second[0].unscaled())}};
+  }
+  static Partial Widen(const auto& sum) {
+    return {sum.first, {Wide::from_unscaled(sum.second[0])}};
+  }
+  [[gnu::always_inline]] static bool Step(auto& sum, const auto& next) {
     sum.first += next.first;
     return AddExactly(sum.second, next.second[0]);
   }
@@ -184,6 +193,47 @@ class Aggregator<R, T> {
  private:
   Weight weight_ = 0;
   typename SumOf<Wide>::type sum_;
+};
+
+// The smallest form of a partial result that stands for at least one value.
+template <class R, class T>
+struct RunningPartial {
+  using A = Aggregator<R, T>;
+  static constexpr bool kNarrows = requires { requires A::kNarrows; };
+  static constexpr bool kOmitsFlag = OneOf<R, Sum, Min, Max> && !Optional<T>;  // it is always set
+
+  [[gnu::always_inline]] static auto Narrow(const typename A::Partial& one) {
+    if constexpr (kNarrows) {
+      return A::Narrow(one);
+    } else {
+      return one;
+    }
+  }
+  using Narrowed = decltype(Narrow({}));  // what Step() takes
+
+  [[gnu::always_inline]] static auto Store(const Narrowed& partial) {
+    if constexpr (kOmitsFlag) {
+      return partial.second;
+    } else {
+      return partial;
+    }
+  }
+  using Stored = decltype(Store({}));
+
+  [[gnu::always_inline]] static Narrowed Load(const Stored& stored) {
+    if constexpr (kOmitsFlag) {
+      return {true, stored};
+    } else {
+      return stored;
+    }
+  }
+  static typename A::Partial Expand(const Stored& stored) {
+    if constexpr (kNarrows) {
+      return A::Widen(Load(stored));
+    } else {
+      return Load(stored);
+    }
+  }
 };
 
 // The partial results of all aggregates R of a job whose Value is V.
@@ -230,28 +280,9 @@ class Partials<V, std::index_sequence<I...>, R...> {
     }
   }
 
-  // Whether a Partial begins with a flag that only the absence of all values leaves unset.
   template <std::size_t kIndex, class Kind>
-  static constexpr bool kHasSpareFlag =
-      OneOf<Kind, Sum, Min, Max> &&
-      !Optional<std::remove_cvref_t<decltype(InputOf<kIndex>(std::declval<V>()))>>;
-
-  template <std::size_t kIndex, class Kind>
-  static auto Shrink(const typename At<kIndex, Kind>::Partial& partial) {
-    if constexpr (kHasSpareFlag<kIndex, Kind>) {
-      return partial.second;
-    } else {
-      return partial;
-    }
-  }
-  template <std::size_t kIndex, class Kind>
-  static typename At<kIndex, Kind>::Partial Expand(const auto& shrunk) {
-    if constexpr (kHasSpareFlag<kIndex, Kind>) {
-      return {true, shrunk};
-    } else {
-      return shrunk;
-    }
-  }
+  using RunningAt =
+      RunningPartial<Kind, std::remove_cvref_t<decltype(InputOf<kIndex>(std::declval<V>()))>>;
 
   std::tuple<typename At<I, R>::Partial...> parts_;
 
@@ -264,30 +295,32 @@ class Partials<V, std::index_sequence<I...>, R...> {
     return one;
   }
 
-  // The partial results of one or more values, without their spare flags.
+  // The partial results of one or more values, as a FoldTable holds them.
   class Compact {
    public:
-    explicit Compact(const Partials& first) : all_(Shrink<I, R>(std::get<I>(first.parts_))...) {}
+    explicit Compact(const Partials& first)
+        : all_(RunningAt<I, R>::Store(RunningAt<I, R>::Narrow(std::get<I>(first.parts_)))...) {}
     // Adds the result of Of(). If a sum would be inexact, it changes nothing and returns false.
     [[gnu::always_inline]] bool Step(const Partials& next) {
-      return StepCopies(next, Expand<I, R>(std::get<I>(all_))...);
+      return StepCopies(next, RunningAt<I, R>::Load(std::get<I>(all_))...);
     }
     Partials Expanded() const {
       Partials whole;
-      ((std::get<I>(whole.parts_) = Expand<I, R>(std::get<I>(all_))), ...);
+      ((std::get<I>(whole.parts_) = RunningAt<I, R>::Expand(std::get<I>(all_))), ...);
       return whole;
     }
 
    private:
     // Unlike a copy of the tuple, separate copies of its parts stay in registers.
     [[gnu::always_inline]] bool StepCopies(const Partials& next,
-                                           typename At<I, R>::Partial... copy) {
-      if (!(At<I, R>::Step(copy, std::get<I>(next.parts_)) && ...)) return false;
-      ((std::get<I>(all_) = Shrink<I, R>(copy)), ...);
+                                           typename RunningAt<I, R>::Narrowed... copy) {
+      if (!(At<I, R>::Step(copy, RunningAt<I, R>::Narrow(std::get<I>(next.parts_))) && ...))
+        return false;
+      ((std::get<I>(all_) = RunningAt<I, R>::Store(copy)), ...);
       return true;
     }
 
-    std::tuple<decltype(Shrink<I, R>({}))...> all_;
+    std::tuple<typename RunningAt<I, R>::Stored...> all_;
   };
 
   class Total {
@@ -351,11 +384,26 @@ consteval bool Narrows(const std::tuple<P...>*) {
   return false;
 }
 
+template <std::size_t N>
+struct WriteTopGroupsBeforeThen {
+  static_assert(N != N,
+                "mr::Aggregates<…>: write TopGroups<N>::Then<&Job::f> in this order. To leave out "
+                "groups first, return std::nullopt from rank in TopGroups<N, &Job::rank>");
+};
+
 template <class A, auto kMember>
 struct AggregatesThen : A {
   static constexpr bool kMrCallsJob = true;
   template <class J>
   static void ReduceWith(J& job, const auto& group, auto& values, Out& out) {
+    WriteResults(job, group, A::template ResultsOf<J>(group, values), out);
+  }
+  template <std::size_t N, auto kRank = nullptr>
+  using TopGroups = WriteTopGroupsBeforeThen<N>;
+
+ protected:
+  template <class J>
+  static void WriteResults(J& job, const auto& group, const auto& results, Out& out) {
     const auto call = [&](const auto&... result) {
       static_assert(
           std::is_invocable_v<decltype(kMember), J&, decltype(group), decltype(result)..., Out&>,
@@ -370,11 +418,71 @@ struct AggregatesThen : A {
           "Counts are uint64_t, sums have 64 bits, and means and quantiles are double");
       (job.*kMember)(group, result..., out);
     };
-    std::apply(call, A::template ResultsOf<J>(group, values));
+    std::apply(call, results);
   }
 };
 template <class A, auto kMember>
 inline constexpr bool kHasPartials<AggregatesThen<A, kMember>> = kHasPartials<A>;
+
+// The adapter sends all groups to one reduce task, and keeps a Held<J> for it.
+template <class A, std::size_t N, auto kRank>
+struct AggregatesTop : A {
+  static_assert(N > 0, "mr::Aggregates<…>::TopGroups<N>: N is how many groups to keep, at least 1");
+  static constexpr bool kMrHoldsGroups = true;
+  template <auto kMember>
+  using Then = AggregatesTop<AggregatesThen<A, kMember>, N, kRank>;
+
+  template <class J>
+  class Held {
+    using Group = typename J::Group;
+    using Results = decltype(AggregatesTop::template ResultsOf<J>(
+        std::declval<Group>(), std::declval<typename J::Values&>()));
+
+   public:
+    void Add([[maybe_unused]] J& job, const Group& group, typename J::Values& values) {
+      const Results results = AggregatesTop::template ResultsOf<J>(group, values);
+      if constexpr (std::is_null_pointer_v<decltype(kRank)>) {
+        best_.Offer(results, group, results);
+      } else {
+        const auto rank =
+            std::apply([&](const auto&... each) { return RankOf(job, group, each...); }, results);
+        if constexpr (Optional<std::remove_const_t<decltype(rank)>>) {
+          if (!rank) return;
+        }
+        best_.Offer(rank, group, results);
+      }
+    }
+    void Write(J& job, Out& out) {
+      best_.Each([&](const Group& group, const Results& results) {
+        AggregatesTop::WriteResults(job, group, results, out);
+      });
+    }
+
+   private:
+    template <class... Result>
+    static auto RankOf(J& job, const Group& group, const Result&... result) {
+      static_assert(std::is_invocable_v<decltype(kRank), J&, const Group&, const Result&...>,
+                    "mr::Aggregates<…>::TopGroups<N, &Job::rank>: rank must be a member function "
+                    "that takes the group, and one result for each aggregate");
+      static_assert(!Narrows<Result...>(decltype(ParametersOf(kRank))()),
+                    "mr::Aggregates<…>::TopGroups<N, &Job::rank>: an integer parameter of rank "
+                    "cannot hold its result. Counts are uint64_t, and sums have 64 bits");
+      return (job.*kRank)(group, result...);
+    }
+
+    BestGroups<N, Group, Results> best_;
+  };
+};
+template <class A, std::size_t N, auto kRank>
+inline constexpr bool kHasPartials<AggregatesTop<A, N, kRank>> = kHasPartials<A>;
+
+template <class J>
+concept HoldsGroups = requires { J::Reduce::kMrHoldsGroups; } && (!requires { &J::reduce; });
+// The groups that the reduce of job J holds back, or an empty struct.
+template <class J>
+struct HeldGroupsOf {};
+template <HoldsGroups J>
+struct HeldGroupsOf<J> : J::Reduce::template Held<J> {};
 
 }  // namespace detail
 
@@ -387,15 +495,13 @@ struct Aggregates {
   // A reduce that writes nothing, but calls a member function of the job: f(group, results…, out).
   template <auto kMember>
   using Then = detail::AggregatesThen<Aggregates, kMember>;
+  // Writes only the N groups of the whole job with the greatest results, or rank(group, results…).
+  template <std::size_t N, auto kRank = nullptr>
+  using TopGroups = detail::AggregatesTop<Aggregates, N, kRank>;
 
   template <class J>
   static void reduce(const auto& group, auto& values, Out& out, Task&) {
-    const auto results = ResultsOf<J>(group, values);
-    if constexpr (sizeof...(R) == 1) {
-      detail::Write<J>(out, group, std::get<0>(results));
-    } else {
-      detail::Write<J>(out, group, results);
-    }
+    WriteRow<J>(group, ResultsOf<J>(group, values), out);
   }
   template <detail::SendsPartials J>
   static void combine(auto& values, auto& emit, Task&) {
@@ -417,8 +523,20 @@ struct Aggregates {
     for (; !values.done(); values.advance()) Add<J>(total, values);
     return total.results(group);
   }
+  template <class J>
+  static void WriteResults(J&, const auto& group, const auto& results, Out& out) {
+    WriteRow<J>(group, results, out);
+  }
 
  private:
+  template <class J>
+  static void WriteRow(const auto& group, const auto& results, Out& out) {
+    if constexpr (sizeof...(R) == 1) {
+      detail::Write<J>(out, group, std::get<0>(results));
+    } else {
+      detail::Write<J>(out, group, results);
+    }
+  }
   template <class J>
   static void Add(auto& total, auto& values) {
     using P = Partials<typename J::Value>;

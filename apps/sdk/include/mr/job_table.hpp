@@ -167,6 +167,14 @@ class JobDef : public JobTable {
     if constexpr (kHasPartition<T> || kByFirst<P> > 0) def_.partition = &Adapter<T>::Partition;
     if constexpr (!kHasPartition<T> && kByFirst<P> > 0)
       def_.partition_name = FirstPartsName(kByFirst<P>);
+    if constexpr (HoldsGroups<T>) {
+      static_assert(!kHasPartition<T> && std::is_same_v<P, HashPartition>,
+                    "TopGroups compares all groups in one task: remove the job's partitioning");
+      def_.finish = &Adapter<T>::Finish;
+      def_.partition = [](void*, mr_bytes, std::uint32_t) { return std::uint32_t{0}; };
+      def_.partition_name = "single";
+      def_.flags |= MR_JOB_ANY_ORDER;
+    }
   }
 
   const char* FirstPartsName(std::size_t count) {
