@@ -431,6 +431,14 @@ TEST(Folds, Dedup_KeepsDistinctValues) {
   EXPECT_EQ(run.records_per_split(9).run().sorted_text(), "a1\na2\nb1\n");
 }
 
+TEST(Folds, Dedup_OfManyAndLongValues_KeepsEachOnce) {
+  std::string input;
+  for (int i = 0; i < 600; ++i) input += "a x" + std::string(i % 100 * 7 % 100, 'y') + "\n";
+  for (int i = 0; i < 600; ++i) input += "b " + std::to_string(i % 70) + "\n";
+  auto run = mr::test::Run<FilesOfWords>().input("/in", input);
+  EXPECT_EQ(run.records_per_split(1200).run().shuffled_records, 170u);
+}
+
 TEST(Folds, Dedup_OfKeysAlone_IsNative) {
   struct Distinct : mr::Job<View, mr::None> {
     void map(View line, Emit& emit) { emit(line); }

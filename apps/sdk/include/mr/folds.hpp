@@ -12,8 +12,8 @@
 
 #include <algorithm>
 #include <map>
-#include <unordered_set>
 
+#include <mr/detail/seen_values.hpp>
 #include <mr/order.hpp>
 #include <mr/rows.hpp>
 #include <mr/sums.hpp>
@@ -345,17 +345,11 @@ struct Unique {
   template <class J>
   static void combine(auto& values, auto& emit, Task&) {
     if constexpr (detail::kNeedsDistinctValues<J>) {
-      constexpr std::size_t kSeenBytesMax = 4u << 20, kEntryBytes = 64;
-      std::unordered_set<std::string> seen;
-      std::size_t bytes = 0;
+      detail::SeenValues<J> seen;
       detail::EachKey(values, [&](bool first) {
-        if (first || bytes > kSeenBytesMax) {
-          seen = std::unordered_set<std::string>();  // clear() would keep and wipe all buckets
-          bytes = 0;
-        }
-        if (!seen.emplace(values.encoded_value()).second) return;
-        bytes += kEntryBytes + values.encoded_value().size();
-        emit.encoded(values.encoded_key(), values.encoded_value());
+        if (first) seen.Clear();
+        if (seen.Add(values.encoded_value()))
+          emit.encoded(values.encoded_key(), values.encoded_value());
       });
     } else {
       detail::EachKey(values, [&](bool first) {
