@@ -350,6 +350,7 @@ struct Codec<T> {
     return zero;
   }
   [[gnu::noinline]] static char* PutEscaped(char* to, View v) {
+    if (detail::CopyMediumWithoutZero(to, v)) return to + v.size();
     while (const char* zero = detail::FindZero(v)) {
       const auto n = static_cast<std::size_t>(zero - v.data()) + 1;
       std::memcpy(to, v.data(), n);

@@ -94,4 +94,26 @@ template <class Word>
   return first != 0 && middle != 0 && last != 0;
 }
 
+// The same for text of 17 to 128 bytes, such as digests and URLs.
+[[gnu::always_inline]] inline bool CopyMediumWithoutZero(char* to, View text) {
+  if (text.size() <= 16 || text.size() > 128) return false;
+  using Bytes = char __attribute__((vector_size(16)));
+  using Halves = std::uint64_t __attribute__((vector_size(16)));
+  Halves zeros = {};
+  const auto copy = [&](std::size_t at) {
+    Bytes bytes;
+    std::memcpy(&bytes, text.data() + at, sizeof bytes);
+    std::memcpy(to + at, &bytes, sizeof bytes);
+    zeros |= reinterpret_cast<Halves>(bytes == 0);
+  };
+  // Four pieces at a time, which may overlap, leave few branches on the size.
+  const std::size_t last = text.size() - 16;
+  for (std::size_t at = 0; at < text.size(); at += 64) {
+#pragma GCC unroll 4
+    for (std::size_t piece = 0; piece < 64; piece += 16)
+      copy(at + piece < last ? at + piece : last);
+  }
+  return (zeros[0] | zeros[1]) == 0;
+}
+
 }  // namespace mr::detail

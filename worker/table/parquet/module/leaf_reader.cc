@@ -57,11 +57,17 @@ bool IsSet(const uint8_t* bitmap, int64_t i) { return (bitmap[i / 8] >> (i % 8) 
 template <class T>
 void SpreadValues(const void* dense, const uint8_t* validity, int64_t length, void* to) {
   const T* from = static_cast<const T*>(dense);
-  for (int64_t i = 0; i < length; ++i) {
-    const bool valid = IsSet(validity, i);
-    static_cast<T*>(to)[i] = *from & (T{0} - valid);
-    from += valid;
-  }
+  T* next = static_cast<T*>(to);
+  const auto spread = [&](uint64_t bits, int64_t count) {
+#pragma GCC unroll 8
+    for (int64_t i = 0; i < count; ++i) {
+      const uint64_t valid = bits >> i & 1;
+      *next++ = *from & (T{0} - valid);
+      from += valid;
+    }
+  };
+  for (int64_t i = 0; i < length / 8; ++i) spread(validity[i], 8);
+  spread(validity[length / 8], length % 8);
 }
 
 }  // namespace

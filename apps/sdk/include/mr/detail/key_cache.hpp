@@ -158,6 +158,7 @@ class KeyCache {
     if (is_active()) {
       credit_ += static_cast<std::ptrdiff_t>(records - kCostOfMiss * misses);
       credit_ = credit_ < 0 ? -kPausedRecords : std::min(credit_, kCreditMax);
+      if (is_empty_ && misses == records) credit_ = -kPausedRecords / 64;  // no text is stable
       if (credit_ < 0) Pause();
     } else if (credit_ < 0) {
       if ((credit_ += static_cast<std::ptrdiff_t>(records)) >= 0) credit_ = kCreditMax;

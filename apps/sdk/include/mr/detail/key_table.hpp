@@ -55,7 +55,9 @@ class KeyTable {
     return {entries_ + entry + kHeadBytes, size};
   }
 
-  void PrefetchSlot(std::uint32_t hash) const { __builtin_prefetch(&slots_[hash & mask_]); }
+  void PrefetchSlot(std::uint32_t hash) const {
+    Prefetch(reinterpret_cast<std::uintptr_t>(&slots_[hash & mask_]));
+  }
   // Returns the entry that most likely has the key, or 0, and prefetches it. Most keys are in their
   // own slot or in the next one, and choosing without a branch avoids mispredictions.
   [[gnu::always_inline]] std::uint32_t Guess(View key, std::uint32_t hash) const {
@@ -156,8 +158,9 @@ class KeyTable {
   static constexpr std::size_t EntryBytes(std::size_t key_size) {
     return (kHeadBytes + StoredKeyBytes(key_size) + kAlignment - 1) / kAlignment * kAlignment;
   }
+  // It asks only for the second-level cache, which can wait for more lines at once.
   static void Prefetch(std::uintptr_t address) {
-    __builtin_prefetch(reinterpret_cast<void*>(address));  // NOLINT(*-int-to-ptr)
+    __builtin_prefetch(reinterpret_cast<void*>(address), 0, 2);  // NOLINT(*-int-to-ptr)
   }
   void Place(Slot slot) {
     std::size_t at = slot.hash;
