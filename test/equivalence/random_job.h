@@ -72,6 +72,12 @@ class RandomJob {
   enum class KeyShape : uint8_t { kNumber, kBytes, kSharedPrefix, kZeros, kHuge, kColliding };
   std::string KeyOf(uint64_t index) const;
   std::string ValueOf(Random& random, uint64_t line) const;
+  // Whether the job has groups, and none of them is the beginning of another one.
+  bool has_prefix_groups() const {
+    if (key_shape_ == KeyShape::kSharedPrefix) return group_prefix_ <= 16;
+    const bool has_one_size = key_shape_ == KeyShape::kNumber || key_shape_ == KeyShape::kColliding;
+    return group_prefix_ == 0 || (has_one_size && group_prefix_ != SIZE_MAX);
+  }
   void DrawShapes(Random& random);
   void DrawSizes(Random& random);
   void DrawForPacks(Random& random);

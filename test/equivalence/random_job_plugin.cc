@@ -115,6 +115,7 @@ mr_job_def RandomJob::Plugin() const {
   def.map = Map;
   def.reduce = Reduce;
   if (any_order) def.flags |= MR_JOB_ANY_ORDER;
+  if (has_prefix_groups()) def.flags |= MR_JOB_PREFIX_GROUPS;
   if (combining != Combining::kNone) def.combine = Combine;
   if (combining == Combining::kNative) {
     static const std::unordered_map<Kind, uint32_t> kFolds = {{Kind::kSum, MR_FOLD_SUM},

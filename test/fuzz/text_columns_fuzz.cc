@@ -60,12 +60,16 @@ std::vector<std::string> FuzzedRows(TextColumns& reader, const Column& columns,
   return rows;
 }
 
-void CheckFuzzedReader(TextColumns& reader, const Column& columns,
-                       std::span<const mr_bytes> lines) {
+void CheckFuzzedReader(TextColumns& reader, const Column& columns, std::span<const mr_bytes> lines,
+                       bool is_json) {
   const std::vector<std::string> rows = FuzzedRows(reader, columns, lines);
   const auto json = TextColumns::ForJson(columns);
   for (size_t i = 0; i < rows.size(); ++i) {
     CHECK_EQ(FuzzedRows(reader, columns, lines.subspan(i, 1))[0], rows[i]);
+    // A new reader knows no layout of earlier lines.
+    if (is_json && i < 4)
+      CHECK_EQ(FuzzedRows(*TextColumns::ForJson(columns), columns, lines.subspan(i, 1))[0],
+               rows[i]);
     if (rows[i].starts_with("bad: ")) continue;
     CHECK_EQ(FuzzedRows(*json, columns, table::TextLines({rows[i]}).get())[0], rows[i]);
   }
@@ -105,7 +109,7 @@ void OneInput(std::string_view bytes) {
       auto reader =
           csv != nullptr ? TextColumns::ForCsv(columns, *csv, "a") : TextColumns::ForJson(columns);
       CHECK(reader || !match);
-      if (reader) CheckFuzzedReader(**reader, columns, rows);
+      if (reader) CheckFuzzedReader(**reader, columns, rows, csv == nullptr);
     }
   }
 }
@@ -120,6 +124,7 @@ std::vector<std::string> Seeds() {
       "b,c,L,f,g,u,z,w:2,tdD,tsu:,\"d:9,2\",wide\n"
       "true,-128,7,0.5,1e-3,\"a \"\"b\"\"\",YQ==,YWI=,2024-02-29,2024-02-29 03:04:05.6+01,1.5,2e3\n"
       ",,,,123456789.25,\"\",,,-0001-01-01,1970-01-01,-0.010,0.00000000000000000001",
+      "{\"L\":7,\"u\":\"a\",\"n\":-1.5,\"b\":null}\n{\"L\":80,\"u\":\"\",\"n\":2,\"b\":true}",
       "u, g, other\n\"a\" , 1.5, \n, inf, 007",
       R"({"b":true,"c":1,"g":"NaN","u":"\u00e4\n","z":"YQ==","tsu:":"2024-02-29T03:04:05Z"})"
       "\n"

@@ -123,6 +123,8 @@ mr_test_plugin(real_sums real_sums.cc)
 # Joins and lookups.
 mr_test_plugin(joins joins.cc)
 mr_test_plugin(static_join static_join.cc)
+# Jobs that fold and sort rows, for test/equivalence.
+mr_test_plugin(table_folds table_folds.cc)
 # Jobs with tagged inputs and side tables.
 mr_test_plugin(side_tables side_tables.cc)
 # Small stages for pipelines, whose code a test can change without a compiler.

@@ -34,8 +34,25 @@ class Map : mr_sink {
     table_.Attach(emit_, this, nullptr);
   }
 
-  void Add(const std::string& key, bool has_gap = false) {
-    std::vector<Range>& ranges = expected_[key];
+  // Begins a new epoch, in which `text` is a dictionary.
+  void EnterDictionary(View text) {
+    const uint32_t offsets[] = {0, static_cast<uint32_t>(text.size())};
+    const void* buffers[] = {nullptr, offsets, text.data()};
+    ArrowArray dictionary{}, column{}, batch{};
+    ArrowArray* columns[] = {&column};
+    dictionary.length = batch.n_children = 1;
+    dictionary.buffers = buffers;
+    column.dictionary = &dictionary;
+    batch.children = columns;
+    mr_records in{};
+    in.size = sizeof in;
+    in.batch = &batch;
+    in.dictionary_epoch = ++epoch_;
+    table_.Attach(emit_, this, &in);
+  }
+
+  void Add(View key, bool has_gap = false) {
+    std::vector<Range>& ranges = expected_[std::string(key)];
     const int32_t first = ranges.empty() ? 0 : ranges.back().second + (has_gap ? 1 : 0);
     Append(ranges, {first, first + 1});
     emit_(key, {first, first + 1});
@@ -52,6 +69,7 @@ class Map : mr_sink {
     return written_records_;
   }
   uint64_t written_records() const { return written_records_; }
+  const std::string& output() const { return output_; }
 
  private:
   static void Append(std::vector<Range>& ranges, Range next) {
@@ -60,6 +78,7 @@ class Map : mr_sink {
   }
   int Take() {
     mr::Arena arena;
+    output_.append(window_.data(), cursor);
     for (const auto& [key, value] : mr::test::detail::Unframe(View(window_.data(), cursor))) {
       Append(found_[key], mr::decode<Range>(value, arena));
       ++written_records_;
@@ -73,6 +92,8 @@ class Map : mr_sink {
   mr::detail::FoldTable<View, mr::detail::StepState<Join, Range>> table_;
   mr::Emit<View, Range> emit_;
   std::unordered_map<std::string, std::vector<Range>> expected_, found_;
+  std::string output_;
+  uint64_t epoch_ = 0;
   uint64_t records_ = 0, bytes_ = 0, written_records_ = 0, written_bytes_ = 0;
 };
 
@@ -91,6 +112,31 @@ TEST(FoldTable, KeepsAllValuesInOrder_WithAnyKeysAndBudget) {
       map.Add(seed % 3 == 0 ? zeros + digits : digits + zeros, random() % 5000 == 0);
     }
     map.Finish();
+  }
+}
+
+// Hits of the cache depend on addresses, but the audit compares the outputs of two attempts.
+TEST(FoldTable, WritesTheSameBytes_WithAndWithoutDictionaries) {
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    const uint64_t budget = seed % 2 == 0 ? 1 : 4 << 20;
+    Map plain(budget), cached(budget);
+    std::string text(size_t{8} << seed % 11, ' ');
+    for (int epoch = 0; epoch < 3; ++epoch) {
+      for (char& letter : text) letter = static_cast<char>('a' + random() % 3);
+      cached.EnterDictionary(View(text).substr(0, text.size() - 1));
+      View key;
+      for (size_t left = random() % 6000; left > 0; --left) {
+        if (random() % (1 + seed % 5) == 0)
+          key = View(text).substr(random() % text.size()).substr(0, random() % 2 * 90 + 9);
+        text.back() = static_cast<char>('a' + random() % 2);  // it is outside of the dictionary
+        const bool has_gap = random() % 20'000 == 0;
+        for (Map* map : {&plain, &cached}) map->Add(key, has_gap);
+      }
+    }
+    EXPECT_EQ(cached.Finish(), plain.Finish());
+    EXPECT_TRUE(cached.output() == plain.output());
   }
 }
 

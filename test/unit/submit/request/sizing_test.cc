@@ -35,6 +35,23 @@ TEST(ChooseSizing, RowGroups_AreDividedOnlyWhereThatHelps) {
   EXPECT_EQ(slow.row_step, 32u);
 }
 
+TEST(ChooseSizing, LocalAggregationOfTables_HasFewWaves_AndDividesLists) {
+  SizingFacts facts{.input_bytes = 300 * kMi,
+                    .largest_file_bytes = 300 * kMi,
+                    .parquet_bytes = 300 * kMi,
+                    .slots = 2,
+                    .local = true,
+                    .has_combiner = true,
+                    .may_divide_groups = true,
+                    .reads_all_rows = true};
+  EXPECT_EQ(ChooseSizing(facts).split_bytes, 150 * kMi);
+  EXPECT_EQ(ChooseSizing(facts).row_step, 1u);
+  facts.input_bytes = 1200 * kMi;
+  EXPECT_EQ(ChooseSizing(facts).split_bytes, 200 * kMi);
+  facts.reads_all_rows = false;
+  EXPECT_EQ(ChooseSizing(facts).split_bytes, 64 * kMi);
+}
+
 TEST(ChooseSizing, Table_OfInputsAndClusters) {
   struct Row {
     const char* name;

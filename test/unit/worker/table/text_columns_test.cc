@@ -419,5 +419,40 @@ TEST(InferredJson, LongFraction_IsAMisfitUnlessTheGuessIsLenient) {
   }
 }
 
+// A reader parses its first line in full, and tries the layout of that line on the next one.
+TEST(JsonLayout, ALineMeansTheSameAfterASimilarOne) {
+  const Column table = Table({Required("id", "l"), Column::Of("Name", "u", true),
+                              Column::Of("x", "g", true), Column::Of("ok", "b", true)});
+  const Texts examples = {
+      R"({"id":1,"name":"a","unread":-2.5,"x":null,"ok":true})",
+      R"( { "x" : 0.25, "a name that is longer than 32 bytes": "", "id": 7, "id": -12 } )",
+      R"({"ok":false,"n":1234567890123456.5,"id":922337203685477580,"name":"seventeen letters"})"};
+  const std::vector<std::string_view> pieces =
+      Split(R"(0|7|8|-|.|e5|"|\|\n|\"|,|:| |}|{}|[1]|null|true|NaN|"x"|12345678901234567|é)", '|');
+  Random random(1);
+  int good = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    const std::string& example = examples[random.Below(examples.size())];
+    std::string line = example;
+    for (uint64_t edits = 1 + random.Below(2); edits > 0; --edits) {
+      const size_t at = random.Below(line.size() + 1);
+      const size_t removed = random.Chance(0.02) ? line.size() : random.Below(5);
+      line.replace(at, removed, random.Chance(0.2) ? "" : pieces[random.Below(pieces.size())]);
+    }
+    const Texts rows = FromJson(table, {example, line, example});
+    ASSERT_EQ(rows[1], FromJson(table, {line})[0]) << line;
+    ASSERT_EQ(rows[2], rows[0]) << line;
+    good += rows[1].starts_with('{') ? 1 : 0;
+  }
+  EXPECT_GT(good, 2000);
+}
+
+TEST(JsonColumns, IntegersOfUpTo20DigitsAreExact) {
+  for (const char* number : {"10000000000000001", "-123456789012345678", "9223372036854775807"})
+    EXPECT_EQ(JsonValue("l", number), number);
+  EXPECT_EQ(JsonValue("L", "9999999999999999999"), "9999999999999999999");
+  EXPECT_THAT(JsonValue("l", "9223372036854775808"), HasSubstr("int64"));
+}
+
 }  // namespace
 }  // namespace mr::table::model
