@@ -39,6 +39,13 @@ mr_bench_program(segment_bench segment_bench.cc mr_worker_shuffle mr_worker_run)
 # Measures the other engines.
 mr_bench_program(tree_use tree_use.cc mr_worker_agent_shell)
 
+# scripts/bench --public compiles these itself. The targets give their flags to linters and editors.
+foreach(NAME bursts group_q1 group_q3 group_q5 group_q6 group_q8 group_q10 join_big join_medium kmeans
+    stations tpch_q6 tpch_q13 tpch_q18)
+  add_library(public_${NAME} MODULE EXCLUDE_FROM_ALL public/jobs/${NAME}.cpp)
+  target_link_libraries(public_${NAME} PRIVATE mr_sdk)
+endforeach()
+
 if(BUILD_TESTING)
   find_package(benchmark QUIET)  # the main tests do without it
 endif()

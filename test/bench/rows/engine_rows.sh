@@ -109,6 +109,7 @@ install_engine() {
     dask-dataframe) install_from_pypi "$2" "dask[dataframe,distributed]==$version" s3fs ;;
     s3a) install_s3a "$2" "$version" ;;
     onnxruntime) install_from_pypi "$2" "onnxruntime==$version" "${embed_packages[@]}" ;;
+    public) install_from_pypi "$2" "${public_packages[@]}" ;;
     rensa) install_from_pypi "$2" "rensa==$version" orjson ;;
     dolma) install_from_pypi "$2" --no-deps "dolma==$version" ;;  # only its Rust extension runs
     datatrove | spaces) install_from_pypi "$2" "datatrove[processing]==$version" spacy orjson ;;
