@@ -1,4 +1,5 @@
 #include "my_job.hpp"
 
 MR_JOB(Start);
+MR_JOB(Initial);
 MR_JOB(Round);

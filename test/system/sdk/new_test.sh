@@ -82,6 +82,9 @@ case_pagerank() {
   try_template pagerank
   [[ $(mrsubmit cat out | wc -l) == $(grep -hv '^#' sample/* | tr -s ' \t' '\n' | sort -u | wc -l) ]] ||
     fail "not one row for each page: $(mrsubmit cat out)"
+  # The ranks have other parts than the graph, and each task needs several windows.
+  expect 0 mrsubmit make --local x_pagerank.toml sample -o divided -r 3 -P window=5
+  same <(mrsubmit cat out) <(mrsubmit cat divided)
 }
 
 case_without_cmake() {
