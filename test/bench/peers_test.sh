@@ -27,7 +27,7 @@ case_rounds_and_tables() {
   local totals='awk -v OFS="\t" '\''{ sum[$1] += $2 } END { for (key in sum) print key, sum[key] }'\'
   mock_engine duckdb-2.0.1 "$totals"
   mock_engine polars-2.2.0 "$totals"
-  mock_engine chdb-4.5.1 cat
+  mock_engine chdb-4.6.0 cat
   mock_engine spark-4.3.0 false
   expect 0 bench --runs 2 --json result.json many_keys chdb duckdb polars spark
   [[ $(xargs <order) == 'chdb duckdb polars polars duckdb' ]] || fail "the order of the runs: $(xargs <order)"

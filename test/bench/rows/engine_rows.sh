@@ -6,7 +6,7 @@
 engine_names=(chdb polars duckdb datafusion spark hadoop dask pool pyarrow daft datatrove spaces rensa
   datasets dolma cpp tuned gnu)
 declare -A engine_versions=(
-  [chdb]=4.5.1 [polars]=2.2.0 [duckdb]=2.0.1 [datafusion]=55.0.0 [spark]=4.3.0 [hadoop]=3.4.2 [dask]=2026.11.0
+  [chdb]=4.6.0 [polars]=2.2.0 [duckdb]=2.0.1 [datafusion]=55.0.0 [spark]=4.3.0 [hadoop]=3.4.2 [dask]=2026.11.0
   [pyarrow]=27.0.0 [daft]=0.7.26 [datatrove]=0.10.1 [spaces]=0.10.1 [rensa]=0.5.0 [dolma]=1.2.1 [pyspark]=4.3.0
   [dask-dataframe]=2026.11.0 [s3a]=3.5.0  # for the group large_peers; s3a matches the Hadoop in pyspark
   [datasets]=5.2.0
