@@ -24,8 +24,8 @@ class BucketTable {
 
   using GroupSize = size_t (*)(mr_bytes key);
 
-  // Collects the values if fold.kind is MR_FOLD_NONE. With `group_size` instead of a fold, only that
-  // many bytes of a key count, and a list consists of frames with the rest of a key and its value.
+  // Collects the values if fold.kind is MR_FOLD_NONE. With `group_size` instead of a fold, only
+  // that many bytes of a key count. A list then has frames with the rest of a key and its value.
   BucketTable(uint64_t budget_bytes, const FoldSpec& fold, GroupSize group_size = nullptr);
 
   // An empty table has room for any pack.

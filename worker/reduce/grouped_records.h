@@ -30,8 +30,9 @@ struct GroupingOptions {
 };
 
 // Each bucket is grouped by hash. Its groups are collected in an arena, and only their keys are
-// sorted. The keys within a group are sorted when it is read, in the cache. If the arena is full, it is spilled as a sorted run. Spills and sorted segments are
-// merged. Records with equal keys keep the order of their segments, as in a Merger. One thread.
+// sorted. The keys within a group are sorted when it is read. If the arena is full, it is spilled
+// as a sorted run. Spills and sorted segments are merged. Records with equal keys keep the order of
+// their segments, as in a Merger. One thread.
 class GroupedRecords {
  public:
   GroupedRecords(Env& env, std::vector<SegmentInput> inputs, GroupingOptions options);

@@ -5,13 +5,11 @@
 #pragma once
 
 #include <algorithm>
-#include <bit>
+#include <cstring>
 #include <mr/json_document.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include "worker/run/short_bytes.h"
 
 namespace mr::table {
 
@@ -19,17 +17,18 @@ class JsonLayout {
  public:
   // Takes the layout of a parsed line. Returns false if that has an object or array as a value.
   bool Learn(mr::detail::JsonDocument& document) {
-    example_ = document.line();
+    padded_.assign(kVectorBytes, ' ').append(document.line()).append(kVectorBytes, ' ');
+    const std::string_view example(&padded_[kVectorBytes], document.line().size());
     members_.clear();
     size_t at = 0;
     for (size_t entry = 0; entry < document.root().count; ++entry) {
       const std::string_view raw = document[entry].raw;
       if (raw[0] == '{' || raw[0] == '[') return false;
       const auto begin = static_cast<size_t>(raw.data() - document.line().data());
-      members_.push_back({std::string_view(example_).substr(at, begin - at), {}});
+      members_.push_back({example.substr(at, begin - at), {}});
       at = begin + raw.size();
     }
-    tail_ = std::string_view(example_).substr(at);
+    tail_ = example.substr(at);
     return true;
   }
 
@@ -40,14 +39,13 @@ class JsonLayout {
     const char* const end = at + line.size();
     for (Member& member : members_) {
       const size_t gap = member.before.size();
-      if (static_cast<size_t>(end - at) <= gap || !worker::SameBytes(member.before, {at, gap}))
-        return false;
+      if (static_cast<size_t>(end - at) <= gap || !IsAt(member.before, at, end)) return false;
       const char* const begin = at + gap;
       at = *begin == '"' ? StringEnd(begin + 1, end) : WordEnd(begin, end);
       if (at == nullptr) return false;
       member.value = {begin, at};
     }
-    return worker::SameBytes(tail_, {at, end});
+    return static_cast<size_t>(end - at) == tail_.size() && IsAt(tail_, at, end);
   }
 
   // The JSON text of a member of the line that was split, by its entry in the document.
@@ -70,6 +68,15 @@ class JsonLayout {
     std::memcpy(&bytes, from, sizeof bytes);
     const auto matches = match(bytes);
     return mr::detail::EqualBits16(reinterpret_cast<const char*>(&matches), '\xff') >> (at - from);
+  }
+
+  // `gap` is a part of the example, and the line has at least as many bytes left.
+  [[gnu::always_inline]] static bool IsAt(std::string_view gap, const char* at, const char* end) {
+    if (gap.size() > kVectorBytes) return gap == std::string_view(at, gap.size());
+    Bytes wanted;
+    std::memcpy(&wanted, gap.data() - (at - std::min(at, end - kVectorBytes)), sizeof wanted);
+    const uint64_t equal = BitsAt(at, end, [wanted](Bytes b) { return b == wanted; });
+    return static_cast<size_t>(__builtin_ctzll(~equal)) >= gap.size();
   }
 
   // These two return null unless the value has a plain form.
@@ -100,7 +107,7 @@ class JsonLayout {
     return text.starts_with("false") ? text.data() + 5 : nullptr;
   }
 
-  std::string example_;
+  std::string padded_;  // the example, with a vector of spaces on each side
   std::vector<Member> members_;
   std::string_view tail_;
 };
