@@ -437,8 +437,9 @@ class PosixEnvImpl final : public Env {
       ::usleep(kLockPollMs * 1000);
     }
     const std::string pid = StrCat(::getpid(), "\n");
-    const bool written =
-        ::ftruncate(fd.get(), 0) == 0 && ::pwrite(fd.get(), pid.data(), pid.size(), 0) >= 0;
+    // If the file were truncated to zero first, ext4 would write it to the disk when it is closed.
+    const bool written = ::pwrite(fd.get(), pid.data(), pid.size(), 0) >= 0 &&
+                         ::ftruncate(fd.get(), std::ssize(pid)) == 0;
     // On a full disk, programs that free space still need their locks.
     if (!written && errno != ENOSPC && errno != EDQUOT)
       return FailErrno(errno, StrCat("cannot write the lock file ", path));
