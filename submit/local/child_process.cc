@@ -33,7 +33,7 @@ struct Streams {
   int err = -1;
 };
 
-// Runs in the child between fork and exec, where only async-signal-safe calls are allowed.
+// Runs in the child between vfork and exec. It shares the parent's memory, so it may only make system calls.
 [[noreturn]] void Exec(char* const* arguments, pid_t parent, const Streams& streams,
                        bool inherits) {
   sigset_t none;
@@ -51,8 +51,18 @@ struct Streams {
   if (!inherits) sys::CloseFrom(STDERR_FILENO + 1);
   // mrsubmit handles a Ctrl-C at the terminal, not its children, unless a child reads the keyboard.
   if (streams.in < 0) ::setpgid(0, 0);
-  ::execv(arguments[0], arguments);
+  // In a coverage build, execv() would mark the parent's counters as written.
+  ::syscall(SYS_execve, arguments[0], arguments, environ);
   ::_exit(127);
+}
+
+// fork() would copy the page tables, and make the parent's next write to each page fault.
+// posix_spawn() cannot make the child die with its parent.
+pid_t VforkAndExec(char* const* arguments, const Streams& streams, bool inherits) {
+  const pid_t parent = ::getpid();
+  const pid_t pid = ::vfork();
+  if (pid == 0) Exec(arguments, parent, streams, inherits);
+  return pid;
 }
 
 Result<pid_t> Spawn(const std::vector<std::string>& command, const Streams& streams,
@@ -63,10 +73,8 @@ Result<pid_t> Spawn(const std::vector<std::string>& command, const Streams& stre
   std::vector<char*> arguments;
   for (const std::string& part : command) arguments.push_back(const_cast<char*>(part.c_str()));
   arguments.push_back(nullptr);
-  const pid_t parent = ::getpid();
-  const pid_t pid = ::fork();
+  const pid_t pid = VforkAndExec(arguments.data(), streams, inherits);
   if (pid < 0) return FailErrno(errno, StrCat("cannot start ", command.front()));
-  if (pid == 0) Exec(arguments.data(), parent, streams, inherits);
   return pid;
 }
 
