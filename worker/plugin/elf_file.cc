@@ -75,7 +75,7 @@ struct ElfFile::Table {
   size_t strings = 0;
 };
 
-Result<ElfFile> ElfFile::Open(Env& env, const std::string& path) {
+Result<ElfFile> ElfFile::Open(Env& env, const std::string& path, Access access) {
   ElfFile elf;
   MR_ASSIGN_OR_RETURN(elf.file_, env.OpenForRead(path));
   // The header is checked first, because libelf allocates for as many sections as a file claims.
@@ -110,16 +110,16 @@ Result<ElfFile> ElfFile::Open(Env& env, const std::string& path) {
     MR_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(env, path));
     MR_ASSIGN_OR_RETURN(elf.copy_, SealedFile::Make(path, bytes));
   }
-  MR_RETURN_IF_ERROR(elf.ReadSections(header.e_shnum, header.e_shstrndx));
+  MR_RETURN_IF_ERROR(elf.ReadSections(header.e_shnum, header.e_shstrndx, access));
   return elf;
 }
 
-Status ElfFile::ReadSections(size_t count, size_t names_index) {
+Status ElfFile::ReadSections(size_t count, size_t names_index, Access access) {
   MR_ASSIGN_OR_RETURN(const FileStat stat, file_->Stat());
   [[maybe_unused]] static const unsigned version = elf_version(EV_CURRENT);
-  // Not ELF_C_READ_MMAP: a mapped file that shrinks raises SIGBUS.
+  const Elf_Cmd command = access == Access::kMap ? ELF_C_READ_MMAP : ELF_C_READ;
   const int descriptor = copy_.empty() ? file_->descriptor() : copy_.descriptor();
-  elf_ = {elf_begin(descriptor, ELF_C_READ, nullptr), elf_end};
+  elf_ = {elf_begin(descriptor, command, nullptr), elf_end};
   for (size_t index = 0; index < count; ++index) {
     const Elf64_Shdr* raw = elf64_getshdr(elf_getscn(elf_.get(), index));
     if (raw == nullptr) return Damaged("its section table is cut off");

@@ -35,11 +35,14 @@ class ElfFile {
     std::string library;                // "libc.so.6"
     std::vector<std::string> versions;  // "GLIBC_2.34"
   };
+  // kMap avoids copying whole tables, but raises SIGBUS if the file shrinks. Use it only for a
+  // library that this process has loaded.
+  enum class Access : uint8_t { kRead, kMap };
 
   // Reads the header and the section table. Errors: kInvalidArgument, which continues the sentence
   // "NAME …" ("is not an ELF shared object …", "is built for aarch64 …"); I/O errors, which name
   // the path.
-  static Result<ElfFile> Open(Env& env, const std::string& path);
+  static Result<ElfFile> Open(Env& env, const std::string& path, Access access = Access::kRead);
 
   const std::vector<Section>& sections() const { return sections_; }
   const Section* FindSection(std::string_view name) const;  // null if there is none
@@ -62,7 +65,7 @@ class ElfFile {
   struct Table;
 
   ElfFile() = default;
-  Status ReadSections(size_t count, size_t names_index);
+  Status ReadSections(size_t count, size_t names_index, Access access);
   Result<Table> ReadTable(size_t index, size_t strings) const;
   Result<Table> FindTable(uint32_t type) const;
 

@@ -197,7 +197,7 @@ HostAbi ThisHost(Env& env) {
   host.glibc = gnu_get_libc_version();
   const std::string path = LoadedStdlibPath();
   if (path.empty()) return host;
-  if (const auto elf = ElfFile::Open(env, path)) {
+  if (const auto elf = ElfFile::Open(env, path, ElfFile::Access::kMap)) {
     if (auto versions = elf->DefinedVersions()) host.stdlib_versions = std::move(*versions);
   }
   return host;
