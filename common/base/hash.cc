@@ -15,6 +15,8 @@
 #include <new>
 
 #include "common/base/hash_avx2.h"
+#include "common/base/openssl_file.h"
+#include "common/base/shared_library.h"
 #include "common/base/strings.h"
 
 namespace mr {
@@ -118,14 +120,35 @@ const unsigned char* Bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
+struct OpenSslHashes : SharedLibrary {
+  OpenSslHashes() : SharedLibrary(kOpenSslFile) {}
+  MR_IMPORT(MD5_Init);
+  MR_IMPORT(MD5_Update);
+  MR_IMPORT(MD5_Final);
+  MR_IMPORT(SHA256_Init);
+  MR_IMPORT(SHA256_Update);
+  MR_IMPORT(SHA256_Final);
+};
+
+const OpenSslHashes& Hashes() {
+  static const auto* const library = new OpenSslHashes;  // threads may hash during exit
+  return *library;
+}
+
 }  // namespace
 
 std::string Sha256Hex(std::string_view bytes) {
   unsigned char digest[SHA256_DIGEST_LENGTH];
+  // OpenSSL is several times as fast, but libsodium hashes this much before OpenSSL is loaded.
+  constexpr size_t kOpenSslBytesMin = 256u << 10;
+  if (bytes.size() < kOpenSslBytesMin || !Hashes().problem().empty()) {
+    crypto_hash_sha256(digest, Bytes(bytes), bytes.size());
+    return ToHex(View(digest));
+  }
   SHA256_CTX state;
-  SHA256_Init(&state);
-  SHA256_Update(&state, bytes.data(), bytes.size());
-  SHA256_Final(digest, &state);
+  Hashes().SHA256_Init(&state);
+  Hashes().SHA256_Update(&state, bytes.data(), bytes.size());
+  Hashes().SHA256_Final(digest, &state);
   return ToHex(View(digest));
 }
 
@@ -139,11 +162,12 @@ std::string HmacSha256(std::string_view key, std::string_view bytes) {
 }
 
 std::string Md5(std::string_view bytes) {
+  if (!Hashes().problem().empty()) return "";
   unsigned char digest[MD5_DIGEST_LENGTH];
   MD5_CTX state;
-  MD5_Init(&state);
-  MD5_Update(&state, bytes.data(), bytes.size());
-  MD5_Final(digest, &state);
+  Hashes().MD5_Init(&state);
+  Hashes().MD5_Update(&state, bytes.data(), bytes.size());
+  Hashes().MD5_Final(digest, &state);
   return std::string(View(digest));
 }
 

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "common/base/logging.h"
+#include "common/base/openssl_file.h"
+#include "common/base/shared_library.h"
 #include "common/base/strings.h"
 
 namespace mr::net {
@@ -19,15 +21,64 @@ constexpr const char* kCipher = "TLS_AES_128_GCM_SHA256";
 // 16 KiB, so without these buffers each one would cost a system call.
 constexpr size_t kBatchBytes = 256u << 10;
 
+// Some calls below are macros of OpenSSL that expand to these functions.
+struct OpenSslTls : SharedLibrary {
+  OpenSslTls() : SharedLibrary(kOpenSslFile) {}
+  MR_IMPORT(BIO_clear_flags);
+  MR_IMPORT(BIO_get_data);
+  MR_IMPORT(BIO_get_new_index);
+  MR_IMPORT(BIO_meth_new);
+  MR_IMPORT(BIO_meth_set_ctrl);
+  MR_IMPORT(BIO_meth_set_read);
+  MR_IMPORT(BIO_meth_set_write);
+  MR_IMPORT(BIO_new);
+  MR_IMPORT(BIO_set_data);
+  MR_IMPORT(BIO_set_flags);
+  MR_IMPORT(BIO_set_init);
+  MR_IMPORT(ERR_clear_error);
+  MR_IMPORT(ERR_peek_error);
+  MR_IMPORT(ERR_reason_error_string);
+  MR_IMPORT(SSL_CTX_ctrl);
+  MR_IMPORT(SSL_CTX_new);
+  MR_IMPORT(SSL_CTX_set_ciphersuites);
+  MR_IMPORT(SSL_CTX_set_num_tickets);
+  MR_IMPORT(SSL_ctrl);
+  MR_IMPORT(SSL_free);
+  MR_IMPORT(SSL_free_buffers);
+  MR_IMPORT(SSL_get_error);
+  MR_IMPORT(SSL_get_ex_data);
+  MR_IMPORT(SSL_has_pending);
+  MR_IMPORT(SSL_is_init_finished);
+  MR_IMPORT(SSL_new);
+  MR_IMPORT(SSL_read_ex);
+  MR_IMPORT(SSL_session_reused);
+  MR_IMPORT(SSL_set_accept_state);
+  MR_IMPORT(SSL_set_bio);
+  MR_IMPORT(SSL_set_connect_state);
+  MR_IMPORT(SSL_set_default_read_buffer_len);
+  MR_IMPORT(SSL_set_ex_data);
+  MR_IMPORT(SSL_set_psk_client_callback);
+  MR_IMPORT(SSL_set_psk_server_callback);
+  MR_IMPORT(SSL_set_read_ahead);
+  MR_IMPORT(SSL_set_verify);
+  MR_IMPORT(SSL_write_ex);
+  MR_IMPORT(TLS_method);
+};
+
+const OpenSslTls& Ssl() {
+  static const auto* const library = new OpenSslTls;  // streams may be in use during exit
+  return *library;
+}
+
 // The library's reason for the last error of this thread.
 std::string Reason() {
-  const char* const text = ::ERR_reason_error_string(::ERR_peek_error());
-  ::ERR_clear_error();
+  const char* const text = Ssl().ERR_reason_error_string(Ssl().ERR_peek_error());
+  Ssl().ERR_clear_error();
   return text == nullptr ? "the other side has closed the connection" : text;
 }
 
 struct FreeSsl {
-  void operator()(SSL* ssl) const { ::SSL_free(ssl); }
+  void operator()(SSL* ssl) const { Ssl().SSL_free(ssl); }
 };
 
 class Tls final : public ByteStream {
@@ -45,7 +96,7 @@ class Tls final : public ByteStream {
  private:
   // Both sides have proved that they have the key.
   bool IsOpen() const {
-    return ::SSL_is_init_finished(ssl_.get()) == 1 && ::SSL_session_reused(ssl_.get()) == 1;
+    return Ssl().SSL_is_init_finished(ssl_.get()) == 1 && Ssl().SSL_session_reused(ssl_.get()) == 1;
   }
   // Sends what is encrypted. Returns whether nothing is left.
   Result<bool> Flush();
@@ -57,7 +108,7 @@ class Tls final : public ByteStream {
   static unsigned UseKey(SSL* ssl, const char* hint, char* name, unsigned name_max,
                          unsigned char* secret, unsigned secret_max);
   static unsigned FindKey(SSL* ssl, const char* name, unsigned char* secret, unsigned secret_max);
-  static Tls& Of(const SSL* ssl) { return *static_cast<Tls*>(SSL_get_app_data(ssl)); }
+  static Tls& Of(const SSL* ssl) { return *static_cast<Tls*>(Ssl().SSL_get_ex_data(ssl, 0)); }
 
   SharedKey key_;                 // a server's is empty until the client has named one
   const FindSecret* const find_;  // null: a client
@@ -71,20 +122,22 @@ class Tls final : public ByteStream {
 // The library's own transport writes record by record, and raises SIGPIPE.
 const BIO_METHOD* Tls::Transport() {
   static BIO_METHOD* const method = [] {
-    BIO_METHOD* const made = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "mr");
-    ::BIO_meth_set_write(made, [](BIO* bio, const char* bytes, int size) {
-      static_cast<Tls*>(::BIO_get_data(bio))->encrypted_.append(bytes, static_cast<size_t>(size));
+    BIO_METHOD* const made =
+        Ssl().BIO_meth_new(Ssl().BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "mr");
+    Ssl().BIO_meth_set_write(made, [](BIO* bio, const char* bytes, int size) {
+      static_cast<Tls*>(Ssl().BIO_get_data(bio))
+          ->encrypted_.append(bytes, static_cast<size_t>(size));
       return size;
     });
-    ::BIO_meth_set_read(made, [](BIO* bio, char* place, int size) {
-      BIO_clear_retry_flags(bio);
+    Ssl().BIO_meth_set_read(made, [](BIO* bio, char* place, int size) {
+      Ssl().BIO_clear_retry_flags(bio);
       const auto got =
-          static_cast<Tls*>(::BIO_get_data(bio))->Receive({place, static_cast<size_t>(size)});
+          static_cast<Tls*>(Ssl().BIO_get_data(bio))->Receive({place, static_cast<size_t>(size)});
       if (!got) return 0;
-      if (*got == 0) BIO_set_retry_read(bio);
+      if (*got == 0) Ssl().BIO_set_retry_read(bio);
       return *got == 0 ? -1 : static_cast<int>(*got);
     });
-    ::BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) -> long {
+    Ssl().BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) -> long {
       return command == BIO_CTRL_FLUSH ? 1 : 0;
     });
     return made;
@@ -118,12 +171,12 @@ unsigned Tls::FindKey(SSL* ssl, const char* name, unsigned char* secret, unsigne
 // lacks something.
 SSL_CTX* Tls::Context() {
   static SSL_CTX* const context = []() -> SSL_CTX* {
-    SSL_CTX* const made = ::SSL_CTX_new(::TLS_method());
-    if (made == nullptr || SSL_CTX_set_min_proto_version(made, TLS1_3_VERSION) != 1 ||
-        ::SSL_CTX_set_ciphersuites(made, kCipher) != 1)
+    SSL_CTX* const made = Ssl().SSL_CTX_new(Ssl().TLS_method());
+    if (made == nullptr || Ssl().SSL_CTX_set_min_proto_version(made, TLS1_3_VERSION) != 1 ||
+        Ssl().SSL_CTX_set_ciphersuites(made, kCipher) != 1)
       return nullptr;
-    ::SSL_CTX_set_num_tickets(made, 0);
-    SSL_CTX_set_session_cache_mode(made, SSL_SESS_CACHE_OFF);
+    Ssl().SSL_CTX_set_num_tickets(made, 0);
+    Ssl().SSL_CTX_set_session_cache_mode(made, SSL_SESS_CACHE_OFF);
     return made;
   }();
   return context;
@@ -132,25 +185,26 @@ SSL_CTX* Tls::Context() {
 // ---- streams ------------------------------------------------------------------------------------
 
 Status Tls::Start() {
-  ssl_.reset(Context() == nullptr ? nullptr : ::SSL_new(Context()));
-  BIO* const transport = ssl_ == nullptr ? nullptr : ::BIO_new(Transport());
+  MR_RETURN_IF_ERROR(LoadTls());
+  ssl_.reset(Context() == nullptr ? nullptr : Ssl().SSL_new(Context()));
+  BIO* const transport = ssl_ == nullptr ? nullptr : Ssl().BIO_new(Transport());
   if (transport == nullptr)
     return Fail(ErrorCode::kUnsupported, StrCat("cannot encrypt connections: ", Reason()));
-  ::BIO_set_data(transport, this);
-  ::BIO_set_init(transport, 1);
-  ::SSL_set_bio(ssl_.get(), transport, transport);
-  SSL_set_app_data(ssl_.get(), this);
+  Ssl().BIO_set_data(transport, this);
+  Ssl().BIO_set_init(transport, 1);
+  Ssl().SSL_set_bio(ssl_.get(), transport, transport);
+  Ssl().SSL_set_ex_data(ssl_.get(), 0, this);
   if (find_ != nullptr) {
-    ::SSL_set_psk_server_callback(ssl_.get(), &FindKey);
-    ::SSL_set_accept_state(ssl_.get());
-    SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);  // a server has many idle peers
+    Ssl().SSL_set_psk_server_callback(ssl_.get(), &FindKey);
+    Ssl().SSL_set_accept_state(ssl_.get());
+    Ssl().SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);  // a server has many idle peers
   } else {
-    ::SSL_set_psk_client_callback(ssl_.get(), &UseKey);
-    ::SSL_set_connect_state(ssl_.get());
+    Ssl().SSL_set_psk_client_callback(ssl_.get(), &UseKey);
+    Ssl().SSL_set_connect_state(ssl_.get());
     // A server without the key could offer a certificate. There is none that this side trusts.
-    ::SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
-    ::SSL_set_default_read_buffer_len(ssl_.get(), kBatchBytes);
-    ::SSL_set_read_ahead(ssl_.get(), 1);
+    Ssl().SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
+    Ssl().SSL_set_default_read_buffer_len(ssl_.get(), kBatchBytes);
+    Ssl().SSL_set_read_ahead(ssl_.get(), 1);
   }
   return {};
 }
@@ -167,7 +221,7 @@ Result<bool> Tls::Flush() {
 }
 
 Result<size_t> Tls::Pause(int result) {
-  const int error = ::SSL_get_error(ssl_.get(), result);
+  const int error = Ssl().SSL_get_error(ssl_.get(), result);
   const std::string reason = Reason();
   // Also after an error: the other side should learn the reason.
   const auto flushed = Flush();
@@ -181,10 +235,10 @@ Result<size_t> Tls::Pause(int result) {
 Result<size_t> Tls::Read(std::span<char> place) {
   size_t done = 0;
   int result = 1;
-  ::ERR_clear_error();
+  Ssl().ERR_clear_error();
   while (done < place.size()) {
     size_t got = 0;
-    result = ::SSL_read_ex(ssl_.get(), place.data() + done, place.size() - done, &got);
+    result = Ssl().SSL_read_ex(ssl_.get(), place.data() + done, place.size() - done, &got);
     if (result != 1) break;
     done += got;
   }
@@ -198,9 +252,9 @@ Result<size_t> Tls::Write(std::string_view bytes) {
     MR_ASSIGN_OR_RETURN(const bool flushed, Flush());
     if (!flushed || done == bytes.size()) return done;
     const std::string_view batch = bytes.substr(done, kBatchBytes);
-    ::ERR_clear_error();
+    Ssl().ERR_clear_error();
     size_t taken = 0;
-    const int result = ::SSL_write_ex(ssl_.get(), batch.data(), batch.size(), &taken);
+    const int result = Ssl().SSL_write_ex(ssl_.get(), batch.data(), batch.size(), &taken);
     if (result != 1) return Pause(result);
     if (!IsOpen()) return Fail(ErrorCode::kPermission, "the other side does not have the key");
     done += taken;
@@ -210,7 +264,8 @@ Result<size_t> Tls::Write(std::string_view bytes) {
 void Tls::Rest() {
   if (encrypted_.empty()) encrypted_.shrink_to_fit();
   // Some versions of the library would also free a record that is partly read (CVE-2024-4741).
-  if (find_ == nullptr && ::SSL_has_pending(ssl_.get()) == 0) ::SSL_free_buffers(ssl_.get());
+  if (find_ == nullptr && Ssl().SSL_has_pending(ssl_.get()) == 0)
+    Ssl().SSL_free_buffers(ssl_.get());
 }
 
 Result<std::unique_ptr<ByteStream>> StartTls(Descriptor socket, SharedKey key,
@@ -221,6 +276,12 @@ Result<std::unique_ptr<ByteStream>> StartTls(Descriptor socket, SharedKey key,
 }
 
 }  // namespace
+
+Status LoadTls() {
+  if (Ssl().problem().empty()) return {};
+  return Fail(ErrorCode::kUnsupported, StrCat("cannot encrypt connections: ", Ssl().problem(),
+                                              ". Install OpenSSL (Debian package libssl3)"));
+}
 
 Result<std::unique_ptr<ByteStream>> TlsClient(Descriptor socket, SharedKey key) {
   return StartTls(std::move(socket), std::move(key), nullptr);

@@ -26,6 +26,9 @@ struct SharedKey {
 // Returns the secret with this name; nothing if there is none.
 using FindSecret = std::function<std::optional<Secret>(std::string_view name)>;
 
+// Loads OpenSSL now instead of for the first stream. Errors: kUnsupported.
+Status LoadTls();
+
 // The side that has connected. Errors: kUnsupported if OpenSSL lacks something.
 Result<std::unique_ptr<ByteStream>> TlsClient(Descriptor socket, SharedKey key);
 // The side that has accepted the connection. `find` must outlive the stream.

@@ -1,7 +1,6 @@
 // HttpClient over libcurl. The library is loaded at the first request: it brings 30 others with it,
 // and most processes never talk to a store.
 #include <curl/curl.h>
-#include <dlfcn.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -14,6 +13,7 @@
 
 #include "common/base/loopback.h"
 #include "common/base/mutex.h"
+#include "common/base/shared_library.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
 #include "common/store/http_client.h"
@@ -32,57 +32,33 @@ long BufferBytesFor(size_t body_bytes) {
 }
 
 // The functions of libcurl that are used here.
-struct CurlLibrary {
-  decltype(&::curl_global_init) global_init;
-  decltype(&::curl_easy_init) easy_init;
-  decltype(&::curl_easy_cleanup) easy_cleanup;
-  decltype(&::curl_easy_reset) easy_reset;
-  decltype(&::curl_easy_setopt) easy_setopt;
-  decltype(&::curl_easy_perform) easy_perform;
-  decltype(&::curl_easy_pause) easy_pause;
-  decltype(&::curl_easy_strerror) easy_strerror;
-  decltype(&::curl_slist_append) slist_append;
-  decltype(&::curl_slist_free_all) slist_free_all;
-  decltype(&::curl_multi_init) multi_init;
-  decltype(&::curl_multi_cleanup) multi_cleanup;
-  decltype(&::curl_multi_add_handle) multi_add_handle;
-  decltype(&::curl_multi_remove_handle) multi_remove_handle;
-  decltype(&::curl_multi_perform) multi_perform;
-  decltype(&::curl_multi_poll) multi_poll;
-  decltype(&::curl_multi_info_read) multi_info_read;
+struct CurlLibrary : SharedLibrary {
+  CurlLibrary() : SharedLibrary("libcurl.so.4") {}
+  MR_IMPORT_AS(global_init, curl_global_init);
+  MR_IMPORT_AS(easy_init, curl_easy_init);
+  MR_IMPORT_AS(easy_cleanup, curl_easy_cleanup);
+  MR_IMPORT_AS(easy_reset, curl_easy_reset);
+  MR_IMPORT_AS(easy_setopt, curl_easy_setopt);
+  MR_IMPORT_AS(easy_perform, curl_easy_perform);
+  MR_IMPORT_AS(easy_pause, curl_easy_pause);
+  MR_IMPORT_AS(easy_strerror, curl_easy_strerror);
+  MR_IMPORT_AS(slist_append, curl_slist_append);
+  MR_IMPORT_AS(slist_free_all, curl_slist_free_all);
+  MR_IMPORT_AS(multi_init, curl_multi_init);
+  MR_IMPORT_AS(multi_cleanup, curl_multi_cleanup);
+  MR_IMPORT_AS(multi_add_handle, curl_multi_add_handle);
+  MR_IMPORT_AS(multi_remove_handle, curl_multi_remove_handle);
+  MR_IMPORT_AS(multi_perform, curl_multi_perform);
+  MR_IMPORT_AS(multi_poll, curl_multi_poll);
+  MR_IMPORT_AS(multi_info_read, curl_multi_info_read);
 };
 
-template <class Function>
-bool Find(void* library, const char* name, Function& function) {
-  function = reinterpret_cast<Function>(::dlsym(library, name));
-  return function != nullptr;
-}
-
 Result<CurlLibrary> LoadCurl() {
-  void* const library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-  CurlLibrary curl{};
-  const bool whole = library != nullptr && Find(library, "curl_global_init", curl.global_init) &&
-                     Find(library, "curl_easy_init", curl.easy_init) &&
-                     Find(library, "curl_easy_cleanup", curl.easy_cleanup) &&
-                     Find(library, "curl_easy_reset", curl.easy_reset) &&
-                     Find(library, "curl_easy_setopt", curl.easy_setopt) &&
-                     Find(library, "curl_easy_perform", curl.easy_perform) &&
-                     Find(library, "curl_easy_pause", curl.easy_pause) &&
-                     Find(library, "curl_easy_strerror", curl.easy_strerror) &&
-                     Find(library, "curl_slist_append", curl.slist_append) &&
-                     Find(library, "curl_slist_free_all", curl.slist_free_all) &&
-                     Find(library, "curl_multi_init", curl.multi_init) &&
-                     Find(library, "curl_multi_cleanup", curl.multi_cleanup) &&
-                     Find(library, "curl_multi_add_handle", curl.multi_add_handle) &&
-                     Find(library, "curl_multi_remove_handle", curl.multi_remove_handle) &&
-                     Find(library, "curl_multi_perform", curl.multi_perform) &&
-                     Find(library, "curl_multi_poll", curl.multi_poll) &&
-                     Find(library, "curl_multi_info_read", curl.multi_info_read);
-  if (!whole) {
-    const char* const reason = ::dlerror();
+  CurlLibrary curl;
+  if (!curl.problem().empty()) {
     return Fail(ErrorCode::kUnsupported,
                 StrCat("s3:// and hdfs:// need libcurl on this machine (Debian package libcurl4): ",
-                       reason == nullptr ? "unknown error" : reason));
+                       curl.problem()));
   }
   if (curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
     return Fail(ErrorCode::kUnsupported, "libcurl cannot be initialised");

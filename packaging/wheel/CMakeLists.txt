@@ -16,7 +16,7 @@ if(MR_CONDA_PREFIX)
   return()
 endif()
 
-# auditwheel would miss these: the programs load libcurl with dlopen, and manylinux counts on the
+# auditwheel would miss these: the programs load libcurl and OpenSSL with dlopen, and manylinux counts on the
 # system's expat, which slim container images lack. They go into the directory that auditwheel fills
 # and puts on the programs' run path.
 find_package(PkgConfig REQUIRED)
@@ -26,4 +26,5 @@ function(mr_bundle MODULE SONAME)
   install(FILES ${LIBRARY} DESTINATION ${SKBUILD_PLATLIB_DIR}/millrace_mr.libs RENAME ${SONAME})
 endfunction()
 mr_bundle(libcurl libcurl.so.4)
+mr_bundle(libssl libssl.so.3)
 mr_bundle(expat libexpat.so.1)

@@ -35,6 +35,7 @@
 #include "common/net/leader_finder.h"
 #include "common/options/version.h"
 #include "common/socket/endpoint.h"
+#include "common/socket/tls_stream.h"
 #include "common/store/credentials.h"
 #include "worker/agent/sandbox_setup.h"
 #include "worker/agent/shell/agent.h"
@@ -274,6 +275,8 @@ int Serve(const WorkerOptions& options, DaemonCommandLine& command_line, Service
   }
   if (const Status safe = CheckExposure(options, security.own.has_value()); !safe)
     return Complain(kExitUsage, options, safe.error().text);
+  if (const Status loaded = security.own ? net::LoadTls() : Status(); !loaded)
+    return Complain(kExitCannotStart, options, loaded.error().text);
   net::NetContext context(security);
   const OutputMemoryPlace memory = OpenOutputMemory(env, options, *scratch, spawner);
   std::vector<std::string> map_outputs;

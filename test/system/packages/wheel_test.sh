@@ -144,7 +144,7 @@ case_libraries_and_licences() {
   libraries=${engine%/*}/millrace_mr.libs
   licenses=$(echo "${engine%/*}"/millrace_mr-*.dist-info/licenses)
   # The system provides only the C and C++ runtimes, and zlib.
-  ldd "$engine"/bin/mr{submit,coordinator,worker,task} "$engine"/lib/millrace/*/*.so "$libraries/libcurl.so.4" >ldd.txt
+  ldd "$engine"/bin/mr{submit,coordinator,worker,task} "$engine"/lib/millrace/*/*.so "$libraries"/lib{curl.so.4,ssl.so.3} >ldd.txt
   ! grep -F ' => ' ldd.txt | grep -vF " => $venv/" |
     grep -vE "^${tab}lib(c|m|dl|rt|pthread|resolv|stdc\+\+|gcc_s|z)\.so\.[0-9]+ => /" || fail 'the wheel needs libraries of the system'
   for file in "$libraries"/*; do

@@ -158,6 +158,11 @@ case_without_the_module() {
 # traced NAME ARGUMENT…: runs a job. The dynamic linker lists what each process loads in NAME.PID.
 traced() { LD_DEBUG=files LD_DEBUG_OUTPUT=$work/$1 "$bin/mrsubmit" run --local=1 "${@:2}"; }
 
+case_small_jobs_load_little() {
+  write_parquet
+  expect 0 python3 "$source_dir/test/system/tables/startup_test.py" "$build_dir"
+}
+
 case_text_jobs_neither_load_arrow_nor_check_tables() {
   write_text
   expect 0 traced text wordcount v.jsonl -o words

@@ -1,6 +1,6 @@
 mr_test(unit_common_base SOURCES base/clock_test.cc base/content_test.cc base/counter_groups_test.cc base/duration_histogram_test.cc base/hash_test.cc base/ids_test.cc base/key_text_test.cc base/location_test.cc base/log_pace_test.cc
-  base/log_text_test.cc base/logging_test.cc base/loopback_test.cc base/output_test.cc base/parallel_test.cc base/secret_test.cc base/strings_test.cc base/terminal_text_test.cc base/time_limit_test.cc
-  DEPS mr_common_base)
+  base/log_text_test.cc base/logging_test.cc base/loopback_test.cc base/output_test.cc base/parallel_test.cc base/secret_test.cc base/shared_library_test.cc base/strings_test.cc base/terminal_text_test.cc base/time_limit_test.cc
+  DEPS mr_common_base PkgConfig::SODIUM)
 mr_test(unit_common_daemon SOURCES daemon/audit_log_test.cc daemon/daemon_options_test.cc daemon/http_options_test.cc daemon/process_test.cc daemon/service_notify_test.cc
   DEPS mr_common_daemon mr_test_support)
 mr_test(unit_common_options SOURCES options/help_test.cc options/job_command_test.cc options/job_options_test.cc options/option_test.cc options/toml_edit_test.cc options/toml_reader_test.cc

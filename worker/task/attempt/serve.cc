@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "common/base/strings.h"
+#include "common/socket/tls_stream.h"
 #include "common/wire/codec.h"
 #include "worker/diagnosis/death.h"
 #include "worker/process/key_board.h"
@@ -22,6 +23,11 @@
 
 namespace mr::worker {
 namespace {
+
+// After a change of user, or in the sandbox, the file of a bundled OpenSSL may be unreadable.
+void PreloadTls() {
+  [[maybe_unused]] const Status loaded = net::LoadTls();  // a connection reports the failure
+}
 
 // Returns nothing if the link has closed.
 Result<std::optional<wire::ToTask>> NextMessage(FrameSocket& link) {
@@ -122,6 +128,7 @@ Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& 
   if (scratch_count == 0 || hello->map_output_dirs.size() != scratch_count)
     return Fail(ErrorCode::kInvalidArgument,
                 "the worker's TaskHello does not say where its scratch directories are");
+  if (users.uid_min != 0) PreloadTls();
   const Status ready = BecomeJobUser(env, *hello, users);
   const std::string worker = hello->worker_name;
   // Without a plugin, a descriptor belongs to the next message, which may have come at once.
@@ -151,6 +158,7 @@ Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& 
       return Fail(ErrorCode::kInvalidArgument,
                   StrCat("the worker chose scratch directory ", run->scratch,
                          " (from 0), but there are only ", scratch_count));
+    if (!run->assignment.job_key.empty()) PreloadTls();
     keys = KeyBoard(link.TakeDescriptor());
     if (run->same_config) run->assignment.config = std::move(config);
     if (HasInterpreter(run->assignment.config)) AskInterpreterForStackOnQuit();

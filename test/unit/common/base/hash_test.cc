@@ -1,6 +1,9 @@
 #include "common/base/hash.h"
 
 #include <gtest/gtest.h>
+#include <sodium.h>
+
+#include <random>
 
 #include "common/base/strings.h"
 
@@ -44,6 +47,19 @@ TEST(Hash, StreamHash64_EqualsTheWholeForAnyPieces) {
 
 TEST(Hash, Sha256Hex_MatchesTheStandardsExample) {
   EXPECT_EQ(Sha256Hex("abc"), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+}
+
+// Short and long inputs go to different libraries.
+TEST(Hash, Sha256Hex_AgreesWithLibsodiumAtAnyLength) {
+  std::mt19937 random(1);
+  std::string bytes;
+  for (size_t size = 0; size < (2u << 20); size = 2 * size + random() % 64) {
+    while (bytes.size() < size) bytes += static_cast<char>(random());
+    std::string digest(crypto_hash_sha256_BYTES, '\0');
+    crypto_hash_sha256(reinterpret_cast<unsigned char*>(digest.data()),
+                       reinterpret_cast<const unsigned char*>(bytes.data()), size);
+    EXPECT_EQ(Sha256Hex(bytes), ToHex(digest)) << size;
+  }
 }
 
 // RFC 4231, test case 2, and RFC 1321.
