@@ -1,4 +1,4 @@
-"""Copies a shared library, and binds its pointers to its own functions and classes in the copy.
+"""Copies a shared library, and binds its pointers to its own functions and constants.
 
 usage: bind_symbols.py LIBRARY COPY
 
@@ -16,15 +16,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 ELF64_LITTLE_ENDIAN = b"\x7fELF\x02\x01"
-HEADER = struct.Struct("<18xH20xQ12xH")  # e_machine, e_shoff, e_shnum
-SECTION = struct.Struct("<4xI16xQQI20x")  # the fields of Section
-SYMBOL = struct.Struct("<IBxHQ8x")  # st_name, st_info, st_shndx, st_value
+HEADER = struct.Struct("<18xH20xQ12xHH")  # e_machine, e_shoff, e_shnum, e_shstrndx
+SECTION = struct.Struct("<II16xQQI20x")  # the fields of Section
+SYMBOL = struct.Struct("<4xBxHQ8x")  # st_info, st_shndx, st_value
 RELOCATION = struct.Struct("<QIIq")  # r_offset, type, symbol, r_addend
 SHT_RELA = 4
-SHN_LORESERVE = 0xFF00
-STT_FUNC = 2
-# Virtual tables, type information and type names are constant.
-CLASS_DATA = (b"_ZTV", b"_ZTI", b"_ZTS")
+# The st_info of global or weak objects and functions. Unique and indirect symbols need the loader.
+ORDINARY_SYMBOLS = {0x11, 0x12, 0x21, 0x22}
+CONSTANT_SECTIONS = (b".text\0", b".rodata\0", b".data.rel.ro\0")
 # Maps a machine and a relocation type that stores a symbol's address to the relative type.
 RELATIVE_TYPES = {
     (62, 1): 8,  # R_X86_64_64
@@ -35,36 +34,36 @@ RELATIVE_TYPES = {
 
 
 class Section(NamedTuple):
+    name: int
     kind: int
     offset: int
     size: int
     link: int
 
 
-def bind_table(elf: bytearray, machine: int, sections: list[Section], table: Section) -> None:
-    symbols = sections[table.link]
-    names = sections[symbols.link]
-    for position in range(table.offset, table.offset + table.size, RELOCATION.size):
-        target, kind, symbol, addend = RELOCATION.unpack_from(elf, position)
-        relative = RELATIVE_TYPES.get((machine, kind))
-        if relative is None:
-            continue
-        name, info, section, value = SYMBOL.unpack_from(elf, symbols.offset + symbol * SYMBOL.size)
-        is_defined = 0 < section < SHN_LORESERVE
-        is_constant = info & 0xF == STT_FUNC or elf.startswith(CLASS_DATA, names.offset + name)
-        if is_defined and is_constant:
-            RELOCATION.pack_into(elf, position, target, relative, 0, value + addend)
+def bind(elf: bytearray) -> None:
+    machine, start, count, names = HEADER.unpack_from(elf)
+    headers = elf[start : start + count * SECTION.size]
+    sections = [Section(*fields) for fields in SECTION.iter_unpack(headers)]
+    constant_sections = {
+        index
+        for index, section in enumerate(sections)
+        if elf.startswith(CONSTANT_SECTIONS, sections[names].offset + section.name)
+    }
+    for table in (section for section in sections if section.kind == SHT_RELA):
+        symbols = sections[table.link].offset
+        for position in range(table.offset, table.offset + table.size, RELOCATION.size):
+            target, kind, symbol, addend = RELOCATION.unpack_from(elf, position)
+            info, section, value = SYMBOL.unpack_from(elf, symbols + symbol * SYMBOL.size)
+            relative = RELATIVE_TYPES.get((machine, kind))
+            if relative and info in ORDINARY_SYMBOLS and section in constant_sections:
+                RELOCATION.pack_into(elf, position, target, relative, 0, value + addend)
 
 
 def main(library: Path, copy: Path) -> None:
     elf = bytearray(library.read_bytes())
     if elf.startswith(ELF64_LITTLE_ENDIAN):
-        machine, start, count = HEADER.unpack_from(elf)
-        headers = elf[start : start + count * SECTION.size]
-        sections = [Section(*fields) for fields in SECTION.iter_unpack(headers)]
-        for section in sections:
-            if section.kind == SHT_RELA:
-                bind_table(elf, machine, sections, section)
+        bind(elf)
     copy.unlink(missing_ok=True)  # running processes may have mapped the old file
     copy.write_bytes(elf)
 
