@@ -33,7 +33,7 @@ struct Streams {
   int err = -1;
 };
 
-// Runs in the child between vfork and exec. It shares the parent's memory, so it may only make system calls.
+// Runs in the child between vfork and exec. It shares the parent's memory, so it must not allocate.
 [[noreturn]] void Exec(char* const* arguments, pid_t parent, const Streams& streams,
                        bool inherits) {
   sigset_t none;
