@@ -1,5 +1,6 @@
 """Named reduces: their output, then() and top(), their memory, and their errors."""
 
+import logging
 import random
 import re
 import statistics
@@ -60,6 +61,25 @@ class InProcess(unittest.TestCase):
                 return batch
 
         self.assertEqual(millrace.run(Lists, pa.table({"v": [[None], None, [1, 2]]})), ["2"])
+
+    def test_columns_in_another_order_draw_a_warning(self):
+        class Sums(millrace.Job):
+            key = ["k"]
+            reduce = Aggregates(Sum, Sum)
+
+            def map_batch(self, batch):
+                return [batch.select(list(order)) for order in self.orders]
+
+        for orders, schema, expected in [
+            (["kab", "akb"], "kab", []),
+            (["kab", "kba"], "kxy", ["map_batch()"]),
+            (["kab"], "kba", ["`schema`"]),
+        ]:
+            Sums.orders, Sums.schema = orders, dict.fromkeys(schema, int)
+            with self.assertLogs("millrace") as logs:
+                millrace.run(Sums, pa.table({"k": [0], "a": [1], "b": [100]}))
+                logging.getLogger("millrace").warning("warning: end")
+            self.assertEqual([each.message.split()[1] for each in logs.records], [*expected, "end"])
 
     def test_star_import_keeps_a_programs_names(self):
         names = {"Mean": 1, "Top": 2}
@@ -138,6 +158,12 @@ class InEngine(JobTest):
         self.passing_job("Sum.top(2)")
         self.submit("in.csv", "-r", "2", code=2)
         self.assertIn("leave out --reducers", self.report)
+
+    def test_several_results_in_a_table_need_a_schema(self):
+        self.write("in.csv", "n,k\n1,a\n")
+        self.passing_job("Aggregates(Count, Mean)")
+        self.submit("in.csv", "--output-format=parquet", code=2)
+        self.assertIn("needs a `schema`", self.report)
 
     def test_top_keys_with_make(self):
         self.write("in", "".join(f"{n}\n" for n in range(100)))

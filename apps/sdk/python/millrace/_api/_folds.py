@@ -203,7 +203,8 @@ def as_number(number: Any) -> Any:
 def _summand(part: Any, value: Any) -> Any:
     if (number := as_number(part)) is not None:
         return number
-    raise BadRecord(f"Sum adds numbers, or tuples of numbers, but got {_values.brief(value)}")
+    hint = "; Aggregates(Sum) skips None" if part is None else ""
+    raise BadRecord(f"Sum adds numbers, or tuples of numbers, but got {_values.brief(value)}{hint}")
 
 
 def _differ() -> Fatal:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from ._columns import Columns, is_by_tag, names_in
-from ._folds import Query
+from ._folds import Fold, Query
 from ._job import Fatal, Job
 from ._join import Join, lookups_of, sides_of
 
@@ -44,6 +44,8 @@ class Plan:
         reduce = getattr(job, "reduce", None)
         self.reduces = reduce is not None or self.method == "join"
         self.needs_one_reducer = isinstance(reduce, Query) and reduce.limit is not None
+        fold = reduce.fold if isinstance(reduce, Query) and reduce.method is None else reduce
+        self.written_fold = fold if isinstance(fold, Fold) else None  # its results are the output
         self._asks_for_files = getattr(job, "input_format", None) == "files"
         self.reads_rows = job.columns is not None or self.method != "map" or self._asks_for_files
         self.table = Columns(None if self.tags else job.columns, f"{name}.columns")  # see enter()
@@ -63,6 +65,12 @@ class Plan:
             or (self.reads_rows and self._rows_stay_rows)
             or (self.method == "join" and output_format != "tsv")
         )
+        has_several_results = self.written_fold and self.written_fold.has_several_results
+        if has_several_results and self.writes_rows and job.schema is None:
+            raise TypeError(
+                f"{name} writes several results to a table, so it needs a `schema`: "
+                "name the columns of the key, and then one for each aggregate"
+            )
 
     def read_as(self, input_formats: list[str]) -> None:
         """Takes the values of --input-format, which override the format of the class."""

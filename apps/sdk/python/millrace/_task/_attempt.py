@@ -20,6 +20,7 @@ from ._json_members import FloatReader
 from ._offers import GroupCollector, SumCollector
 from ._shuffle import Collector
 from ._text import TextOutput
+from ._value_order import ValueOrder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -43,6 +44,7 @@ class Attempt:
         fold = reduce.fold if isinstance(reduce, Query) else reduce
         self._fold = fold if isinstance(fold, Fold) else None
         self._folder: Any = None  # a BatchFolder, for map_batch() with a named reduce
+        self._value_order: ValueOrder | None = None  # for map_batch() with any reduce
         self._fold_results: FoldResults | None = None  # in the reduce task of a named reduce
         self._output: Any = None
         self._records: Any = ()  # of the current message; for a reduce, its keys
@@ -123,6 +125,10 @@ class Attempt:
 
     def _open_shuffle(self) -> None:
         fold = self._fold
+        if self._plan.key is not None:
+            schema = self._job.schema if self._plan.written_fold else None
+            written = [*schema] if isinstance(schema, dict) else getattr(schema, "names", [])
+            self._value_order = ValueOrder(self._plan.key, written)
         if getattr(self._job, "combine", None) is not None:
             self._output = GroupCollector(self._host, self._method("combine"), fold)
             return
@@ -286,6 +292,8 @@ class Attempt:
         from . import _batches
 
         output = self._output
+        if self._value_order is not None and len(batch) > 0:
+            self._value_order.check(batch.schema.names)
         if self._folder is not None:
             self._folder.add(batch, request)
         elif isinstance(output, Collector):
