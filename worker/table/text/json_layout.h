@@ -4,7 +4,6 @@
 // lines that JsonDocument accepts, and finds the same members in them.
 #pragma once
 
-#include <algorithm>
 #include <cstring>
 #include <mr/json_document.hpp>
 #include <string>
@@ -17,8 +16,8 @@ class JsonLayout {
  public:
   // Takes the layout of a parsed line. Returns false if that has an object or array as a value.
   bool Learn(mr::detail::JsonDocument& document) {
-    padded_.assign(kVectorBytes, ' ').append(document.line()).append(kVectorBytes, ' ');
-    const std::string_view example(&padded_[kVectorBytes], document.line().size());
+    padded_.assign(document.line()).append(kVectorBytes, ' ');
+    const std::string_view example(padded_.data(), document.line().size());
     members_.clear();
     size_t at = 0;
     for (size_t entry = 0; entry < document.root().count; ++entry) {
@@ -32,20 +31,19 @@ class JsonLayout {
     return true;
   }
 
-  // Returns false if the line has another layout, an escape, or a rare form of a number.
+  // Returns false if the line has another layout, an escape, or a rare form of a number. It reads
+  // up to 16 bytes past the line, so a value may seem to end there. The next gap then does not fit.
   [[gnu::always_inline]] bool Split(std::string_view line) {
-    if (line.size() < kVectorBytes) return false;
     const char* at = line.data();
     const char* const end = at + line.size();
     for (Member& member : members_) {
-      const size_t gap = member.before.size();
-      if (static_cast<size_t>(end - at) <= gap || !IsAt(member.before, at, end)) return false;
-      const char* const begin = at + gap;
+      if (end - at <= std::ssize(member.before) || !IsAt(member.before, at)) return false;
+      const char* const begin = at + member.before.size();
       at = *begin == '"' ? StringEnd(begin + 1, end) : WordEnd(begin, end);
       if (at == nullptr) return false;
       member.value = {begin, at};
     }
-    return static_cast<size_t>(end - at) == tail_.size() && IsAt(tail_, at, end);
+    return end - at == std::ssize(tail_) && IsAt(tail_, at);
   }
 
   // The JSON text of a member of the line that was split, by its entry in the document.
@@ -60,54 +58,51 @@ class JsonLayout {
     std::string_view value;
   };
 
-  // Bit i is set if at[i] is before `end`, and matches. It reads only within the line.
-  template <class Match>
-  [[gnu::always_inline]] static uint64_t BitsAt(const char* at, const char* end, Match match) {
-    const char* const from = std::min(at, end - kVectorBytes);
+  static Bytes Load(const char* at) {
     Bytes bytes;
-    std::memcpy(&bytes, from, sizeof bytes);
-    const auto matches = match(bytes);
-    return mr::detail::EqualBits16(reinterpret_cast<const char*>(&matches), '\xff') >> (at - from);
+    std::memcpy(&bytes, at, sizeof bytes);
+    return bytes;
+  }
+  // Makes a bit of each byte of a comparison's result.
+  [[gnu::always_inline]] static uint64_t Bits(auto matches) {
+    return mr::detail::EqualBits16(reinterpret_cast<const char*>(&matches), '\xff');
+  }
+  static size_t LeadingMatches(uint64_t bits) {
+    return static_cast<unsigned>(__builtin_ctzll(~bits));
   }
 
-  // `gap` is a part of the example, and the line has at least as many bytes left.
-  [[gnu::always_inline]] static bool IsAt(std::string_view gap, const char* at, const char* end) {
-    if (gap.size() > kVectorBytes) return gap == std::string_view(at, gap.size());
-    Bytes wanted;
-    std::memcpy(&wanted, gap.data() - (at - std::min(at, end - kVectorBytes)), sizeof wanted);
-    const uint64_t equal = BitsAt(at, end, [wanted](Bytes b) { return b == wanted; });
-    return static_cast<size_t>(__builtin_ctzll(~equal)) >= gap.size();
+  [[gnu::always_inline]] static bool IsAt(std::string_view gap, const char* at) {
+    return LeadingMatches(Bits(Load(gap.data()) == Load(at))) >= gap.size() ||
+           gap == std::string_view(at, gap.size());
   }
 
   // These two return null unless the value has a plain form.
   [[gnu::always_inline]] static const char* StringEnd(const char* at, const char* end) {
-    for (;; at += kVectorBytes) {
-      const uint64_t stops = BitsAt(at, end, [](Bytes b) { return (b == '"') | (b == '\\'); });
-      if (stops != 0) {
-        at += __builtin_ctzll(stops);
-        return *at == '"' ? at + 1 : nullptr;
-      }
-      if (static_cast<size_t>(end - at) <= kVectorBytes) return nullptr;
+    for (; at < end; at += kVectorBytes) {
+      const uint64_t stops = Bits((Load(at) == '"') | (Load(at) == '\\'));
+      if (stops == 0) continue;
+      at += LeadingMatches(~stops);
+      return *at == '"' ? at + 1 : nullptr;
     }
+    return nullptr;
   }
   [[gnu::always_inline]] static const char* WordEnd(const char* begin, const char* end) {
-    const auto digits_at = [end](const char* at) {
-      return BitsAt(at, end, [](Bytes b) { return b - '0' <= 9; });
-    };
+    const Bytes bytes = Load(begin);
     const uint64_t sign = *begin == '-' ? 1 : 0;
-    uint64_t digits = digits_at(begin);
+    uint64_t digits = Bits(bytes - '0' <= 9);
     if ((digits >> sign & 1) == 0) return LiteralEnd({begin, end});
-    const uint64_t points = BitsAt(begin, end, [](Bytes b) { return b == '.'; });
+    const uint64_t points = Bits(bytes == '.');
     digits |= sign | (points & -points);
-    if (digits == 0xffff) digits |= digits_at(begin + kVectorBytes) << kVectorBytes;
-    return begin + __builtin_ctzll(~digits);  // if the number continues, the next gap differs
+    if (digits == 0xffff && begin + kVectorBytes < end)
+      digits |= Bits(Load(begin + kVectorBytes) - '0' <= 9) << kVectorBytes;
+    return begin + LeadingMatches(digits);  // if the number continues, the next gap differs
   }
   static const char* LiteralEnd(std::string_view text) {
     if (text.starts_with("null") || text.starts_with("true")) return text.data() + 4;
     return text.starts_with("false") ? text.data() + 5 : nullptr;
   }
 
-  std::string padded_;  // the example, with a vector of spaces on each side
+  std::string padded_;  // the example, and a vector of spaces
   std::vector<Member> members_;
   std::string_view tail_;
 };

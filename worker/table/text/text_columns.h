@@ -47,6 +47,7 @@ class TextColumns {
 
   // `lines` are records of a RecordReader, without a CSV file's head. Returns a row for each, valid
   // until the next call. Sets `bad` to the rows whose values have no meaning, in ascending order.
+  // As a RecordReader ensures, the 16 bytes after each line must be readable.
   virtual const ArrowArray& Parse(std::span<const mr_bytes> lines, std::vector<BadRow>& bad) = 0;
 
   // The first row that disproves a guess. It is no bad row, because leaving it out would let the

@@ -10,12 +10,14 @@
 
 namespace mr::table {
 
-// Each line has an allocation of exactly its size, so that a sanitizer sees a read beyond it.
+// Each line has its own allocation, so that a sanitizer sees a read beyond its 16 bytes of slack.
+// Those look like the rest of a line.
 class TextLines {
  public:
   explicit TextLines(const std::vector<std::string>& lines) {
     for (const std::string& line : lines) {
-      char* const copy = copies_.emplace_back(std::make_unique<char[]>(line.size())).get();
+      char* const copy = copies_.emplace_back(std::make_unique<char[]>(line.size() + 16)).get();
+      std::string_view(R"(77"},"x":"7777"})").copy(copy + line.size(), 16);
       records_.push_back({copy, line.copy(copy, line.size())});
     }
   }
