@@ -44,7 +44,7 @@ bool IsSha256(std::string_view text);
 
 // HMAC-SHA-256 as 32 bytes.
 std::string HmacSha256(std::string_view key, std::string_view bytes);
-// MD5 as 16 bytes; finds damage, but proves nothing. Empty if this system forbids MD5.
+// MD5 as 16 bytes; finds damage, but proves nothing. Empty if OpenSSL cannot be loaded.
 std::string Md5(std::string_view bytes);
 
 }  // namespace mr

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <boost/dll/shared_library.hpp>
 #include <cctype>
 #include <cstdlib>
@@ -13,6 +14,7 @@
 #include <memory>
 #include <set>
 
+#include "common/base/openssl_file.h"
 #include "common/base/strings.h"
 #include "worker/plugin/plugin_gate.h"
 #include "worker/table/job_schemas.h"
@@ -53,6 +55,12 @@ void Rename(Library& library, const std::string& path) {
     entry->l_name = ::strdup(path.c_str());
 }
 
+// Up to version 0.2.0, a plugin could call OpenSSL without linking it, because mrtask did.
+bool ExposeOpenSslOnce() {
+  static std::atomic_flag has_tried;
+  return !has_tried.test_and_set() && ::dlopen(kOpenSslFile, RTLD_NOW | RTLD_GLOBAL) != nullptr;
+}
+
 // `path`: what to load. `file`: what to call it.
 Result<mr_plugin_entry_fn> Open(const std::string& path, const std::string& file,
                                 const std::string& shown_name) {
@@ -67,6 +75,7 @@ Result<mr_plugin_entry_fn> Open(const std::string& path, const std::string& file
     const std::string useful = DemangleAll(UsefulPart(error.what(), path));
     std::string hint = "rebuild it with all the libraries it needs";
     if (useful.find("undefined symbol") != std::string::npos) {
+      if (ExposeOpenSslOnce()) return Open(path, file, shown_name);
       hint =
           "define it, or link the library that does (-Wl,-z,defs finds such symbols at build time)";
     } else if (useful.find("cannot open shared object") != std::string::npos) {

@@ -161,6 +161,14 @@ C
   stop_cluster
 }
 
+case_openssl_need_not_be_linked() {
+  echo 'unsigned long OpenSSL_version_num(void); unsigned long version(void) { return OpenSSL_version_num(); }' >ssl.c
+  cc -shared -fPIC -I"$build_dir/sdk" "$source_dir/apps/sdk/c/wordcount.c" ssl.c -o ssl.so
+  echo w >in.txt
+  expect 0 mr run --local=1 ssl.so in.txt -o -
+  same out.txt <(printf 'w\t1\n')
+}
+
 # Failures in a plugin's global objects are reported as the plugin's fault.
 case_global_objects() {
   echo w >in.txt

@@ -120,14 +120,14 @@ TEST_F(EnvPosix, ListDirectory_IsSorted) {
   EXPECT_EQ(*env_.ListDirectory(root_), (std::vector<std::string>{".c", "a", "b"}));
 }
 
-// After SIGKILL, a process looks dead (a zombie) as soon as its first thread is gone, while other
-// threads may still hold its files.
 TEST_F(EnvPosix, Lock_ReplacesALongerProcessId) {
   Write("lock", "123456789012\n");
   ASSERT_TRUE(env_.Lock(Path("lock")));
   EXPECT_EQ(*ReadWholeFile(env_, Path("lock")), std::to_string(::getpid()) + "\n");
 }
 
+// After SIGKILL, a process looks dead (a zombie) as soon as its first thread is gone, while other
+// threads may still hold its files.
 TEST_F(EnvPosix, Lock_WaitsForAHolderThatIsDying) {
   int locked[2], release[2];
   ASSERT_EQ(::pipe(locked), 0);
