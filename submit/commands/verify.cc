@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
+#include "common/wire/broadcast.h"
 #include "submit/commands/commands.h"
 #include "submit/verify/check_report.h"
 #include "submit/verify/rerun_check.h"
@@ -77,8 +78,9 @@ Result<std::vector<Reruns>> RunAgain(Invocation& invocation, const Receipt& rece
     return Fail(kUsage, "no task was run again; confirm with --yes");
   const RerunSite site{invocation.env, *cluster,
                        [&](std::string_view text) { invocation.console.Hint(text); }};
+  const bool maps_write_parts = receipt.run && wire::BroadcastOf(receipt.run->config);
   for (const auto& [phase, count, total] :
-       {std::tuple(Phase::kMap, maps, job.map.total),
+       {std::tuple(Phase::kMap, maps_write_parts ? std::max(maps, reduces) : maps, job.map.total),
         std::tuple(Phase::kReduce, reduces, job.reduce.total)}) {
     if (count == 0) continue;
     Reruns& reruns = all.emplace_back(Reruns{phase, total, {}});

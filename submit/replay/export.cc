@@ -15,6 +15,7 @@
 #include "common/options/input_format.h"
 #include "common/options/version.h"
 #include "common/output/side_table.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/codec.h"
 #include "common/wire/tables.h"
 #include "submit/local/new_directory.h"
@@ -147,6 +148,10 @@ class Exporter {
   Status CopyInputs() {
     auto* map = std::get_if<wire::MapWork>(&order_.assignment.work);
     if (map == nullptr) return {};
+    const std::optional<wire::Broadcast> plan = wire::BroadcastOf(order_.assignment.config);
+    const auto is_broadcast = [&](const auto& split) {
+      return plan && split.file.tag == plan->tag;
+    };
     for (size_t i = 0; i < map->splits.size(); ++i) {
       wire::Split& split = map->splits[i];
       MR_ASSIGN_OR_RETURN(const InputRange range, NeededBytes(env_, capsule_.order, split));
@@ -167,7 +172,9 @@ class Exporter {
       split.file.data_begin -= std::min(split.file.data_begin, range.begin);
       split.file.mtime_ns = 0;  // a copy has another time, and is only a part
       split.file.sample_hash = 0;
-      if (last) map->splits.resize(i + 1);
+      if (!last) continue;
+      const auto later = map->splits.begin() + static_cast<ptrdiff_t>(i) + 1;
+      map->splits.erase(later, std::find_if(later, map->splits.end(), is_broadcast));
     }
     return {};
   }

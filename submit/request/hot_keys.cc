@@ -10,6 +10,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/join_params.h"
 #include "submit/local/run_directory.h"
 #include "submit/request/sampling.h"
@@ -65,12 +66,10 @@ bool IsPackedTable(const wire::InputFile& file) {
   return file.compression != wire::Compression::kNone || HasParquetSuffix(file.path);
 }
 
-// An estimate of their size as text.
 uint64_t RightSideBytes(const wire::JobSpec& spec) {
   uint64_t bytes = 0;
   for (const wire::InputFile& file : spec.inputs) {
-    if (file.tag == "right")
-      bytes += file.size_bytes * (IsPackedTable(file) ? kAssumedPackingFactor : 1);
+    if (file.tag == "right") bytes += TextBytesOf(file);
   }
   return bytes;
 }
@@ -84,17 +83,25 @@ Result<KeySample> SampleJoin(Env& env, const PluginCopy& plugin, const wire::Job
   return SampleMapKeys(env, sampler, spec, HotKeySampleSize(spec), "its hot keys");
 }
 
+}  // namespace
+
+uint64_t TextBytesOf(const wire::InputFile& file) {
+  return file.size_bytes * (IsPackedTable(file) ? kAssumedPackingFactor : 1);
+}
+
 bool TakesHotKeys(const wire::JobConfig& config) {
   return config.params.contains(wire::kHotKeysParam) && config.params.contains(wire::kFindHotParam);
 }
-
-}  // namespace
 
 bool WantsHotKeySearch(const PluginJob& job, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   if (!TakesHotKeys(config) || config.reducers < 2) return false;
   const std::string& wanted = config.params.at(wire::kFindHotParam);
   if (wanted != "auto") return wanted == "on";
+  return MaySpreadKeys(job, config) && RightSideBytes(spec) >= kSearchedBytesMin;
+}
+
+bool MaySpreadKeys(const PluginJob& job, const wire::JobConfig& config) {
   // The sample must not decide any row. But a job that keeps state sees which pairs its task gets,
   // and a reduce that skips a group would skip only its own piece of a hot key. Such a job has the
   // default "off", and may have got "auto" through --like.
@@ -104,7 +111,7 @@ bool WantsHotKeySearch(const PluginJob& job, const wire::JobSpec& spec) {
   // The C++ SDK sees only the members of a job, whereas Python's also sees global variables.
   if (job.may_have_globals && !HasColumnsByTag(config)) return false;
   const bool skips = config.skip_bad_records > 0 || config.skip_bad_permille > 0;
-  return !keeps_state && !skips && RightSideBytes(spec) >= kSearchedBytesMin;
+  return !keeps_state && !skips;
 }
 
 SampleSize HotKeySampleSize(const wire::JobSpec& spec) {
@@ -158,7 +165,7 @@ std::string ChooseHotKeys(std::span<const WeightedKey> sample, uint32_t reducers
 }
 
 bool InheritHotKeys(const wire::JobConfig& resumed, wire::JobConfig& config) {
-  if (!TakesHotKeys(resumed) || !TakesHotKeys(config) ||
+  if (!TakesHotKeys(resumed) || wire::BroadcastOf(resumed) || !TakesHotKeys(config) ||
       resumed.params.at(wire::kFindHotParam) != config.params.at(wire::kFindHotParam))
     return false;
   config.params[wire::kHotKeysParam] = resumed.params.at(wire::kHotKeysParam);
@@ -169,7 +176,8 @@ void SetHotKeys(Env& env, const PluginCopy& plugin, const PluginJob& job,
                 const wire::JobConfig* resumed, const std::function<void(double)>& on_progress,
                 wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
-  if (!TakesHotKeys(config) || (resumed != nullptr && InheritHotKeys(*resumed, config))) return;
+  if (!TakesHotKeys(config) || wire::BroadcastOf(config)) return;
+  if (resumed != nullptr && InheritHotKeys(*resumed, config)) return;
   config.params[wire::kHotKeysParam].clear();  // --like has copied those of another input
   if (!WantsHotKeySearch(job, spec)) return;
   const Result<KeySample> sample = SampleJoin(env, plugin, spec, on_progress);

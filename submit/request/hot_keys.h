@@ -15,6 +15,15 @@
 
 namespace mr::submit {
 
+// An estimate of the file's size as text. Pure.
+uint64_t TextBytesOf(const wire::InputFile& file);
+
+// Whether the job is a join with the parameters of common/wire/join_params.h. Pure.
+bool TakesHotKeys(const wire::JobConfig& config);
+
+// Whether such a job has the same rows if several tasks share the pairs of a key. Pure.
+bool MaySpreadKeys(const PluginJob& job, const wire::JobConfig& config);
+
 // Whether the job is a join whose input is to be sampled. Pure.
 bool WantsHotKeySearch(const PluginJob& job, const wire::JobSpec& spec);
 

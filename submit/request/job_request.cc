@@ -19,6 +19,8 @@
 #include "common/options/job_options.h"
 #include "common/output/contents.h"
 #include "common/output/side_table.h"
+#include "common/wire/broadcast.h"
+#include "common/wire/join_params.h"
 #include "common/wire/tables.h"
 #include "submit/config/config_files.h"
 #include "submit/config/store_settings.h"
@@ -200,6 +202,11 @@ Status ReadSizingOptions(const Settings& settings, RunOptions& options) {
                 "--per-file and --split-size cannot be combined: each task reads one whole file");
   }
   if (settings.Get("reducers", "auto") != "auto") options.reducers = options.config.reducers;
+  // The printed command of a broadcast join has its plan and -r 0, but each job is planned anew.
+  const std::string plan = StrCat(wire::kHotKeysParam, "=", wire::kBroadcastPrefix);
+  const auto is_plan = [&](const std::string& param) { return param.starts_with(plan); };
+  if (std::erase_if(options.params, is_plan) > 0 && options.reducers == 0u)
+    options.reducers.reset();
   if (settings.Has("part-size")) {
     MR_ASSIGN_OR_RETURN(const uint64_t bytes, settings.Number(JobOptionNamed("part-size").option));
     options.config.labels[kPartSizeLabel] = StrCat(bytes);
@@ -384,6 +391,8 @@ std::map<std::string, Setting> SettingsOf(const wire::JobSpec& spec, const std::
   };
   wire::JobConfig config = spec.config;
   std::erase_if(config.labels, [](const auto& label) { return IsReservedLabel(label.first); });
+  const bool is_broadcast = wire::BroadcastOf(config).has_value();
+  if (is_broadcast) config.params[wire::kHotKeysParam].clear();
   std::vector<std::string> inputs;
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const std::string path = wire::InputNaming(spec.inputs, i);
@@ -394,6 +403,7 @@ std::map<std::string, Setting> SettingsOf(const wire::JobSpec& spec, const std::
   for (const JobOption& row : JobOptions()) {
     if (row.job.like) set(row.option.name, TextsOf(row, config));
   }
+  if (is_broadcast) set("reducers", {"auto"});
   set("name", {WithoutStage(config)});
   if (config.labels.contains(kPartSizeLabel)) set("part-size", {StrCat(PartBytesOf(config))});
   return settings;

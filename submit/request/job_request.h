@@ -86,8 +86,9 @@ Status CheckOutput(Env& env, const std::string& output_dir, bool overwrite, uint
 struct ClusterSize {
   uint32_t slots = 1;  // 0: it has no worker yet
   bool local = false;
-  uint32_t most_gpus = 0;  // of one worker; not known for --local
-  uint32_t gpus = 0;       // of all workers; the same
+  uint32_t most_gpus = 0;      // of one worker; not known for --local
+  uint32_t gpus = 0;           // of all workers; the same
+  bool can_broadcast = false;  // see CanBroadcast(); the same
 };
 // Sets the split size and the number of reduce tasks in `spec`; see ChooseSizing. A file whose
 // compression is not known yet is judged by its name. `parquet_bytes` and `rows`: of the input, if

@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "common/output/kept_work.h"
 #include "common/output/labels.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/copy_job.h"
 
 namespace mr::submit {
@@ -24,10 +25,11 @@ void ForEachPlanSetting(wire::JobConfig& config, const Visit& visit) {
   visit(config.divided_group_bytes);
 }
 
-// A job with --job-dir has unknown effects, and a copy is as quick as checking one.
+// A job with --job-dir has unknown effects, and a copy is as quick as checking one. A broadcast
+// is chosen only after the search for kept work.
 bool CanKeepWork(const wire::JobConfig& config) {
   return config.reducers == 0 && config.labels.contains(kRecipeLabel) && config.job_dir.empty() &&
-         !wire::IsCopyJob(config);
+         !wire::IsCopyJob(config) && !wire::BroadcastOf(config);
 }
 
 // The labels of a recipe have the inodes and change times of its files. All must be equal, even if

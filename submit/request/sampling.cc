@@ -26,9 +26,13 @@ std::string HowItEnded(const CapturedRun& ran) {
 
 Result<KeySample> SampleMapKeys(Env& env, const Sampler& sampler, const wire::JobSpec& spec,
                                 const SampleSize& size, const std::string& purpose) {
-  const wire::JobConfig& config = spec.config;
+  return RunSampleOrder(env, sampler, PlanSample(spec, size), purpose);
+}
+
+Result<KeySample> RunSampleOrder(Env& env, const Sampler& sampler, const wire::SampleOrder& order,
+                                 const std::string& purpose) {
+  const wire::JobConfig& config = order.config;
   MR_ASSIGN_OR_RETURN(const std::string program, SiblingProgram("mrtask"));
-  const wire::SampleOrder order = PlanSample(spec, size);
   const std::string order_path = JoinPath(sampler.temporary_directory, "sample.order");
   const std::string report_path = JoinPath(sampler.temporary_directory, "sample.report");
   MR_RETURN_IF_ERROR(ReplaceFile(env, order_path, wire::Encode(order)));

@@ -31,6 +31,9 @@ struct KeySample {
 // cannot be read, or map() hangs.
 Result<KeySample> SampleMapKeys(Env& env, const Sampler& sampler, const wire::JobSpec& spec,
                                 const SampleSize& size, const std::string& purpose);
+// The same, with probes that the caller has chosen.
+Result<KeySample> RunSampleOrder(Env& env, const Sampler& sampler, const wire::SampleOrder& order,
+                                 const std::string& purpose);
 
 // Sets spec.config.range_bounds from such a sample. Returns a warning if one partition will get all
 // keys because user code has failed, else "".

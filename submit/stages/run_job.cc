@@ -33,6 +33,7 @@
 #include "submit/request/hot_keys.h"
 #include "submit/request/inputs/input_marks.h"
 #include "submit/request/inputs/input_receipts.h"
+#include "submit/request/join_plan.h"
 #include "submit/request/kept_plan.h"
 #include "submit/request/output_factor.h"
 #include "submit/request/sampling.h"
@@ -363,6 +364,7 @@ Result<ClusterSize> ReachCluster(RunSite& site) {
     size.gpus += static_cast<uint32_t>(worker.gpus.size());
     size.most_gpus = std::max(size.most_gpus, static_cast<uint32_t>(worker.gpus.size()));
   }
+  size.can_broadcast = CanBroadcast(cluster);
   site.page = cluster.http;
   return size;
 }
@@ -456,6 +458,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
     if (!warning) return refuse(warning.error());
     if (!warning->empty()) site.in.console.Warn(*warning);
   }
+  ChooseJoinPlan(env, options, plugin.copy, job, *target, *spec, sizing);
   const bool resumes = site.like && config.resume_from.value != 0;
   std::optional<PlanningProgress> search;  // most jobs have none, and need no thread for it
   const auto show_search = [&](double done) {

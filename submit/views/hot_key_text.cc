@@ -8,6 +8,7 @@
 
 #include "common/base/key_text.h"
 #include "common/base/strings.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/join_params.h"
 #include "common/wire/key_types.h"
 
@@ -45,7 +46,7 @@ std::vector<std::string> HotKeySearchLines(const wire::JobConfig& config, std::s
 
 std::string HotKeyPlanLines(const wire::JobConfig& config) {
   const auto found = config.params.find(wire::kHotKeysParam);
-  if (found == config.params.end()) return "";
+  if (found == config.params.end() || wire::BroadcastOf(config)) return "";
   std::vector<std::string> lines = HotKeySearchLines(config, found->second);
   if (const auto given = config.params.find("hot");
       given != config.params.end() && !given->second.empty())

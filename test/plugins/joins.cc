@@ -7,6 +7,7 @@
 #include <fstream>
 #include <optional>
 #include <string>
+#include <tuple>
 
 #include <mr/mr.hpp>
 
@@ -69,6 +70,42 @@ struct Visits : mr::Join<mr::composite<&Visit::place, &Visit::day>,
   void left_only(const Visit& l, Out& out) { out.kv(l.id, ""); }
 };
 MR_JOB(Visits);
+
+// For broadcast_test.py. Either table may be the small one.
+struct Reading {
+  std::optional<double> level;
+  std::optional<mr::View> site;
+  int64_t id;
+  MR_COLUMNS(level, site, id)
+};
+struct Readings : mr::Join<mr::composite<&Reading::site, &Reading::level>,
+                           mr::composite<&Reading::site, &Reading::level>> {
+  mr::Param<int64_t> bad{"bad", "the id of a left row at which join() fails", -1};
+  void join(const Reading& l, const Reading& r, Out& out) {
+    if (l.id == *bad) throw mr::BadRecord("a bad reading");
+    if (l.site == "slow") ::usleep(100'000);
+    const bool is_reduce = !task().is_map && task().task_index < task().partition_count;
+    out.kv(l, std::tuple(r, is_reduce));
+  }
+};
+struct LeftReadings : Readings {
+  bool keep_left(const Reading& l) {
+    task().count(task().input_tag);
+    return l.id % 7 != 0;
+  }
+  void left_only(const Reading& l, Out& out) { out.to("alone").kv(l, ""); }
+};
+struct RightReadings : Readings {
+  void right_only(const Reading& r, Out& out) { out.kv("", r); }
+};
+struct NumberedReadings : Readings {
+  int64_t pairs = 0;
+  void join(const Reading&, const Reading&, Out& out) { out.line(++pairs); }
+};
+MR_JOB(Readings);
+MR_JOB(LeftReadings);
+MR_JOB(RightReadings);
+MR_JOB(NumberedReadings);
 
 // The tables of `mrsubmit gen tsv`, whose keys are text.
 struct User {

@@ -11,6 +11,7 @@
 #include "worker/input/byte_source.h"
 #include "worker/input/row_reader.h"
 #include "worker/input/table_reader.h"
+#include "worker/map/broadcast_side.h"
 #include "worker/map/collecting.h"
 #include "worker/map/map_input.h"
 #include "worker/map/map_memory.h"
@@ -154,7 +155,12 @@ Attempted<wire::MapResult> MapAttempt::RunMapOnly() {
   if (auto usable = sinks.Check(); !usable) return tl::unexpected(std::move(usable).error());
   auto job = UserJob::Create(def_, context_);
   if (!job) return tl::unexpected(std::move(job).error());
-  auto mapped = input_.MapAll({**job, sinks.main(), [&sinks] { return sinks.Check(); }, &sinks});
+  const MapInput::Target target{**job, sinks.main(), [&sinks] { return sinks.Check(); }, &sinks};
+  Attempted<std::shared_ptr<void>> join_table;
+  if (const auto plan = wire::BroadcastOf(config_))
+    join_table = LoadBroadcastSide(context_, *plan, target);
+  if (!join_table) return tl::unexpected(std::move(join_table).error());
+  auto mapped = input_.MapAll(target);
   if (!mapped) return tl::unexpected(std::move(mapped).error());
   if (auto finished = sinks.Finish(input_.mapped_records()); !finished) {
     return tl::unexpected(std::move(finished).error());
@@ -176,7 +182,8 @@ Attempted<wire::MapResult> MapAttempt::RunMapOnly() {
 
 Attempted<wire::MapResult> RunMapAttempt(AttemptContext& context, const mr_job_def& job,
                                          const wire::MapWork& work) {
-  return MapAttempt(context, job, work).Run();
+  const wire::MapWork own = OwnSplitsOf(context.assignment.config, work);
+  return MapAttempt(context, job, own).Run();
 }
 
 }  // namespace mr::worker

@@ -119,7 +119,7 @@ Result<PartFile*> PartWriter::AddFile(std::string_view output, wire::PartFormat 
   DCHECK(attempt_.task.phase != Phase::kFinish) << ToString(attempt_.task) << " writes no records";
   const bool is_verbatim = output.starts_with(kVerbatimPrefix);
   std::string name = is_verbatim ? std::string(output.substr(kVerbatimPrefix.size()))
-                                 : wire::OutputFileName(output, attempt_.task, compression_, format,
+                                 : wire::OutputFileName(output, naming_task_, compression_, format,
                                                         dataset_layout_);
   if (!partition.empty()) name = JoinPath(partition, name);
   const bool is_plain = is_verbatim || format == wire::PartFormat::kParquet;

@@ -10,6 +10,7 @@
 
 #include "common/io/env.h"
 #include "common/output/announcement.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/copy_job.h"
 #include "common/wire/job.h"
 #include "worker/output/output_writer.h"
@@ -32,6 +33,7 @@ class PartWriter : public OutputWriter {
  protected:
   PartWriter(const wire::JobConfig& config, const AttemptId& attempt)
       : attempt_(attempt),
+        naming_task_(wire::NamingTask(config, attempt.task)),
         compression_(config.output_compression),
         dataset_layout_(config.dataset_layout),
         is_copy_(wire::IsCopyJob(config)),
@@ -59,6 +61,7 @@ class PartWriter : public OutputWriter {
   Result<PartFile*> AddFile(std::string_view output, wire::PartFormat format, size_t buffer_bytes,
                             std::string_view partition = {});
 
+  const TaskId naming_task_;
   const wire::Compression compression_;
   const bool dataset_layout_;
   const bool is_copy_;  // has no main output: its only file is a named one

@@ -14,6 +14,7 @@
 #include "common/base/key_text.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/key_types.h"
 #include "worker/userjob/fork_guard.h"
 #include "worker/userjob/host_scope.h"
@@ -103,7 +104,8 @@ void UserJob::Impl::FillTask() {
   task.phase = attempt.task.phase == Phase::kMap ? MR_PHASE_MAP : MR_PHASE_REDUCE;
   task.task_index = attempt.task.index;
   task.attempt = attempt.number;
-  task.partition_count = assignment.config.reducers;
+  task.partition_count =
+      wire::BroadcastOf(assignment.config) ? assignment.map_count : assignment.config.reducers;
   task.seed = SeedOf(assignment);
   task.job_id = Bytes(job_id);
   task.job_name = Bytes(assignment.config.name);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/output_name.h"
 #include "common/wire/tables.h"
 
@@ -16,6 +17,7 @@ constexpr size_t kMaxWorkersNamed = 6;
 // JobConfig::needs_minor leaves out the fields that the coordinator clears for an older cluster.
 // An old worker may still join after the job was accepted with them.
 uint32_t MinorForTasks(const wire::JobConfig& job) {
+  if (wire::BroadcastOf(job)) return std::max(job.needs_minor, wire::kBroadcastMinor);
   if (job.pack_shuffle || !job.kept_name.empty() || job.divided_group_bytes > 0)
     return std::max(job.needs_minor, 2u);
   return std::max(job.needs_minor, job.split_csv ? 1u : 0u);

@@ -102,7 +102,7 @@ void Scheduler::AddToQueue(const JobEntry& job, Worker& worker, size_t count,
     given.push_back(run.pool.Queue(*task, worker.ref(), worker.info.name, core_.now).id);
     worker.running.insert(given.back());
     ++worker.queued;
-    splits += job.plan.PiecesOf(task->index).size();
+    splits += job.plan.PiecesOf(task->index).size() + job.plan.broadcast_count();
   }
   worker.jobs.insert(job.id);
   run.Changed();

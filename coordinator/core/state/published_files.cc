@@ -3,6 +3,7 @@
 #include <set>
 #include <string_view>
 
+#include "common/wire/broadcast.h"
 #include "common/wire/copy_job.h"
 #include "common/wire/output_name.h"
 
@@ -30,7 +31,7 @@ bool PublishedAsItShould(const wire::JobConfig& config, const TaskId& task,
   const bool publishes =
       task.phase == Phase::kReduce || (task.phase == Phase::kMap && config.reducers == 0);
   if (!publishes) return files.empty();
-  const auto main_names = MainNamesOf(config, task);
+  const auto main_names = MainNamesOf(config, wire::NamingTask(config, task));
   const bool is_copy = wire::IsCopyJob(config);
   size_t main_files = 0;
   std::set<std::string_view> names;

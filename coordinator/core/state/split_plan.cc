@@ -54,12 +54,15 @@ wire::MapWork SplitPlan::operator[](size_t map) const {
   const auto pieces = PiecesOf(map);
   work.splits.reserve(pieces.size());
   for (const Piece& piece : pieces) work.splits.push_back(SplitOf(piece));
+  for (const Piece& piece : cuts_->broadcast) work.splits.push_back(SplitOf(piece));
   return work;
 }
 
 uint64_t SplitPlan::BytesOf(size_t map) const {
   uint64_t bytes = 0;
   for (const Piece& piece : PiecesOf(map)) bytes += piece.end - piece.begin;
+  if (map > 0) return bytes;
+  for (const Piece& piece : cuts_->broadcast) bytes += piece.end - piece.begin;
   return bytes;
 }
 

@@ -26,8 +26,9 @@ class SplitPlan {
     friend bool operator==(const Piece&, const Piece&) = default;
   };
   struct Cuts {
-    std::vector<Piece> pieces;  // in the order of the tasks
-    std::vector<size_t> ends;   // by task: how many pieces it and the tasks before it have
+    std::vector<Piece> pieces;          // in the order of the tasks
+    std::vector<size_t> ends;           // by task: how many pieces it and the tasks before it have
+    std::vector<Piece> broadcast = {};  // which every task reads too (common/wire/broadcast.h)
     friend bool operator==(const Cuts&, const Cuts&) = default;
   };
 
@@ -38,7 +39,7 @@ class SplitPlan {
   bool empty() const { return size() == 0; }
   // What the task gets to read.
   wire::MapWork operator[](size_t map) const;
-  uint64_t BytesOf(size_t map) const;
+  uint64_t BytesOf(size_t map) const;  // broadcast pieces count for the first task
   std::span<const Piece> PiecesOf(size_t map) const;
   // The hosts that have the beginning of the task's input. Empty: unknown, or no input.
   std::vector<std::string> HostsOf(size_t map) const;
@@ -46,6 +47,7 @@ class SplitPlan {
 
   const InputList& inputs() const { return inputs_; }
   size_t piece_count() const { return cuts_ ? cuts_->pieces.size() : 0; }
+  size_t broadcast_count() const { return cuts_ ? cuts_->broadcast.size() : 0; }
   void ForgetTasks() { cuts_.reset(); }  // keeps the inputs
 
   friend bool operator==(const SplitPlan& a, const SplitPlan& b);

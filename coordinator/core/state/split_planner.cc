@@ -12,6 +12,7 @@
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/options/job_options.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
 #include "coordinator/core/state/bad_records.h"
@@ -125,11 +126,16 @@ std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs
   if (files_as_rows && by_lines) step = UINT64_MAX;
   Packer packer(by_count || alone ? 0 : step, config.open_bytes, MostFilesPerTask(config, inputs),
                 cuts);
+  const std::optional<wire::Broadcast> broadcast = wire::BroadcastOf(config);
   const bool fits = inputs.ForEachShape([&](uint32_t input, const FileShape& file) {
     // An empty compressed file lacks its header: the task that reads it reports that.
     const bool no_records = file.size_bytes == 0 && HasRecords(config.input_format) &&
                             !files_as_rows && file.compression == wire::Compression::kNone;
     if (no_records && (by_lines || !alone)) return true;
+    if (broadcast && broadcast->HasInput(input)) {
+      if (cuts != nullptr) cuts->broadcast.push_back({input, 0, file.size_bytes});
+      return true;
+    }
     if (by_count) step = std::max<uint64_t>(1, DivideUp(file.size_bytes, config.splits_per_file));
     // The name of a table tells whether it is CSV. It is unpacked only if the file might be cut.
     const bool needs_name = wire::ReadsTables(config) && (file.size_bytes > step || by_lines);

@@ -1,3 +1,4 @@
+mr_system_test(broadcast 300 MAIN both_plans_agree)
 mr_system_test(datasets 300 MAIN directories_give_columns_and_are_skipped)
 mr_system_test(hot_keys 300 MAIN composite_keys_with_commas)
 mr_system_test(join 300 MAIN limits lookup_is_loaded_once_per_process)

@@ -131,7 +131,7 @@ case_limits() {
   text=$(printf '%040000d' 0)
   { echo c_custkey,c_name && seq -f "7,%g$text" 900; } >left.csv
   printf 'o_orderkey,o_custkey\n1,7\n' >right.csv
-  expect 1 mr run "$plugins/joins.so:Inner" -I left=left.csv -I right=right.csv "${small[@]}" -o out
+  expect 1 mr run "$plugins/joins.so:Inner" -I left=left.csv -I right=right.csv "${small[@]}" -r 2 -o out
   says 'the key 7 has too many left rows.* 32 MiB'
   says 'Swap the sides'
   { echo product,title && seq -f "%g,$text" 1800; } >products.csv

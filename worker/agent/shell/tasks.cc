@@ -9,6 +9,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/output/labels.h"
+#include "common/wire/broadcast.h"
 #include "common/wire/codec.h"
 #include "common/wire/failure_codes.h"
 #include "worker/agent/core/attempts.h"
@@ -328,6 +329,8 @@ void Tasks::Observe() {
       const uint64_t mark = BlackBox::MarkOf(task.assignment->attempt);
       if (box.progress_of != mark) continue;
       seen.beat = box.beat.load(std::memory_order_relaxed);
+      // In a shuffle, each key counts as progress, so a slow join() must not time out here.
+      if (wire::BroadcastOf(*task.config)) seen.beat += box.where.record_no << 32;
       seen.progress.bytes_done = box.bytes_done.load(std::memory_order_relaxed);
       seen.progress.bytes_total = box.bytes_total.load(std::memory_order_relaxed);
       seen.progress.records_done = box.records_done.load(std::memory_order_relaxed);

@@ -11,11 +11,13 @@
 //     bool keep_right(const Order& order);
 //   };
 //
-// The left rows of one key are held in memory, and the right rows stream past them.
+// The left rows of one key are held in memory, and the right rows stream past them. If one side is
+// small, mrsubmit may choose a broadcast instead (detail/broadcast_join.hpp).
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -24,6 +26,7 @@
 #include <vector>
 
 #include <mr/check.hpp>
+#include <mr/detail/broadcast_join.hpp>
 #include <mr/hot_keys.hpp>
 #include <mr/image.hpp>
 #include <mr/initializers.hpp>
@@ -31,8 +34,6 @@
 
 namespace mr {
 
-template <auto kKey>
-class Lookup;
 template <class Row>
 class SideRows;
 
@@ -131,6 +132,18 @@ consteval bool MayKeepState() {
   return !HasOnlyMembers<J, StatelessMember>();
 }
 
+// Whether J has the same result if every map task holds this side. No task would know that a held
+// row has no partner anywhere, and a filter might keep other rows in each task. setup() and
+// finish() may depend on the phase, and a raw output counts groups as its records.
+template <class J, bool kRight>
+consteval bool MayBroadcast() {
+  if (kRight ? kHasRightOnly<J> || kHasKeepRight<J> : kHasLeftOnly<J> || kHasKeepLeft<J>)
+    return false;
+  using LargeKey = std::conditional_t<kRight, typename J::MrLeftKey, typename J::MrRightKey>;
+  return std::is_copy_constructible_v<typename LargeKey::Row> && !MayKeepState<J>() &&
+         !kHasSetup<J> && !kHasFinish<J> && !kRawOutput<J>;
+}
+
 // The ordinary job that runs the join J. A record's value is its row. Its key is the row's key,
 // which is the group, and then a route: the top bit is set for a right row, so that left rows sort
 // first. The other bits are 0 to partition by the key's hash, or else the partition plus 1.
@@ -155,6 +168,7 @@ class JoinJob : public J {
       "the key of the join has several columns; -P find_hot=on finds such keys";
   static constexpr bool kTakesHotKeys = LeftKey::kCount == 1;  // in -P hot
   static constexpr std::uint32_t kRight = 1u << 31;
+  static constexpr bool kMayBroadcast = MayBroadcast<J, false>() || MayBroadcast<J, true>();
 
  public:
   using Input = std::tuple<TaggedRows<"left", LeftRow>, TaggedRows<"right", RightRow>>;
@@ -172,6 +186,10 @@ class JoinJob : public J {
 
   // Completes the job's table.
   static void Describe(mr_job_def& def) {
+    if constexpr (kMayBroadcast) {
+      def.map = &MapWithPlan;
+      def.finish = &FinishWithPlan;
+    }
     def.partition = &PartitionOfKey;
     def.partition_name = kTakesHotKeys ? "join" : "join without hot keys";
   }
@@ -185,6 +203,12 @@ class JoinJob : public J {
     left_bytes_max_ = MemoryLimit(the_task) / 4;
     LeftKey::RequireColumns("the left side");
     RightKey::RequireColumns("the right side");
+    broadcast_ = Broadcast::For(*found_, the_task);
+    if (broadcast_ != nullptr) {
+      if (broadcast_->holds_right() ? MayBroadcast<J, true>() : MayBroadcast<J, false>()) return;
+      throw Fatal(
+          "the job was planned as a broadcast, which this plugin does not allow: submit it again");
+    }
     if (the_task.partition_count == 0) throw Fatal("a join needs reduce tasks: leave out -r 0");
     if (!kTakesHotKeys && !hot_->empty())
       throw Fatal(std::string("-P hot is not possible: ") + kWhyNoHotKeys);
@@ -233,6 +257,26 @@ class JoinJob : public J {
   }
 
  private:
+  static int MapWithPlan(void* instance, const mr_records* in, mr_sink* sink) {
+    Broadcast* const broadcast = static_cast<Instance<JoinJob>*>(instance)->job.broadcast_.get();
+    if (broadcast == nullptr) return Adapter<JoinJob>::Map(instance, in, sink);
+    return Adapter<JoinJob>::Guarded(instance, [&](Instance<JoinJob>& self) {
+      Out out = self.OutTo(sink);
+      if constexpr (MayBroadcast<J, true>()) {
+        if (broadcast->holds_right()) broadcast->Map<true, Common, J>(self.job, *in, out);
+      }
+      if constexpr (MayBroadcast<J, false>()) {
+        if (!broadcast->holds_right()) broadcast->Map<false, Common, J>(self.job, *in, out);
+      }
+    });
+  }
+  static int FinishWithPlan(void* instance, mr_sink* sink) {
+    const int result = Adapter<JoinJob>::Guarded(instance, [&](Instance<JoinJob>& self) {
+      if (self.job.broadcast_ != nullptr) self.job.broadcast_->Finish(sink);
+    });
+    return result == MR_OK ? Adapter<JoinJob>::Finish(instance, sink) : result;
+  }
+
   static std::uint32_t RouteOf(View key) {
     const char* route = key.data() + key.size() - sizeof(std::uint32_t);
     return GetBits<std::uint32_t>(route, key.data() + key.size());
@@ -329,6 +373,7 @@ class JoinJob : public J {
                                MayKeepState<J>() ? "off" : "auto"};
   Param<std::string> found_{"mr_hot_keys", "the hot keys that were found; mrsubmit sets this", ""};
   HotKeyTable hot_keys_;
+  std::unique_ptr<Broadcast> broadcast_;  // null in a shuffle
   Scratch encoded_;
   const Task* task_ = nullptr;
   std::uint64_t left_bytes_max_ = 0;

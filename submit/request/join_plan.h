@@ -1,0 +1,19 @@
+// Chooses whether an mr::Join shuffles both sides or broadcasts one (common/wire/broadcast.h).
+#pragma once
+
+#include "common/io/env.h"
+#include "common/wire/control.h"
+#include "submit/request/job_request.h"
+#include "submit/request/plugin/plugin_copy.h"
+
+namespace mr::submit {
+
+// Whether the coordinators and all live workers know broadcasts. Pure.
+bool CanBroadcast(const wire::ClusterResponse& cluster);
+
+// Changes `spec` and `sizing`, which describe a shuffle, if a broadcast has the same rows and costs
+// less. May read the small side. For a join, adds the reason to sizing.reduces_reason.
+void ChooseJoinPlan(Env& env, const RunOptions& options, const PluginCopy& plugin,
+                    const PluginJob& job, ClusterSize cluster, wire::JobSpec& spec, Sizing& sizing);
+
+}  // namespace mr::submit
