@@ -159,7 +159,8 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
     [[maybe_unused]] const std::conditional_t<State::kRunsUserCode, CombinePhase, None> phase{};
     char* const states = static_cast<char*>(table_.state_at(0));
     if (table_.bytes() > kCachedBytes / 2) {
-      const std::size_t old_end = table_.end() / 2;
+      // Just after an eviction, even the older half is recent.
+      const std::size_t old_end = table_.end() > kCachedBytes / 8 ? table_.end() / 2 : 0;
       std::size_t old_hits = 0;
       for (std::size_t i = 0; i < count; ++i) {
         __builtin_prefetch(states + this->entries_[i]);
