@@ -109,7 +109,7 @@ class RankReader {
         std::min(first + static_cast<uint64_t>(*window_ / pages * kBuckets), kBuckets);
     at_ = 0;
     entries_.clear();
-    entries_.reserve(*window_);
+    entries_.reserve(std::min<size_t>(*window_, static_cast<size_t>(pages)));
     ranks_.between<&Rank::bucket>(BucketName(first), BucketName(last), [&](const Rank& r) {
       entries_.push_back({KeyOf(r.id), r.rank, r.has_links});
     });
@@ -140,6 +140,7 @@ struct Round : SortedJob<int64_t> {
   using Output = mr::Rows<Rank>;
   using Combine = mr::Sum;
   static constexpr double kBillion = 1e9;
+  static constexpr double kRoundingNoise = 1e-7;
   mr::Param<double> damping{"damping", "share of a rank that follows links", 0.85};
   mr::Param<double> tolerance{"tolerance", "a rank that changes by more has moved", 1e-4};
   mr::Param<double> pages{"pages", "the counter of the previous round"};
@@ -147,6 +148,10 @@ struct Round : SortedJob<int64_t> {
   mr::Counter moved{"moved"};
   RankReader previous;
   RankWriter next;
+
+  void setup(mr::Task&) {
+    if (!(*damping >= 0 && *damping <= 1)) throw mr::Fatal("damping must be between 0 and 1");
+  }
 
   void map(const Page& page, Emit& emit) {
     emit(KeyOf(page.id), 0);  // a page gets a rank even if no page links to it
@@ -161,7 +166,8 @@ struct Round : SortedJob<int64_t> {
     for (const int64_t share : shares) received += share;
     const double rank = 1 - *damping + *damping * (received / kBillion + *loose / *pages);
     const auto before = previous.Find(key, *pages);
-    if (std::abs(rank - before.rank) > *tolerance) ++moved;
+    // A large rank is the sum of many rounded shares, so its last digits may never settle.
+    if (std::abs(rank - before.rank) > std::max(*tolerance, rank * kRoundingNoise)) ++moved;
     next.Write(key, rank, before.has_links, out);
   }
 };

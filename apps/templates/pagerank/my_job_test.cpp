@@ -50,6 +50,21 @@ TEST(Round, PassesRanksAlongLinks) {
   EXPECT_EQ(result.real_counters["loose"], 1.25);
 }
 
+TEST(Round, IgnoresRoundingNoiseInLargeRanks) {
+  const std::string graph = mr::test::json_lines<Page>({{1, {1}}});
+  const InitialRanks ranks(graph);
+  std::ofstream(ranks.path) << RankLine(1, 1e6, true);
+  auto result = mr::test::Run<Round>()
+                    .input("graph.jsonl", graph)
+                    .side("ranks", ranks.path)
+                    .param("damping", "0.99999999")  // the rank falls by about 0.01
+                    .param("pages", "1")
+                    .param("loose", "0")
+                    .run();
+  EXPECT_EQ(result.counters["pages"], 1);
+  EXPECT_EQ(result.counters["moved"], 0);
+}
+
 // The output must not depend on how the work is divided among tasks.
 TEST(AllJobs, AreLawful) {
   const mr::test::Input links = mr::test::file("sample/monday.tsv");
