@@ -14,6 +14,8 @@ namespace {
 
 constexpr size_t kMaxWorkersNamed = 6;
 
+}  // namespace
+
 // JobConfig::needs_minor leaves out the fields that the coordinator clears for an older cluster.
 // An old worker may still join after the job was accepted with them.
 uint32_t MinorForTasks(const wire::JobConfig& job) {
@@ -22,8 +24,6 @@ uint32_t MinorForTasks(const wire::JobConfig& job) {
     return std::max(job.needs_minor, 2u);
   return std::max(job.needs_minor, job.split_csv ? 1u : 0u);
 }
-
-}  // namespace
 
 std::string AbiText(const wire::PluginBuild& plugin) {
   return StrCat(plugin.abi_major, ".", plugin.abi_minor);

@@ -14,6 +14,8 @@ bool Speaks(const wire::RegisterRequest& worker, const wire::PluginBuild& plugin
 // The same for the job's plugin. The worker must also know the protocol that the job needs, and
 // have the Parquet module if the job needs that.
 bool Speaks(const wire::RegisterRequest& worker, const wire::JobConfig& job);
+// The oldest protocol 1.MINOR with which a worker can run the job's maps and reduces.
+uint32_t MinorForTasks(const wire::JobConfig& job);
 // The oldest protocol 1.MINOR with which a worker can finish the job, or clean up after it.
 uint32_t MinorForFinish(const wire::JobConfig& job);
 

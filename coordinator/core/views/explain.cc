@@ -65,6 +65,7 @@ struct Supply {
   std::vector<std::string> free;           // workers with a free slot that may run the job
   std::vector<std::string> foreign;        // workers that cannot load the plugin (another ABI)
   std::vector<std::string> no_parquet;     // those of `foreign` that lack the module which it needs
+  std::vector<std::string> old_protocol;   // those of `foreign` that could load the plugin
   std::vector<std::string> free_excluded;  // with a free slot, but excluded from the job
   std::vector<std::string> free_probing;   // with a free slot, but on probation and busy
   std::vector<std::string> gpus_taken;     // with a free slot, but without a free GPU
@@ -91,6 +92,7 @@ Supply Survey(const CoreContext& core, const JobEntry& job) {
     }
     if (obstacle == Obstacle::kAbi) {
       supply.foreign.push_back(name);
+      if (Speaks(worker.info, job.spec.config.plugin_build)) supply.old_protocol.push_back(name);
       if (job.spec.config.needs_parquet && !worker.info.has_parquet)
         supply.no_parquet.push_back(name);
       continue;
@@ -234,6 +236,12 @@ Why WhyPendingWaits(const CoreContext& core, const JobEntry& job) {
     if (job.reduces_discarded) {
       return {StrCat("the job must replace published parts, which workers before protocol 1.3 ",
                      "cannot do (", Names(supply.foreign), ")"),
+              "upgrade mrworker there"};
+    }
+    if (!supply.old_protocol.empty()) {
+      return {StrCat("the job was planned for protocol ",
+                     wire::ProtocolText(MinorForTasks(job.spec.config)),
+                     ", which no available worker speaks (", Names(supply.old_protocol), ")"),
               "upgrade mrworker there"};
     }
     return {StrCat("the plugin speaks plugin ABI ", AbiText(job.spec.config.plugin_build),

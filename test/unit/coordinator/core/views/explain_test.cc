@@ -64,6 +64,15 @@ TEST_F(ExplainTest, WorkersThatTakeNoTasks_AreGroupedByReason) {
   EXPECT_EQ(why.fix, "mrsubmit drain --undo w10");
 }
 
+TEST_F(ExplainTest, WorkerWithAnOlderProtocol_IsNotBlamedOnThePlugin) {
+  wire::JobSpec spec = test::MakeSpec(2, 0);
+  spec.config.params["mr_hot_keys"] = "broadcast:left:0:0:16";
+  const JobId job = parts_.Submit(spec);
+  parts_.worker(parts_.Register("old")).info.minor = 2;
+  EXPECT_EQ(ExplainJob(job).waiting.at(0).reason,
+            "the job was planned for protocol 1.3, which no available worker speaks (old)");
+}
+
 // A worker on probation has free slots, but takes one task at a time.
 TEST_F(ExplainTest, WorkerOnProbation_HasNoFreeSlotWhileItIsBusy) {
   const JobId job = parts_.Submit(test::MakeSpec(2, 0));
