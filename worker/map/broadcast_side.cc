@@ -46,9 +46,13 @@ Attempted<std::shared_ptr<void>> LoadBroadcastSide(AttemptContext& context,
   const wire::Counters counters = context.counters;
   // Even the replay of a single record needs the whole table.
   RecordGate* const gate = std::exchange(context.gate, nullptr);
-  Attempted<void> loaded = MapInput(context, target.job.def(), work).MapAll(target);
+  MapInput input(context, target.job.def(), work);
+  Attempted<void> loaded = input.MapAll(target);
   context.gate = gate;
-  if (!loaded) return tl::unexpected(std::move(loaded).error());
+  if (!loaded) {
+    loaded.error().skips_used_up = input.skip().is_used_up();
+    return tl::unexpected(std::move(loaded).error());
+  }
   if (assignment.attempt.task.index > 0) context.counters = counters;
   // Programs read these counters of any join.
   for (const char* name :

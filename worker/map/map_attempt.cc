@@ -48,7 +48,7 @@ class MapAttempt {
       result->skipped = input_.skip().listed();
       result->rows = input_.row_bounds();
     } else {
-      result.error().skips_used_up = input_.skip().is_used_up();
+      result.error().skips_used_up |= input_.skip().is_used_up();
     }
     return result;
   }

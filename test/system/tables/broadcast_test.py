@@ -129,8 +129,8 @@ class Commands(unittest.TestCase):
 
     def test_bad_row_of_the_small_side_is_named(self):
         Path("small/a.csv").write_text(HEADER + "1,s,1,\n" * 500 + "1,s,many,\n")
-        failed = run("Readings", *SMALL_RIGHT, "--max-attempts=1", exit_code=1)
-        self.assertIn("a.csv line 502", json.dumps(failed))
+        failed = run("Readings", *SMALL_RIGHT, exit_code=1)
+        self.assertRegex(json.dumps(failed), r"-m\d+ failed: \S*a.csv line 502")  # without retries
 
     def test_slow_join_makes_progress(self):
         header = HEADER + "1,slow,1,\n" * 30
