@@ -272,6 +272,7 @@ class Partials<V, std::index_sequence<I...>, R...> {
       // Nulls are hard to predict, so an index takes the place of a branch.
       static constexpr T kZero{std::in_place};
       const T* const choices[] = {&kZero, &input};
+      // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the chosen one has a value
       return {input.has_value(), A::Of(**choices[input.has_value()]).second};
     } else if constexpr (Optional<T>) {
       return input ? A::Of(*input) : typename A::Partial{};

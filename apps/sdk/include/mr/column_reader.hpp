@@ -129,6 +129,7 @@ class ColumnReader<T> {
       // Nulls are hard to predict, so an index takes the place of a branch.
       T unused;
       T* const nulls[] = {&to, &unused};
+      // NOLINTNEXTLINE(bugprone-unchecked-optional-access): it is constructed with a value
       values_.Get(i, **new (&to) T(std::in_place));
       new (nulls[is_valid]) T;
     } else if (is_valid) {

@@ -145,7 +145,7 @@ class DictionaryBuilder {
         greatest = std::max(greatest, value);
       }
       const Key span = KeyOf(greatest_ = greatest) - KeyOf(least_ = least);
-      if (span < static_cast<Key>(2 * needed) || span <= mask_) {
+      if (span < 2 * static_cast<Key>(needed) || span <= mask_) {
         is_dense = true;
         mask = std::max(mask_, std::bit_ceil(static_cast<uint32_t>(span) + 2) - 1);
       }

@@ -161,7 +161,8 @@ class KeyCache {
       if (is_empty_ && misses == records) credit_ = -kPausedRecords / 64;  // no text is stable
       if (credit_ < 0) Pause();
     } else if (credit_ < 0) {
-      if ((credit_ += static_cast<std::ptrdiff_t>(records)) >= 0) credit_ = kCreditMax;
+      credit_ += static_cast<std::ptrdiff_t>(records);
+      if (credit_ >= 0) credit_ = kCreditMax;
     } else if (kTakesKeys) {
       Resume(budget_bytes);
     }

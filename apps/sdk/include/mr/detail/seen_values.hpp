@@ -29,7 +29,8 @@ class SeenValues {
       return true;
     }
     if (!others_.emplace(value).second) return false;
-    if ((other_bytes_ += kEntryBytes + value.size()) > kBytesMax) Clear();
+    other_bytes_ += kEntryBytes + value.size();
+    if (other_bytes_ > kBytesMax) Clear();
     return true;
   }
   void Clear() {
