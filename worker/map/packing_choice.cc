@@ -105,12 +105,17 @@ PackingChoice::Sample PackingChoice::SampleWith(std::string_view last) const {
   for (const std::string& window : windows_) windows.push_back(WithoutSlack(window));
   Sample sample;
   std::vector<uint64_t> hashes;
+  // A plugin writes a folded state such as a top N as adjacent records. Combining cannot shorten
+  // them, so they count as one.
+  const bool emits_states = mode_ == CombineMode::kUser && (job_.def().flags & MR_JOB_FOLDS) != 0;
+  std::optional<std::string_view> last_key;
   for (const std::string_view frames : windows) {
     const char* const end = frames.data() + frames.size();
     Frame frame;
     for (const char* at = frames.data(); ReadFrame(at, end, frame); at += frame.size()) {
-      ++sample.records;
       sample.payload += static_cast<double>(frame.size() - kFrameHeaderBytes);
+      if (emits_states && std::exchange(last_key, frame.key()) == frame.key()) continue;
+      ++sample.records;
       if (mode_ == CombineMode::kNone) continue;
       hashes.push_back(
           InlineHash64(mode_ == CombineMode::kUser ? job_.GroupOf(frame.key()) : frame.key()));

@@ -149,6 +149,17 @@ TEST_F(PackedShuffleTest, OwnCombiner_IsLeftOut_OnlyWithoutANetwork) {
   EXPECT_FALSE(Map(WordCountJob(false, true), text).is_packed());
 }
 
+TEST_F(PackedShuffleTest, PluginFold_WithSeveralRecordsForEachKey_IsPackedIfTheyAreFew) {
+  mr_job_def job = WordCountJob(false, true);
+  job.flags |= MR_JOB_FOLDS;
+  const auto packs = [&](uint64_t per_key) {
+    return Map(job, LinesFrom(100'000, [=](uint64_t i) { return WordNumber(i / per_key); }))
+        .is_packed();
+  };
+  EXPECT_TRUE(packs(3));
+  EXPECT_FALSE(packs(30));
+}
+
 // The audit compares digests, and another attempt may get its input in other batches.
 TEST_F(PackedShuffleTest, Digest_DependsOnTheRecords_AndNotOnTheirBatchesOrOrder) {
   const std::string text = RandomWords(100'000, 1'000'000);
