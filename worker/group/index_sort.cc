@@ -249,8 +249,12 @@ void SortPastSharedBytes(std::span<IndexEntry> entries, std::span<IndexEntry> sc
   const std::string_view first = keys.At(entries.front());
   size_t shared = first.size();
   for (const IndexEntry& entry : entries) {
-    if (entries.data() + entries.size() - &entry > static_cast<std::ptrdiff_t>(kAhead))
-      __builtin_prefetch(keys.frames + (&entry)[kAhead].offset());
+    if (entries.data() + entries.size() - &entry > static_cast<std::ptrdiff_t>(kAhead)) {
+      const uint64_t ahead = (&entry)[kAhead].offset();
+      __builtin_prefetch(keys.frames + ahead);
+      __builtin_prefetch(keys.Of(ahead));
+      __builtin_prefetch(keys.Of(ahead) + shared);
+    }
     const std::string_view key = keys.At(entry);
     shared = std::min(shared, key.size());
     if (!SameBytes(first.substr(0, shared), key.substr(0, shared)))
@@ -258,7 +262,10 @@ void SortPastSharedBytes(std::span<IndexEntry> entries, std::span<IndexEntry> sc
   }
   keys.skipped += shared;
   for (size_t i = 0; i < entries.size(); ++i) {
-    if (i + kAhead < entries.size()) __builtin_prefetch(keys.Of(entries[i + kAhead].offset()));
+    if (i + kAhead < entries.size()) {
+      __builtin_prefetch(keys.frames + entries[i + kAhead].offset());  // the key's size
+      __builtin_prefetch(keys.Of(entries[i + kAhead].offset()));
+    }
     const std::string_view rest = keys.At(entries[i]);
     scratch[i] = IndexEntry::Make(KeyPrefix(rest.data(), rest.size()),
                                   static_cast<uint32_t>(rest.size()), 0, entries[i].offset());
