@@ -103,6 +103,16 @@ void RandomJob::DrawForPacks(Random& random) {
     key_shape_ = KeyShape::kColliding;
     distinct_keys_ = std::min<uint64_t>(distinct_keys_, 300);  // each search passes all of them
   }
+  // A local map gathers lists only if it has many small values with long keys.
+  if (combining == Combining::kNone && is_local && !any_order && random.Chance(0.6)) {
+    key_shape_ = OneOf(random, {KeyShape::kSharedPrefix, KeyShape::kColliding});
+    distinct_keys_ = std::min<uint64_t>(distinct_keys_, 300);
+    value_bytes_ = std::min<uint64_t>(value_bytes_, 10);
+    per_line_ = 3;
+    lines = 6000;
+    line_bytes_ = 0;
+    split_bytes = 10'000;
+  }
   // A map with a combiner packs only if the keys of its sample hardly repeat.
   keys_take_turns_ = combining != Combining::kNone && key_shape_ != KeyShape::kHuge &&
                      key_shape_ != KeyShape::kZeros && random.Chance(0.6);

@@ -6,22 +6,20 @@
 #include "common/base/logging.h"
 #include "test/fuzz/fuzz.h"
 #include "worker/group/bucket_table.h"
-#include "worker/group/value_list.h"
+#include "worker/run/value_list.h"
 
 namespace mr::fuzz {
 
 void OneInput(std::string_view bytes) {
   using Groups = std::map<std::string_view, std::vector<std::string_view>>;
   Groups expected;
-  const char* at = bytes.data();
-  const char* const end = at + bytes.size();
-  for (worker::PackedRecord record; worker::ReadPacked(at, end, record); at = record.end())
-    expected[record.key()].push_back(record.value());
+  const bool is_valid =
+      worker::VisitPack(bytes, [&](auto key, auto value) { expected[key].push_back(value); });
 
   worker::BucketTable table(0, {});
   if (bytes.empty()) return;
-  CHECK_EQ(table.Add(bytes).has_value(), at == end);
-  if (at != end) return;
+  CHECK_EQ(table.Add(bytes).has_value(), is_valid);
+  if (!is_valid) return;
   std::vector<char> arena(table.GroupBytes());
   std::vector<worker::IndexEntry> entries(table.groups());
   table.WriteGroups(arena.data(), 0, entries);
@@ -42,7 +40,9 @@ std::vector<std::string> Seeds() {
     worker::WritePackedSizes(record.data(), size, size);
     pack += record;
   }
-  return {pack};
+  std::string list(worker::kPackedListHeaderBytes + 6, '\0');
+  worker::WritePackedList(list.data(), {"k\1x\2yz", 1, 5});
+  return {pack, list + pack + list};
 }
 
 }  // namespace mr::fuzz

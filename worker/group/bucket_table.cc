@@ -10,7 +10,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/group/key_words.h"
-#include "worker/group/value_list.h"
+#include "worker/run/value_list.h"
 
 namespace mr::worker {
 namespace {
@@ -18,6 +18,10 @@ namespace {
 constexpr size_t kFewestBucketSlots = 256;
 // Besides the packs, there are slots, groups and members, in vectors that double.
 constexpr uint64_t kTableBytesPerPackByte = 8;
+
+// Records whose values are whole lists. Their members have kListMark in their value_size.
+struct ParsedLists : ParsedRecords {};
+constexpr uint32_t kListMark = uint32_t{1} << 31;
 
 uint64_t PackBytesLimit(uint64_t budget_bytes) {
   return std::clamp<uint64_t>(budget_bytes / 8 / kTableBytesPerPackByte, 2 * kPackBytes, 8u << 20);
@@ -59,8 +63,13 @@ Status BucketTable::Add(std::string_view pack) {
     if (!needs_parsing && VisitUniformRecords<uint8_t>(at, end, add)) continue;
     size_t count = 0;
     for (PackedRecord record; count < kBatch && at != end; at = record.end()) {
-      if (!ReadPacked(at, end, record)) [[unlikely]]
-        return Fail(ErrorCode::kDataLoss, "a record does not end within its pack");
+      if (!ReadPacked(at, end, record)) [[unlikely]] {
+        if (folds || group_size_ != nullptr || !ReadPackedList(at, end, record))
+          return Fail(ErrorCode::kDataLoss, "a record does not end within its pack");
+        add(ParsedRecords{records, std::exchange(count, 0)});
+        add(ParsedLists{{&record, 1}});
+        continue;
+      }
       if (folds && record.value_size != width) [[unlikely]]
         return Fail(ErrorCode::kInvalidArgument, WrongWidthText(record.value_size, width));
       if (group_size_ != nullptr) {
@@ -127,6 +136,7 @@ template <bool kFolds, class Records>
   const size_t mask = slots_.size() - 1;
   Group* const groups = groups_.data();
   uint32_t count = group_count_;
+  constexpr bool kHasLists = std::is_same_v<Records, ParsedLists>;
   const bool lists_frames = group_size_ != nullptr;
   Member* member = kFolds ? nullptr : members_.data() + records_;
   for (size_t i = 0; i < records.count; ++i) {
@@ -134,6 +144,7 @@ template <bool kFolds, class Records>
     const auto [hash, found] = batch[i];
     const auto key_offset = static_cast<uint32_t>(record.key_data - packs);
     const uint64_t value = kFolds         ? fold.Load(record.value().data())
+                           : kHasLists    ? record.value_size
                            : lists_frames ? kFrameHeaderBytes + record.value_size
                                           : BytesInList(record.value_size);
     uint32_t number = found;
@@ -157,7 +168,7 @@ template <bool kFolds, class Records>
     }
     if constexpr (!kFolds) {
       *member++ = {number, static_cast<uint32_t>(position), key_offset + record.key_size,
-                   record.value_size};
+                   record.value_size | (kHasLists ? kListMark : 0)};
     }
   }
   group_count_ = count;
@@ -228,8 +239,14 @@ void BucketTable::WriteGroups(char* arena, uint64_t offset, std::span<IndexEntry
   // Two loops, so that no load waits for the address of the store before it.
   for (Member& member : members) member.position += static_cast<uint32_t>(all[member.group].value);
   if (group_size_ == nullptr) {
-    for (const Member member : members)
-      PutInList(first + member.position, {packs + member.value_offset, member.value_size});
+    for (const Member member : members) {
+      const char* const value = packs + member.value_offset;
+      if (member.value_size < kListMark) [[likely]] {
+        PutInList(first + member.position, {value, member.value_size});
+      } else {
+        std::memcpy(first + member.position, value, member.value_size - kListMark);
+      }
+    }
     return;
   }
   const uint32_t* suffix = suffix_sizes_.data();

@@ -6,6 +6,7 @@
 #include "common/base/logging.h"
 #include "worker/map/emit_buffer.h"
 #include "worker/map/fold_collector.h"
+#include "worker/map/list_buffer.h"
 #include "worker/map/map_output.h"
 #include "worker/map/pack_buffer.h"
 
@@ -44,11 +45,15 @@ class CollectionIn final : public Collection {
     return false;
   }
   Attempted<wire::MapResult> Finish() override {
+    if constexpr (std::is_same_v<C, ListBuffer>) {
+      if (auto flushed = collector_.Flush(spill_); !flushed)
+        return tl::unexpected(std::move(flushed).error());
+    }
     counters_["mr.map_output_records"] += static_cast<int64_t>(collector_.stats().records);
     counters_["mr.map_output_bytes"] += static_cast<int64_t>(collector_.stats().bytes);
     auto result = output_.Finish();
     if (output_.combiner_off()) ++counters_["mr.combiner_off"];
-    if (std::is_same_v<C, PackBuffer>) ++counters_["mr.packed_maps"];
+    if (std::is_base_of_v<PackBuffer, C>) ++counters_["mr.packed_maps"];
     return result;
   }
 
@@ -87,7 +92,7 @@ Collecting::Collecting(AttemptContext& context, UserJob& job, const wire::MapWor
       mode_(CombineModeOf(context.assignment.config, job.def())),
       partitioner_(job, context.assignment.config.reducers, context.assignment.config.range_bounds),
       choice_(context.assignment, work, job, mode_) {
-  if (const std::optional<bool> packs = choice_.known()) CHECK(Begin(*packs)) << "nothing is kept";
+  if (const auto layout = choice_.known()) CHECK(Begin(*layout)) << "nothing is kept";
 }
 
 Collecting::~Collecting() = default;
@@ -116,13 +121,15 @@ void Collecting::OfferFolding(mr_sink& sink) {
 }
 
 // Creates the collector, and gives it the windows that were kept for the choice.
-Attempted<void> Collecting::Begin(bool packs) {
+Attempted<void> Collecting::Begin(RunLayout layout) {
   DCHECK(collection_ == nullptr) << "the records of the first collector would be lost";
   const auto collect_in = [this]<class C>(std::type_identity<C>, uint64_t budget) {
     collection_ = std::make_unique<CollectionIn<C>>(context_, job_, mode_, fold_,
                                                     budget - plugin_fold_bytes(), partitioner_);
   };
-  if (packs) {
+  if (layout == RunLayout::kPackedLists) {
+    collect_in(std::type_identity<ListBuffer>(), budget_);
+  } else if (layout == RunLayout::kPacked) {
     const uint64_t table =
         mode_ == CombineMode::kFold
             ? BucketTable::ShareOf(

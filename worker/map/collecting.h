@@ -37,7 +37,7 @@ class Collecting {
  private:
   bool lets_plugin_fold() const;
   uint64_t plugin_fold_bytes() const;
-  Attempted<void> Begin(bool packs);
+  Attempted<void> Begin(RunLayout layout);
 
   AttemptContext& context_;
   UserJob& job_;

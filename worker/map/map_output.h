@@ -139,7 +139,7 @@ class MapOutputBase {
 
 template <Collector C>
 class MapOutput : private MapOutputBase {
-  static constexpr bool kPacks = std::is_same_v<C, PackBuffer>;
+  static constexpr bool kPacks = std::is_base_of_v<PackBuffer, C>;
 
  public:
   MapOutput(AttemptContext& context, UserJob& job, CombineMode mode, const FoldSpec& fold,

@@ -8,6 +8,7 @@
 #include "common/base/hash_inline.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "worker/run/value_list.h"
 
 namespace mr::worker {
 namespace {
@@ -71,7 +72,8 @@ Attempted<void> PackBuffer::Add(Batch records, const Spill& spill) {
   stats_.records += records.count;
   stats_.bytes += bytes - (records.count - 1) * kFrameHeaderBytes;
   for (size_t next = 0; (next = Append(records, chains, next)) < records.count;) {
-    if (auto made = MakeRoom(records[next], chains[next], spill); !made) return made;
+    const size_t needed = PackedBytes(records[next].key_size, records[next].value_size);
+    if (auto made = MakeRoom(needed, chains[next], spill); !made) return made;
   }
   return Succeeded();
 }
@@ -132,8 +134,28 @@ template <class Batch>
   return end;
 }
 
-Attempted<void> PackBuffer::MakeRoom(const PackedRecord& record, size_t chain, const Spill& spill) {
-  const size_t bytes = PackedBytes(record.key_size, record.value_size);
+Attempted<void> PackBuffer::AddList(const PackedRecord& list, const Spill& spill) {
+  DCHECK(list.key_size < kLongSize && list.value_size <= UINT16_MAX);
+  const uint64_t hash = InlineHash64(list.key());
+  uint32_t partition = 0;
+  if (!partitioner_.OfHashedGroup(list.key(), hash, partition))
+    return tl::unexpected(partitioner_.TakeFailure());
+  for (const char* at = list.value().data(); at != list.end(); ++stats_.records) {
+    const uint64_t record_bytes = list.key_size + TakeFromList(at).size();
+    sampler_.Add(list.key(), hash, partition, record_bytes);
+    stats_.bytes += record_bytes;
+  }
+  const size_t chain = size_t{partition} * buckets_ + (hash & (buckets_ - 1));
+  const size_t bytes = kPackedListHeaderBytes + list.key_size + list.value_size;
+  Room& room = rooms_[chain];
+  if (static_cast<size_t>(room.end - room.cursor) < bytes) {
+    if (auto made = MakeRoom(bytes, chain, spill); !made) return made;
+  }
+  WritePackedList(std::exchange(room.cursor, room.cursor + bytes), list);
+  return Succeeded();
+}
+
+Attempted<void> PackBuffer::MakeRoom(size_t bytes, size_t chain, const Spill& spill) {
   if (kFrameHeaderBytes + sizeof(BucketKey) + bytes > kMaxFrameBytes)
     return tl::unexpected(TooLargeToPack(bytes));
   if (AddPack(chain, bytes)) return Succeeded();

@@ -72,6 +72,10 @@ class PackBuffer {
     return {&chains_[size_t{partition} * buckets_], buckets_};
   }
 
+ protected:
+  // Adds a key that is shorter than kLongSize, with a list of its values (value_list.h).
+  Attempted<void> AddList(const PackedRecord& list, const Spill& spill);
+
  private:
   // Batch is one of the types of record_batch.h.
   template <class Batch>
@@ -80,7 +84,7 @@ class PackBuffer {
   bool ChooseChains(Batch records, uint32_t* chains);
   template <class Batch>
   size_t Append(Batch records, const uint32_t* chains, size_t first);
-  Attempted<void> MakeRoom(const PackedRecord& record, size_t chain, const Spill& spill);
+  Attempted<void> MakeRoom(size_t bytes, size_t chain, const Spill& spill);
   bool AddPack(size_t chain, size_t bytes);
   void Close(size_t chain);
 

@@ -7,6 +7,7 @@
 
 #include "common/base/hash_inline.h"
 #include "worker/group/packing.h"
+#include "worker/map/list_buffer.h"
 #include "worker/run/process_budget.h"
 
 namespace mr::worker {
@@ -24,6 +25,9 @@ constexpr double kTableBytesPerKey = 32;  // besides its record
 // map's input.
 constexpr double kCombinedShareMax = 1.0 / 3;
 constexpr double kFewestJudgedRecords = 1024;
+// Lists pay if keys repeat, have this size, and make up at least half of the bytes.
+constexpr double kListedKeyBytesMin = 16;
+constexpr double kFewestListedRecords = 256;
 // With keys that repeat this much more, the first window is enough.
 constexpr double kClearMargin = 0.9;
 
@@ -71,10 +75,13 @@ PackingChoice::PackingChoice(const wire::Assignment& assignment, const wire::Map
       mode == CombineMode::kNone && !is_by_bucket && ReduceWouldSpillMuch(assignment, input_bytes_);
   if (!MayBePacked(assignment.config, def) || (def.flags & MR_JOB_IDENTITY_REDUCE) != 0 ||
       must_combine || spills_much) {
-    known_ = false;
+    known_ = RunLayout::kSorted;
   } else if (is_by_bucket) {
-    known_ = true;
+    known_ = RunLayout::kPacked;
   }
+  // A cluster may have workers of protocol 1.2, which cannot read lists.
+  may_gather_lists_ = mode == CombineMode::kNone && def.group_size == nullptr &&
+                      assignment.attempt.task.job.local();
 }
 
 bool PackingChoice::Keep(std::string_view frames) {
@@ -94,10 +101,22 @@ Attempted<void> PackingChoice::Replay(const WindowSink::Consumer& consumer) {
   return Succeeded();
 }
 
-bool PackingChoice::Decide(std::string_view last) const {
+double PackingChoice::Sample::ExpectedKeys(double all) const {
+  return -all * std::expm1(-records / all);
+}
+
+RunLayout PackingChoice::Decide(std::string_view last) const {
   const Sample sample = SampleWith(last);
-  if (mode_ == CombineMode::kNone) return sample.payload <= sample.records * kPackedRecordBytesMax;
-  return sample.records >= kFewestJudgedRecords && HasManyKeys(sample, 1);
+  const double key_bytes = sample.key_bytes / std::max(sample.records, 1.0);
+  if (may_gather_lists_ && sample.records >= kFewestListedRecords &&
+      key_bytes >= kListedKeyBytesMin && key_bytes < kLongSize &&
+      2 * sample.key_bytes >= sample.payload &&
+      sample.keys < sample.ExpectedKeys(ListBuffer::kKeysMax))
+    return RunLayout::kPackedLists;
+  const bool packs = mode_ == CombineMode::kNone
+                         ? sample.payload <= sample.records * kPackedRecordBytesMax
+                         : sample.records >= kFewestJudgedRecords && HasManyKeys(sample, 1);
+  return packs ? RunLayout::kPacked : RunLayout::kSorted;
 }
 
 PackingChoice::Sample PackingChoice::SampleWith(std::string_view last) const {
@@ -116,7 +135,8 @@ PackingChoice::Sample PackingChoice::SampleWith(std::string_view last) const {
       sample.payload += static_cast<double>(frame.size() - kFrameHeaderBytes);
       if (emits_states && std::exchange(last_key, frame.key()) == frame.key()) continue;
       ++sample.records;
-      if (mode_ == CombineMode::kNone) continue;
+      sample.key_bytes += frame.key_size;
+      if (mode_ == CombineMode::kNone && !may_gather_lists_) continue;
       hashes.push_back(
           InlineHash64(mode_ == CombineMode::kUser ? job_.GroupOf(frame.key()) : frame.key()));
     }
@@ -134,7 +154,7 @@ bool PackingChoice::HasManyKeys(const Sample& sample, double margin) const {
   double keys = kCachedTableBytes / (frame_bytes + kTableBytesPerKey);
   if (mode_ == CombineMode::kUser)
     keys = std::max(keys, kCombinedShareMax * static_cast<double>(input_bytes_) / frame_bytes);
-  return sample.keys > margin * -keys * std::expm1(-sample.records / keys);
+  return sample.keys > margin * sample.ExpectedKeys(keys);
 }
 
 }  // namespace mr::worker

@@ -13,6 +13,8 @@
 
 namespace mr::worker {
 
+enum class RunLayout : uint8_t { kSorted, kPacked, kPackedLists };
+
 class PackingChoice {
  public:
   // `job` must outlive the choice.
@@ -20,11 +22,11 @@ class PackingChoice {
                 CombineMode mode);
 
   // The answer, if it does not depend on the records.
-  std::optional<bool> known() const { return known_; }
+  std::optional<RunLayout> known() const { return known_; }
   // Keeps a copy of the window, or returns false if it is time to decide.
   bool Keep(std::string_view frames);
-  // Whether to pack, judged by the kept windows and `last`.
-  bool Decide(std::string_view last) const;
+  // Judges by the kept windows and `last`.
+  RunLayout Decide(std::string_view last) const;
   // Passes the kept windows on, and frees them. They are readable 16 bytes past their ends.
   Attempted<void> Replay(const WindowSink::Consumer& consumer);
 
@@ -32,7 +34,11 @@ class PackingChoice {
   struct Sample {
     double records = 0;
     double payload = 0;  // bytes of keys and values
-    double keys = 0;     // distinct ones, if the job has a combiner
+    double key_bytes = 0;
+    double keys = 0;  // distinct ones; counted only for a combiner or for lists
+
+    // The distinct keys of a sample of this size that is drawn evenly from `all` keys.
+    double ExpectedKeys(double all) const;
   };
 
   Sample SampleWith(std::string_view last) const;
@@ -41,8 +47,9 @@ class PackingChoice {
   const UserJob& job_;
   const CombineMode mode_;
   const uint64_t sample_bytes_max_;
+  bool may_gather_lists_ = false;
   uint64_t input_bytes_ = 0;
-  std::optional<bool> known_;
+  std::optional<RunLayout> known_;
   std::vector<std::string> windows_;  // each is followed by its slack
   uint64_t sample_bytes_ = 0;
 };

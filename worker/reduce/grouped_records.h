@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "worker/group/bucket_table.h"
-#include "worker/group/value_list.h"
 #include "worker/run/arena.h"
 #include "worker/run/merger.h"
+#include "worker/run/value_list.h"
 
 namespace mr::worker {
 

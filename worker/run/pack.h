@@ -67,13 +67,14 @@ inline char* WritePackedSizes(char* to, size_t key_size, size_t value_size) {
   return to + 1 + kFrameHeaderBytes;
 }
 
-// Reads the record at `at`. Returns false if it does not end by `end`.
+// Reads the record at `at`. Returns false if it does not end by `end`, or if it is a list.
 [[gnu::always_inline]] inline bool ReadPacked(const char* at, const char* end,
                                               PackedRecord& record) {
   if (end - at < 2) return false;
   record = {at + 2, static_cast<uint8_t>(at[0]), static_cast<uint8_t>(at[1])};
   if (record.key_size != kLongSize) [[likely]]
-    return record.key_size + record.value_size <= end - record.key_data;
+    return record.value_size != kLongSize &&
+           record.key_size + record.value_size <= end - record.key_data;
   Frame frame;
   if (!ReadFrame(at + 1, end, frame)) return false;
   record = {frame.key().data(), frame.key_size, frame.value_size};

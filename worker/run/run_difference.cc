@@ -10,8 +10,8 @@
 #include "common/base/key_text.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
-#include "worker/run/pack.h"
 #include "worker/run/run_reader.h"
+#include "worker/run/value_list.h"
 
 namespace mr::worker {
 namespace {
@@ -81,26 +81,27 @@ class KeyOrder {
   KeyOrder(Env& env, const SegmentInput& input) : cursor_(env, WithItsKind(env, input)) {
     if (!is_packed()) return;
     while (cursor_.Next()) packs_ += cursor_.value();
-    const char* const end = packs_.data() + packs_.size();
-    PackedRecord record;
-    for (const char* at = packs_.data(); ReadPacked(at, end, record); at = record.end())
-      records_.push_back(record);
-    std::ranges::stable_sort(records_, {}, &PackedRecord::key);
+    VisitPack(packs_, [this](auto key, auto value) { records_.push_back({key, value}); });
+    std::ranges::stable_sort(records_, {}, &Record::key);
   }
 
   bool Next() { return is_packed() ? ++read_ <= records_.size() : cursor_.Next(); }
-  std::string_view key() const { return is_packed() ? records_[read_ - 1].key() : cursor_.key(); }
+  std::string_view key() const { return is_packed() ? records_[read_ - 1].key : cursor_.key(); }
   std::string_view value() const {
-    return is_packed() ? records_[read_ - 1].value() : cursor_.value();
+    return is_packed() ? records_[read_ - 1].value : cursor_.value();
   }
   const Status& status() const { return cursor_.status(); }
 
  private:
+  struct Record {
+    std::string_view key, value;
+  };
+
   bool is_packed() const { return cursor_.input().is_packed; }
 
   SegmentCursor cursor_;
   std::string packs_;
-  std::vector<PackedRecord> records_;
+  std::vector<Record> records_;
   size_t read_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include "common/io/wait_meter.h"
 #include "worker/run/record_batch.h"
 #include "worker/run/short_bytes.h"
+#include "worker/run/value_list.h"
 
 namespace mr::worker {
 namespace {
@@ -72,7 +73,8 @@ char* RunWriter::Room(size_t bytes) {
 [[gnu::flatten]] inline void RunWriter::Note(std::string_view frame) {
   block_bytes_ += frame.size();
   ++block_records_;
-  if (options_.packed) return NotePack(frame);
+  if (options_.packed)
+    return NotePack(frame.substr(kFrameHeaderBytes + LoadLittle<uint32_t>(frame.data())));
   PartitionExtent& extent = extents_[partition_];
   if (extent.records == next_sample_) [[unlikely]]
     SampleGroup(frame);
@@ -80,9 +82,9 @@ char* RunWriter::Room(size_t bytes) {
   if (options_.digests) extent.digest += InlineHash64(frame);
 }
 
-[[gnu::noinline, gnu::flatten]] void RunWriter::NotePack(std::string_view frame) {
-  const char* at = frame.data() + kFrameHeaderBytes + LoadLittle<uint32_t>(frame.data());
-  const char* const end = frame.data() + frame.size();
+[[gnu::noinline, gnu::flatten]] void RunWriter::NotePack(std::string_view pack) {
+  const char* at = pack.data();
+  const char* const end = at + pack.size();
   const bool digests = options_.digests;
   uint64_t records = 0, digest = 0;
   const auto note_all = [&](auto batch) {
@@ -91,11 +93,34 @@ char* RunWriter::Room(size_t bytes) {
       digest += InlineHash64({batch[i].end() - batch.stride, batch.stride});
   };
   while (VisitUniformRecords<uint8_t>(at, end, note_all)) continue;
-  for (PackedRecord record; ReadPacked(at, end, record); at = record.end(), ++records) {
-    if (digests) digest += InlineHash64({at, record.end()});
+  for (PackedRecord record;; at = record.end()) {
+    if (ReadPacked(at, end, record)) [[likely]] {
+      ++records;
+      if (digests) digest += InlineHash64({at, record.end()});
+    } else if (ReadPackedList(at, end, record)) {
+      NoteList(record.key(), record.value());
+    } else {
+      break;
+    }
   }
   extents_[partition_].records += records;
   extents_[partition_].digest += digest;
+}
+
+// A list has the digest of its single records, so the audit does not depend on what was gathered.
+// All of them are written before the first is hashed, because a load stalls on recent small stores.
+[[gnu::noinline, gnu::flatten]] void RunWriter::NoteList(std::string_view key,
+                                                         std::string_view list) {
+  list_records_.Reserve(list.size() * PackedBytes(key.size(), 1));
+  char* end = list_records_.data();
+  for (const char* at = list.data(); at != list.data() + list.size();) {
+    const std::string_view value = TakeFromList(at);
+    end = WritePackedSizes(end, key.size(), value.size());
+    CopyBytes(end, key.data(), key.size());
+    CopyBytes(end + key.size(), value.data(), value.size());
+    end += key.size() + value.size();
+  }
+  NotePack({list_records_.data(), end});
 }
 
 // Not inlined, because hardly any record comes here.

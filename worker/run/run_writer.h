@@ -62,7 +62,8 @@ class RunWriter {
   RunWriter(const RunOptions& options, BlockEncoder encoder, std::unique_ptr<WritableFile> file);
   char* Room(size_t bytes);  // nullptr after an error
   void Note(std::string_view frame);
-  void NotePack(std::string_view frame);
+  void NotePack(std::string_view pack);
+  void NoteList(std::string_view key, std::string_view list);
   void SampleGroup(std::string_view frame);
   bool FlushBlock(bool last);
   bool EndPartition();
@@ -87,7 +88,8 @@ class RunWriter {
   size_t block_capacity_ = 0;
   size_t block_bytes_ = 0;
   uint32_t block_records_ = 0;
-  std::string gathered_;  // small blocks that share one system call
+  ByteBuffer list_records_;  // scratch space of NoteList()
+  std::string gathered_;     // small blocks that share one system call
 };
 
 }  // namespace mr::worker

@@ -2,6 +2,8 @@
 // checks the results.
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
 #include <functional>
 #include <string>
 #include <vector>
@@ -158,6 +160,38 @@ TEST_F(PackedShuffleTest, PluginFold_WithSeveralRecordsForEachKey_IsPackedIfThey
   };
   EXPECT_TRUE(packs(3));
   EXPECT_FALSE(packs(30));
+}
+
+TEST_F(PackedShuffleTest, LongKeysThatRepeat_AreGatheredInLists_WithTheSameResultAndDigest) {
+  for (uint64_t seed = 0; seed < 4; ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    // Few keys come first, then adjacent ones that fill the table, and then distinct ones.
+    const std::string text = LinesFrom(40'000, [&](uint64_t i) {
+      const uint64_t key = i < 20'000 || i % 3 == 0 ? random.Below(20) : i < 38'000 ? i / 30 : i;
+      const auto size = [&](uint64_t usual) {
+        return random.Chance(0.003) ? 245 + random.Below(140) : usual;
+      };
+      const std::string name = StrCat(std::string(size(40), 'k'), key);
+      return StrCat(name, "\t",
+                    std::string(size(random.Below(4)), static_cast<char>('a' + i % 26)));
+    });
+    config_.task_memory_bytes = seed % 2 == 0 ? 64u << 20 : 2u << 20;
+    job_id_ = kOnACluster;
+    const Mapped plain = Map(GroupingJob(), text);
+    job_id_ = kLocalRun;
+    const Mapped listed = Map(GroupingJob(), text);
+    EXPECT_LT(listed.segment.bytes, plain.segment.bytes / 3);
+    EXPECT_EQ(listed.records(), 40'000u);
+    EXPECT_EQ(listed.counters.at("mr.map_output_bytes"), plain.counters.at("mr.map_output_bytes"));
+    EXPECT_EQ(listed.result.partition_digests, plain.result.partition_digests);
+    const auto reduced = [this](const Mapped& mapped) {
+      const Segment& from = mapped.segment;
+      std::filesystem::remove_all(scratch_ / "out");
+      return Reduce(GroupingJob(), {{}, from.path, from.offset, from.bytes, {}}).value();
+    };
+    EXPECT_TRUE(reduced(listed) == reduced(plain));
+  }
 }
 
 // The audit compares digests, and another attempt may get its input in other batches.

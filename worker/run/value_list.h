@@ -1,0 +1,83 @@
+// The values of one key, one after another. Each has its size in front: one byte, or kLongSize and
+// four more.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "worker/run/pack.h"
+
+namespace mr::worker {
+
+inline size_t BytesInList(size_t value_size) {
+  return (value_size < kLongSize ? 1 : 1 + sizeof(uint32_t)) + value_size;
+}
+
+[[gnu::always_inline]] inline void PutInList(char* to, std::string_view value) {
+  const auto size = static_cast<uint32_t>(value.size());
+  *to++ = static_cast<char>(std::min(size, kLongSize));
+  if (size >= kLongSize) [[unlikely]] {
+    StoreLittle(to, size);
+    to += sizeof size;
+  }
+  CopyBytes(to, value.data(), size);
+}
+
+// Returns the value at `at`, and moves `at` behind it.
+[[gnu::always_inline]] inline std::string_view TakeFromList(const char*& at) {
+  uint32_t size = static_cast<uint8_t>(*at++);
+  if (size == kLongSize) [[unlikely]] {
+    size = LoadLittle<uint32_t>(at);
+    at += sizeof size;
+  }
+  at += size;
+  return {at - size, size};
+}
+
+// In a pack, a key with a list of values begins with: the version of this layout, kLongSize, the
+// size of the key in one byte, and the size of the list in two.
+inline constexpr uint16_t kPackedListMark = 1 | kLongSize << 8;
+inline constexpr size_t kPackedListHeaderBytes = 5;
+
+inline void WritePackedList(char* to, const PackedRecord& list) {
+  StoreLittle(to, kPackedListMark);
+  to[2] = static_cast<char>(list.key_size);
+  StoreLittle(to + 3, static_cast<uint16_t>(list.value_size));
+  CopyBytes(to + kPackedListHeaderBytes, list.key_data, list.key_size + list.value_size);
+}
+
+// Reads the key and the list at `at`. Returns false unless there is a valid one that ends by `end`.
+inline bool ReadPackedList(const char* at, const char* end, PackedRecord& list) {
+  if (static_cast<size_t>(end - at) < kPackedListHeaderBytes ||
+      LoadLittle<uint16_t>(at) != kPackedListMark)
+    return false;
+  list = {at + kPackedListHeaderBytes, static_cast<uint8_t>(at[2]), LoadLittle<uint16_t>(at + 3)};
+  if (list.key_size + list.value_size > end - list.key_data) return false;
+  const char* const values = list.value().data();
+  uint64_t offset = 0;
+  while (offset < list.value_size) {
+    const uint64_t size = static_cast<uint8_t>(values[offset++]);
+    if (size == kLongSize && offset + sizeof(uint32_t) > list.value_size) return false;
+    offset += size != kLongSize ? size : sizeof(uint32_t) + LoadLittle<uint32_t>(values + offset);
+  }
+  return offset > 0 && offset == list.value_size;
+}
+
+// Calls visit(key, value) for the records and lists of `pack`. Returns false if it is damaged.
+template <class Visit>
+bool VisitPack(std::string_view pack, Visit visit) {
+  const char* const end = pack.data() + pack.size();
+  PackedRecord record;
+  for (const char* at = pack.data(); at != end; at = record.end()) {
+    if (ReadPacked(at, end, record)) {
+      visit(record.key(), record.value());
+      continue;
+    }
+    if (!ReadPackedList(at, end, record)) return false;
+    for (const char* value = record.value().data(); value != record.end();)
+      visit(record.key(), TakeFromList(value));
+  }
+  return true;
+}
+
+}  // namespace mr::worker
