@@ -8,7 +8,7 @@
 //     using Reduce = mr::Aggregates<mr::Count, mr::Sum, mr::Max>;
 //   };
 //
-// If the Value has parts, each aggregate but mr::Count takes the next one.
+// If the Value has parts, each aggregate except mr::Count reads the next part.
 #pragma once
 
 #include <array>
@@ -47,7 +47,7 @@ auto OrNull(bool has_values, Result result) {
 //   Of(value)         the partial result of one value that is not null
 //   Step(sum, next)   adds Of(value) or Partial{}, or returns false if that is inexact
 //   add(partial)      adds a partial result to the total
-//   pass(put)         returns the total as a Partial. It calls put(Partial) for what does not fit
+//   pass(put)         returns the total as a Partial, and calls put(Partial) for any overflow
 //   result(group)     the final result
 // An aggregate that NeedsAllValues has neither Step() nor pass().
 template <class R, class T>
@@ -99,7 +99,7 @@ class Aggregator<R, T> {
   Owned<Partial> best_;
 };
 
-// A value of the type in which numbers of the type E are added up.
+// Only the return type matters: it is the type in which numbers of the type E are summed.
 template <class E>
 auto WidestLike() {
   if constexpr (kIsDecimal<E>) {
@@ -116,7 +116,7 @@ auto WidestLike() {
 template <class T>
 using SumTerms = std::array<T, Real<T> ? 2 : 1>;
 
-// If `terms` cannot hold the exact sum, it changes nothing and returns false.
+// Returns false and leaves `terms` unchanged if they cannot hold the exact sum.
 template <class T>
 [[gnu::always_inline]] inline bool AddExactly(SumTerms<T>& terms, T value) {
   if constexpr (Real<T>) {
@@ -130,7 +130,7 @@ template <class T>
   }
 }
 
-// Moves an exact sum into `terms`. If they are too few, flush() must send them on and clear them.
+// Moves an exact sum into `terms`. When `terms` is full, flush() must emit and clear it.
 template <class T, std::size_t N>
 void PassTerms(auto& sum, std::array<T, N>& terms, auto flush) {
   std::size_t used = 0;
@@ -245,7 +245,7 @@ class Partials<V, std::index_sequence<I...>, R...> {
   template <std::size_t kCount>
   static constexpr std::size_t kPartsTaken = (0 + ... + (I < kCount && !std::is_same_v<R, Count>));
 
-  // What the aggregate at kIndex sees of a V, or of the argument of emit() for a V.
+  // The input of the aggregate at kIndex. `value` is a V, or the argument of emit() for a V.
   template <std::size_t kIndex>
   static decltype(auto) InputOf(const auto& value) {
     if constexpr (kPartsTaken<kIndex + 1> == kPartsTaken<kIndex>) {
@@ -269,7 +269,7 @@ class Partials<V, std::index_sequence<I...>, R...> {
   template <class A, class T>
   [[gnu::always_inline]] static typename A::Partial PartialOf(const T& input) {
     if constexpr (Optional<T> && requires { A::kTakesNullAsZero; }) {
-      // Nulls are hard to predict, so an index takes the place of a branch.
+      // Nulls are hard to predict, so select by index instead of branching.
       static constexpr T kZero{std::in_place};
       const T* const choices[] = {&kZero, &input};
       // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the chosen one has a value
@@ -354,7 +354,7 @@ class PartialSink : public mr_sink {
  public:
   explicit PartialSink(mr_sink* sink) : mr_sink{}, emit_(sink) {
     size = sizeof(mr_sink);
-    // This sink has no window, so any way to write a record that does not forward it ends here.
+    // This sink has no window, so every write that bypasses Take() calls `more`.
     more = [](mr_sink*, std::size_t) -> int {
       throw Fatal("a job with mr::Aggregates cannot emit encoded records: call emit(key, value)");
     };
@@ -479,7 +479,7 @@ inline constexpr bool kHasPartials<AggregatesTop<A, N, kRank>> = kHasPartials<A>
 
 template <class J>
 concept HoldsGroups = requires { J::Reduce::kMrHoldsGroups; } && (!requires { &J::reduce; });
-// The groups that the reduce of job J holds back, or an empty struct.
+// The groups that the reduce of job J retains for TopGroups, or an empty struct.
 template <class J>
 struct HeldGroupsOf {};
 template <HoldsGroups J>

@@ -64,7 +64,7 @@ class InputColumn {
     return column;
   }
 
-  // Arrow's metadata is the number of pairs, and then each text after its size.
+  // Arrow's metadata is the number of key-value pairs, followed by length-prefixed strings.
   void SetExtension(View extension, View details) {
     const auto append_number = [this](std::size_t size) {
       const auto number = static_cast<std::int32_t>(size);
@@ -90,8 +90,8 @@ class InputColumn {
 // The argument of map() for `using Input = mr::AnyRows`.
 class AnyRow {
  public:
-  // The whole row, with the columns that its directories give. Equal rows of one format have equal
-  // bytes, which only an AnyRowWriter of the same job can read. Valid until map() returns.
+  // The whole row, including its partition columns. Equal rows of one format have equal bytes,
+  // which only an AnyRowWriter of the same job can read. Valid until map() returns.
   View bytes() const {
     if (!encoder_) return partition_.empty() ? line_ : completer_.Complete(line_, partition_);
     bytes_.clear();
@@ -142,7 +142,7 @@ class AnyRow {
   const ArrowArray* batch_ = nullptr;
   std::uint32_t index_ = 0;
   View line_;
-  View partition_;  // a JSON object with the columns that the directories of the file give
+  View partition_;  // a JSON object with the file's partition columns
   mutable detail::JsonDefaults completer_;
   mutable std::string bytes_;
 };
@@ -160,7 +160,7 @@ class AnyRowWriter {
     if (++count_ == kBatchRowsMax || size_bytes_ >= kBatchBytesMax) Flush(out);
   }
 
-  // Call it in finish(Out&), also if there were no rows.
+  // Call this from the job's finish(Out&), even if there were no rows.
   void finish(Out& out) {
     if (!is_open_) Open();
     if (decoder_ && table_->schema().n_children > 0) Flush(out);

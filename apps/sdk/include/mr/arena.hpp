@@ -27,7 +27,7 @@ class Arena {
   }
   ~Arena() { clear(); }
 
-  // `size` zeros and a terminating NUL, aligned for any type.
+  // Allocates `size` zero bytes and a terminating NUL, aligned for any type.
   [[gnu::noinline]] char* take(std::size_t size) {
     if (size >= PTRDIFF_MAX - sizeof(Block)) throw std::bad_alloc();
     last_ = new (::operator new(sizeof(Block) + size + 1)) Block{last_};

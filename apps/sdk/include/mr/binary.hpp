@@ -32,7 +32,7 @@ struct Binary {
 template <>
 inline constexpr bool detail::kColumnValue<Binary> = true;
 
-// The same bytes as for a string. These are templates so that other plugins need not compile them.
+// Encoded like a string. This is a template so that only plugins that use Binary compile it.
 template <std::same_as<Binary> T>
 struct Codec<T> {
   using Standard = T;

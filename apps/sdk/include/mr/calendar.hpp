@@ -26,7 +26,7 @@ inline constexpr std::uint8_t kMonthLengths[] = {31, 28, 31, 30, 31, 30, 31, 31,
 inline constexpr std::uint16_t kDaysFromMarch[] = {306, 337, 0,   31,  61,  92,
                                                    122, 153, 184, 214, 245, 275};
 
-// These two round down, also below zero. `by` is positive.
+// FloorDivide() and FloorRemainder() round towards negative infinity. `by` must be positive.
 constexpr std::int64_t FloorDivide(std::int64_t n, std::int64_t by) {
   return n / by - (n % by < 0 ? 1 : 0);
 }
@@ -95,8 +95,8 @@ inline char* PutDate(char* to, std::int64_t days) {
   return to;
 }
 
-// The part of a second: nothing, or a point and 3, 6 or 9 digits, so that the text does not depend
-// on the unit.
+// Writes fractional seconds: nothing, or a point and 3, 6 or 9 digits, so that the text does not
+// depend on the unit.
 inline char* PutFraction(char* to, std::uint64_t ticks, std::int64_t ticks_per_second) {
   if (ticks == 0) return to;
   std::uint64_t fraction = ticks * static_cast<std::uint64_t>(kNanosPerSecond / ticks_per_second);

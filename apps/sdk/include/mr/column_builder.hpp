@@ -14,7 +14,7 @@
 
 namespace mr::detail {
 
-// Bytes that grow without being initialised.
+// A growable byte buffer that does not initialise its memory.
 class ColumnBuffer {
  public:
   ColumnBuffer() = default;
@@ -65,7 +65,7 @@ struct Cell {
 };
 
 // The type and the values of a column. A table is a column of Kind::kStruct. Functions that add a
-// value return about how many bytes it takes. If they throw, call Truncate().
+// value return its approximate size in bytes. If they throw, call Truncate().
 class ColumnBuilder {
  public:
   ColumnBuilder() = default;
@@ -88,7 +88,7 @@ class ColumnBuilder {
   const std::string& path() const { return path_; }  // "repo.name"
   std::size_t child_count() const { return child_count_; }
   ColumnBuilder& child(std::size_t i) const { return children_[i]; }
-  // The columns that a table, a list or an optional struct has, in the order of a Shape.
+  // Iterate over the columns of a table, a list or an optional struct, in the order of a Shape.
   ColumnBuilder* first() const { return first_; }
   ColumnBuilder* next() const { return next_; }
 
@@ -120,8 +120,8 @@ class ColumnBuilder {
     }
   }
 
-  // The cell is null, or Fills() this column. The caller adds the contents of a list or a struct.
-  // Throws BadRecord if the value does not fit.
+  // The cell must be null, or of a kind that Fills() this column. The caller adds the contents of a
+  // list or a struct. Throws BadRecord if the value does not fit.
   std::size_t AddCell(const Cell& cell) {
     if (cell.kind == Kind::kNull) {
       if (!nullable()) Refuse("null");
@@ -152,7 +152,7 @@ class ColumnBuilder {
     return 1 + Add(value);
   }
 
-  // Keeps only the first values.
+  // Keeps only the first `length` values.
   void Truncate(std::size_t length) {
     if (nullable()) valid_.Truncate(length);
     std::size_t inner = length;
@@ -250,7 +250,7 @@ class ColumnBuilder {
     schema_.n_children = array_.n_children = static_cast<std::int64_t>(child_count);
     schema_.children = reinterpret_cast<ArrowSchema**>(child_schemas_.Extend(0)) - child_count;
     array_.children = reinterpret_cast<ArrowArray**>(child_arrays_.Extend(0)) - child_count;
-    // These are never called, but a struct without one counts as released.
+    // The release callbacks are never called, but Arrow treats a struct without one as released.
     schema_.release = [](ArrowSchema*) {};
     array_.release = [](ArrowArray*) {};
     array_.buffers = buffers_;
@@ -259,7 +259,7 @@ class ColumnBuilder {
     value_bits_.Grow(0);
     if (HasOffsets()) offsets_.Add(std::uint32_t{0});
   }
-  // Chains the columns within this one, in front of `following`, and returns the first of them.
+  // Prepends the nested columns to the linked list `following`, and returns the new head.
   ColumnBuilder* Link(ColumnBuilder* following) {
     for (std::size_t i = child_count_; i-- > 0;) {
       ColumnBuilder& column = child(i);
@@ -297,7 +297,7 @@ class ColumnBuilder {
     return (std::size_t{0} + ... +
             columns[I].Add(static_cast<const MemberAt<I, T&>&>(members).member));
   }
-  // Fills the place of a null.
+  // Appends the placeholder value for a null.
   std::size_t AddBlank() {
     if (HasOffsets()) return AddOffset(0);
     std::memset(values_.Extend(width_), 0, width_);
@@ -348,7 +348,7 @@ class ColumnBuilder {
   [[noreturn, gnu::cold, gnu::noinline]] void RefuseSize() const {
     Refuse("a value of more than 2 GiB");
   }
-  // Makes a bit of each byte. Returns the number of zeros.
+  // Packs bytes that are 0 or 1 into a bitmap. Returns the number of zeros.
   static std::int64_t Pack(const ColumnBuffer& bytes, ColumnBuffer& bits) {
     const std::size_t count = bytes.size();
     bits.Truncate(0);
@@ -361,16 +361,16 @@ class ColumnBuilder {
       } else {
         std::memcpy(&eight, bytes.data() + at, (count - at) % 8);
       }
-      // Each product gathers all bytes in its highest one: as bits, and as their sum.
+      // Each multiplication gathers all eight bytes in the top byte: first as bits, then as a sum.
       to[at / 8] = static_cast<char>(eight * 0x0102040810204080 >> 56);
       ones += eight * 0x0101010101010101 >> 56;
     }
     return static_cast<std::int64_t>(count - ones);
   }
 
-  ColumnBuffer values_, offsets_, valid_;  // a bool and a validity take a byte until Export()
+  ColumnBuffer values_, offsets_, valid_;  // bools and validity flags are bytes until Export()
   std::size_t end_offset_ = 0;
-  // Every plugin would pay for compiling a std::vector of these.
+  // A raw array, because a std::vector<ColumnBuilder> would add compile time to every plugin.
   ColumnBuilder* children_ = nullptr;
   std::size_t child_count_ = 0;
   ColumnBuilder* first_ = nullptr;

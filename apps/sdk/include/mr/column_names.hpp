@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// The rule by which a name finds a column, in every format. The engine, the test host and the
-// plugin for Python share it. The first of these that exists decides:
+// Resolves a name to a column, in every format. The engine, the test host and the plugin for Python
+// share this rule. The first match wins:
 //   1. the column of exactly that name;
-//   2. for "repo.name", the column `repo`, in which "name" then finds a member;
-//   3. the same two again, without regard to ASCII letter case and to spaces around a name.
-// Step 3 passes over a column that the job reads by its exact name, and refuses a choice of two.
+//   2. for "repo.name", the column `repo`, among whose members "name" is then resolved;
+//   3. steps 1 and 2 again, ignoring ASCII letter case and spaces around a name.
+// Step 3 skips columns that the job reads by their exact names, and fails if two columns match.
 //
-// This header includes only those that the engine may include, and jobs do not need it.
+// Jobs do not need this header. It includes only headers that the engine may include.
 #pragma once
 
 #include <algorithm>
@@ -28,7 +28,7 @@ inline bool AreSimilar(std::string_view a, std::string_view b) {
   return reading::EqualsIgnoringCase(Bare(a), Bare(b));
 }
 
-// Equal for similar names.
+// Normalises a name, so that similar names give the same string.
 inline std::string Folded(std::string_view name) {
   std::string folded(Bare(name));
   for (char& c : folded) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;

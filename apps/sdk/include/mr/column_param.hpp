@@ -17,12 +17,12 @@
 
 namespace mr {
 
-// The parameter has the name of a column that the job reads or sets, which is also its default.
+// `the_name` is the declared name of a column that the job reads or sets, and the default value.
 class ColumnParam : public detail::ParamBase {
  public:
   ColumnParam(const char* the_name, const char* the_help)
       : ColumnParam(the_name, the_help, MR_PARAM_COLUMN, the_name) {}
-  // With another default. An empty one means no column.
+  // Uses `column` as the default. An empty default means no column.
   ColumnParam(const char* the_name, const char* the_help, const char* column)
       : ColumnParam(the_name, the_help, MR_PARAM_COLUMN, column) {}
   virtual ~ColumnParam() = default;
@@ -45,8 +45,8 @@ class ColumnParam : public detail::ParamBase {
   std::string value_;
 };
 
-// For a member of optional text, which is null unless the parameter is given. The column may have
-// text or integers.
+// Chooses the column for an optional text member, which is null unless the parameter is given. The
+// column may hold text or integers.
 class IdParam final : public ColumnParam {
  public:
   IdParam(const char* the_name, const char* the_help)

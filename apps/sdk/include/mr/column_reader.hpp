@@ -14,7 +14,7 @@
 
 namespace mr::detail {
 
-// The items of one buffer. `skipped`: the offsets of the structs around the array, added up.
+// The items of one buffer. `skipped` is the sum of the offsets of the enclosing structs.
 template <std::size_t kWidth>
 class Items {
  public:
@@ -126,7 +126,7 @@ class ColumnReader<T> {
   void Get(std::int64_t i, T& to) const {
     const bool is_valid = valid_ == nullptr || BitAt(valid_, first_ + i);
     if constexpr (std::is_arithmetic_v<Element<T>> || ParsedValue<Element<T>>) {
-      // Nulls are hard to predict, so an index takes the place of a branch.
+      // Nulls are hard to predict, so select by index instead of branching.
       T unused;
       T* const nulls[] = {&to, &unused};
       // NOLINTNEXTLINE(bugprone-unchecked-optional-access): it is constructed with a value
@@ -169,7 +169,7 @@ class ColumnReader<std::vector<T>> {
   ColumnReader<T> elements_;
 };
 
-// Of equal keys, the last one counts.
+// If a key is repeated, its last value wins.
 template <class K, class V>
 class ColumnReader<std::map<K, V>> {
  public:

@@ -92,7 +92,7 @@ enum class Kind : std::uint8_t {
   kLocalTimestamp,
   kList,  // also a map, which is a list of keys and values
   kStruct,
-  kEnd,  // in a Shape: of a list or a struct
+  kEnd,  // ends a list or a struct in a Shape
 };
 
 // For any type that has a text form, except None and wrappers such as optional.
@@ -121,8 +121,8 @@ constexpr bool Fills(Kind value, Kind column) {
   return value == column || (value == Kind::kText && column == Kind::kBinary);
 }
 
-// The kinds in a type, from left to right. Structs and tuples that are not optional count only
-// through their parts, which is what spreads them over columns.
+// The kinds in a type, from left to right. Structs and tuples that are not optional are flattened,
+// so that each of their parts gets its own column.
 struct Shape {
   Kind kinds[4096] = {};
   std::size_t size = 0;

@@ -16,11 +16,11 @@
 
 namespace mr::reading {
 
-// Prepares `row` for the rows below `head`, and returns the names of the columns. `separator` and
-// `exact_width`: see mr_records. Throws Fatal if the head is malformed.
+// Prepares `row` for the rows below the header `head`, and returns the names of the columns. For
+// `separator` and `exact_width`, see mr_records. Throws Fatal if the header is malformed.
 inline std::vector<std::string> ReadHead(View head, char separator, bool exact_width,
                                          const Spelling& spelling, View path, CsvRow& row) {
-  // A file with one column shows no separator, so it has the default, which would cut 1,5 in two.
+  // A file with one column gets the default separator, a comma, which would split the number 1,5.
   if (spelling.decimal_comma && separator == ',' && head.find_first_of(",;") == View::npos)
     separator = ';';
   row.set_layout(separator, exact_width);
@@ -57,7 +57,7 @@ struct CsvNames {
   std::vector<std::string> taken = {};  // the names that the job reads
 };
 
-// The number of fields that each row must have: a head may end with a separator that rows lack.
+// The number of fields that each row must have: a header may end with a separator that rows lack.
 inline std::size_t RequiredFields(const std::vector<std::string>& names) {
   std::size_t count = names.size();
   while (count > 0 && names[count - 1].empty()) --count;
@@ -80,7 +80,7 @@ inline std::size_t RequiredFields(const std::vector<std::string>& names) {
 // Whether a field that a CsvRow has found in `line` is null, even if its column is text.
 inline bool IsNull(View line, View field, const Spelling& spelling) {
   if (!field.empty() && !spelling.IsNullWord(field)) return false;
-  // Such a field contains no quote, so it is not a copy, but a part of the line.
+  // An empty field or a null word contains no quote, so `field` points into the line, not a copy.
   return field.data() == line.data() || field.data()[-1] != '"';
 }
 
@@ -88,7 +88,7 @@ inline bool IsNull(View line, View field, const Spelling& spelling) {
 struct CsvColumn {
   enum class Field : std::uint8_t { kValue, kNull, kBad };
 
-  // For kValue, `field` is then in the standard spelling, and may point into `scratch`.
+  // If the result is kValue, `field` is now in the standard spelling, and may point into `scratch`.
   Field Judge(View line, View& field, std::string& scratch) const {
     if (field.empty() && type.may_be_empty())
       return nullable && IsNull(line, field, spelling) ? Field::kNull : Field::kValue;
@@ -100,7 +100,7 @@ struct CsvColumn {
   // Whether an empty field is null even in quotes.
   bool is_empty_always_null() const { return nullable && !type.may_be_empty(); }
 
-  // Why the field, as it is in the line, is bad or no value of the type.
+  // Explains why `field`, in its original spelling, is not a valid value for this column.
   [[gnu::cold]] std::string WhyBad(View line, View field) const {
     if (field.empty()) return "null";
     if (!IsNull(line, field, spelling)) return type.WhyNot(field, &spelling);

@@ -31,8 +31,8 @@ class CsvRow {
   View line() const { return line_; }  // as in the file
   std::size_t size() const { return size_; }
   View operator[](std::size_t i) const { return i < bounded_ ? Field(i) : UnboundedField(i); }
-  // The field of the first column with this name. If there is none, ASCII letter case and
-  // surrounding spaces do not count.
+  // The field of the first column with this name. If no name matches exactly, ASCII letter case and
+  // surrounding spaces are ignored.
   [[gnu::always_inline]] View operator[](View name) const {
     const std::size_t i = names_.Find(name);
     return i < named_ ? Field(i) : NamedField(name);
@@ -80,7 +80,7 @@ class CsvRow {
       } else {
         FindLongBounds(line);
       }
-      // A job that iterated over the last row will probably do so again. Here that needs no lock.
+      // A job that iterated over the previous row probably will again. Views made now need no lock.
       if (is_iterated_.load(std::memory_order_relaxed)) {
         is_iterated_.store(false, std::memory_order_relaxed);
         MakeViews();
@@ -110,8 +110,8 @@ class CsvRow {
     has_views_.store(has_views, std::memory_order_relaxed);
   }
 
-  // These two check the row and note where its fields begin. All other work on a field waits until
-  // the job asks for it.
+  // FindShortBounds() and FindLongBounds() validate the row and record where its fields begin. All
+  // other work on a field is deferred until the job asks for it.
   void FindShortBounds(View line) {
     auto [separators, quotes] = detail::ShortTextBits(line, separator_, '"');
     Carry carry;
@@ -161,7 +161,7 @@ class CsvRow {
       *next++ = at + 1 + detail::LowestBit(separators);
     return next;
   }
-  // May write behind the last bound. The end of its loop is easier to predict.
+  // Like AddBounds(), but its loop is easier to predict. May write past the last bound.
   [[gnu::always_inline]] static std::size_t* AddBoundsByFour(std::size_t* next, std::size_t at,
                                                              std::uint64_t separators) {
     std::size_t* const end = next + std::popcount(separators);
@@ -198,7 +198,7 @@ class CsvRow {
       const std::uint64_t stray = quotes & inside & ~(after_separator | after_closing);
       if (stray == 0) [[likely]]
         break;
-      // The first of them is a character of an unquoted field, which inverts all that follows.
+      // The first stray quote is literal text in an unquoted field: undo its effect on `inside`.
       const std::uint64_t first = stray & -stray;
       quotes ^= first;
       inside ^= -first;
@@ -274,7 +274,7 @@ class CsvRow {
   }
   // `text` is a part of the line in which all quotes are doubled. If it has any, the result is in
   // text_, at the offset that `text` has in the line. Fields must be unescaped from left to right,
-  // because a copy may overwrite the bytes behind it.
+  // because a copy may overwrite the bytes that follow it.
   [[gnu::noinline]] View Unescaped(View text) const {
     if (text.find('"') == View::npos) return text;
     if (text_.size() < line_.size()) text_.resize(line_.size());
@@ -308,7 +308,7 @@ class CsvRow {
     names_.Reset(columns_.size());
     named_ = 0;
   }
-  // columns_.size() if there is none.
+  // The index of the column, or columns_.size() if there is none.
   [[gnu::always_inline]] std::size_t Column(View name) const {
     const std::size_t i = names_.Find(name);
     return i != detail::NameCache::kUnknown ? i : SearchColumn(name);
@@ -365,8 +365,8 @@ class CsvRow {
     return "";
   }
 
-  // Splits a row like `a, "b" , c`, without the spaces around its fields. Returns whether it has
-  // separators, and a space beside each. If the header does, they are no data in any row.
+  // Splits a row like `a, "b" , c`, and trims its fields. Returns whether the row has separators,
+  // each with a space beside it. If that holds for the header, all rows are trimmed.
   [[gnu::noinline]] bool SplitPadded(View rest) {
     Clear(rest, true);
     views_.clear();
@@ -433,9 +433,9 @@ class CsvRow {
   bool has_doubled_quotes_ = false;
   // Field i begins at bounds_[i], and ends one byte before bounds_[i + 1].
   std::vector<std::size_t> bounds_ = std::vector<std::size_t>(2 * kBoundsPerBlock);
-  // The fields in bounds_: all, or none in a padded row, which has only views_.
+  // The number of fields in bounds_: size_, or 0 in a padded row, which has only views_.
   std::size_t bounded_ = 0;
-  std::size_t named_ = 0;  // those of them that have a column
+  std::size_t named_ = 0;  // how many fields in bounds_ have a column name
 
   mutable std::atomic<bool> is_iterated_ = false;
 
@@ -446,10 +446,10 @@ class CsvRow {
   mutable std::string text_;  // unescaped text of fields with doubled quotes
 };
 
-// For the engine, which takes the same fields from each row, or replaces some.
+// Gives the engine access to a CsvRow, to select the same fields from each row or to replace some.
 struct detail::CsvSelection {
-  // Writes the fields with these indexes, which must exist, to every kStride-th place from `out`.
-  // Returns false if one may be an unescaped copy, which is valid only until the next parse().
+  // Writes the fields with these indexes, which must exist, to out[0], out[kStride] and so on.
+  // Returns false if a field may be an unescaped copy, which is valid only until the next parse().
   template <std::size_t kStride>
   static bool Copy(const CsvRow& row, const std::vector<std::size_t>& indexes, View* out) {
     const char* const line = row.line_.data();
@@ -481,7 +481,7 @@ struct detail::CsvSelection {
     if (rest.starts_with('"')) row.TakeQuoted(rest);
     return all.substr(0, all.find(row.separator_, all.size() - rest.size()));
   }
-  // What precedes a further field.
+  // The text to write before an appended field.
   static std::string Separator(const CsvRow& row) {
     return row.is_padded_ ? std::string{row.separator_, ' '} : std::string(1, row.separator_);
   }

@@ -4,7 +4,7 @@
 // How the fields of CSV input spell their values: --csv-null, --decimal-comma and --date-format.
 // A field is first rewritten in the standard spelling, and then read like any other text.
 //
-// The engine uses this header too, so it includes only those that the engine may include.
+// The engine uses this header too, so it includes only headers that the engine may include.
 #pragma once
 
 #include <algorithm>
@@ -14,13 +14,13 @@
 
 namespace mr::reading {
 
-// Takes a text apart by the directives of a format such as "%d.%m.%Y %H:%M".
+// Parses a date or a timestamp with a format such as "%d.%m.%Y %H:%M".
 class FormattedTime {
  public:
   static constexpr View kDirectives = "YymbBdHIpMSfz";
 
-  // Whether `text` has the shape of `format`. It may still be a day that does not exist. A text may
-  // end after the date, and if the format does, the text may continue with a time in ISO 8601.
+  // Whether `text` matches `format`; the day need not exist. The text may end after the date. If
+  // the format has no time, the text may continue with a time in ISO 8601.
   bool Match(View format, View text) {
     bool follows_directive = false;
     for (std::size_t at = 0; at < format.size();) {
@@ -28,7 +28,7 @@ class FormattedTime {
       const bool is_directive = format[at] == '%' && at + 1 < format.size();
       const char letter = format[is_directive ? at + 1 : at];
       at += is_directive ? 2 : 1;
-      // Without a mark between two numbers, only their width tells where the first one ends.
+      // Without a separator between two numbers, only their width tells where the first one ends.
       const bool is_packed = follows_directive || format.substr(at).starts_with('%');
       follows_directive = is_directive;
       if (is_directive) {
@@ -43,7 +43,7 @@ class FormattedTime {
     return text.empty() || (hour_.empty() && (text[0] == ' ' || text[0] == 'T'));
   }
 
-  // Writes what Match() has found in ISO 8601.
+  // Writes the result of Match() in ISO 8601.
   void Write(std::string& to) const {
     const auto append = [&to](char mark, View digits) {
       to.append(1, mark).append(2 - digits.size(), '0').append(digits);
@@ -119,7 +119,7 @@ class FormattedTime {
   }
 
   bool is_afternoon() const { return EqualsIgnoringCase(half_, "pm"); }
-  // Rewrites two digits of a 12-hour clock. An hour that this clock lacks becomes invalid.
+  // Converts two digits from the 12-hour to the 24-hour clock. An invalid hour stays invalid.
   void ToFullHour(char* digits) const {
     const int hour = (digits[0] - '0') * 10 + (digits[1] - '0');
     const int full = hour < 1 || hour > 12 ? 99 : hour % 12 + (is_afternoon() ? 12 : 0);
@@ -131,7 +131,7 @@ class FormattedTime {
 
 // The default is the standard spelling.
 struct Spelling {
-  View null_words = {};  // with commas between them
+  View null_words = {};  // comma-separated
   bool decimal_comma = false;
   View date_format = {};
 
@@ -147,11 +147,11 @@ struct Spelling {
     return false;
   }
 
-  // These two put `text` into the standard spelling, and may make it point into `scratch`. They
-  // return false if the standard spelling would misread it.
+  // RespellNumber() and RespellTime() convert `text` to the standard spelling, and may make it
+  // point into `scratch`. They return false if the standard parser would misread it.
   bool RespellNumber(View& text, std::string& scratch) const {
     if (!decimal_comma) return true;
-    if (text.find('.') != View::npos) return false;  // it separates thousands
+    if (text.find('.') != View::npos) return false;  // a point separates thousands
     const std::size_t comma = text.find(',');
     if (comma == View::npos) return true;
     text = scratch.assign(text);
@@ -168,7 +168,7 @@ struct Spelling {
     return true;
   }
 
-  // What is wrong with these options, beginning with the name of one. Empty if they are valid.
+  // An error message that begins with the invalid option's name, or "" if all options are valid.
   std::string Problem() const {
     for (const View padded : {", ", " ,"}) {
       if (null_words.find(padded) != View::npos)

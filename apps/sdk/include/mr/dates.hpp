@@ -3,7 +3,7 @@
 
 // mr::Date, mr::Timestamp and mr::LocalTimestamp: members of rows, keys and values. All use the
 // Gregorian calendar. Constructors throw BadRecord for a malformed text, a day that does not exist,
-// or a text that says more than the type can hold.
+// or a text that the type cannot represent without loss.
 #pragma once
 
 #include <compare>
@@ -114,8 +114,7 @@ struct Timestamp {
   friend constexpr auto operator<=>(const Timestamp&, const Timestamp&) = default;
 };
 
-// What a calendar and a clock show, in no particular time zone. This is what pandas and DuckDB
-// write by default.
+// A date and wall-clock time without a time zone, as pandas and DuckDB write by default.
 struct LocalTimestamp {
   std::int64_t micros = 0;  // since 1970-01-01T00:00:00 on the same clock
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// The fast paths of mr::to, for numbers of at most 16 characters and a sign. They give what
-// read_number.hpp makes of the text, and return false for all that needs its functions: a long,
-// malformed or out-of-range number, or one with an exponent.
+// The fast paths of mr::to, for numbers of at most 16 characters (19 for integers) and a sign. They
+// give the same results as read_number.hpp, and return false if the caller must fall back to it:
+// for a long, malformed or out-of-range number, or a number with an exponent.
 #pragma once
 
 #include <bit>
@@ -17,8 +17,8 @@ namespace mr::detail {
 inline constexpr std::size_t kShortNumberBytes = 16;
 inline constexpr std::uint64_t kEveryByte = 0x0101010101010101;
 
-// A word with one byte for each of the 1 to 8 characters, in which digits have their values. The
-// last character is in the highest byte, and unused bytes are leading zeros.
+// Loads 1 to 8 characters into a word, and turns each digit into a byte from 0 to 9. The last
+// character is in the highest byte, and unused bytes are leading zeros.
 [[gnu::always_inline]] inline std::uint64_t LoadDigits(const char* text, std::size_t size) {
   std::uint64_t word = 0;
   if (size >= 4) {
@@ -46,7 +46,7 @@ inline std::uint64_t ValueOfDigits(std::uint64_t word) {
   return word * (1 + (std::uint64_t{10000} << 32)) >> 32;
 }
 
-// For 1 to 8 digits without a sign, in a type that holds them all.
+// Parses 1 to 8 digits without a sign. Returns false if T cannot hold every 8-digit number.
 template <class T>
 [[gnu::always_inline]] inline bool ReadFewDigits(View text, T& value) {
   if (sizeof(T) < 4 || std::endian::native != std::endian::little) return false;
@@ -56,7 +56,7 @@ template <class T>
   return AreDigits(word);
 }
 
-// For more than 16 digits, as hashes and identifiers have them. Returns false beyond INT64_MAX.
+// Parses 17 to 19 digits, which are common in hashes and ids. Returns false beyond INT64_MAX.
 inline bool ReadLongDigits(View text, std::uint64_t& digits) {
   if (text.size() > 19) return false;
   const char* const end = text.data() + text.size();
@@ -94,8 +94,8 @@ template <class T>
 }
 
 // Divides the digits by a power of ten. If both are exact in T, the quotient is rounded correctly
-// (Clinger, "How to Read Floating Point Numbers Accurately", 1990). Around a decimal mark, plain
-// loops are faster than words of digits.
+// (Clinger, "How to Read Floating Point Numbers Accurately", 1990). With a decimal mark, a loop
+// over bytes is faster than parsing a word at a time.
 template <class T>
 [[gnu::always_inline]] inline bool ReadShortReal(View text, char mark, T& value) {
   if (sizeof(T) > 8 || FLT_EVAL_METHOD != 0 || text.empty()) return false;

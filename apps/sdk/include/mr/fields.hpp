@@ -35,7 +35,7 @@ template <class Visit>
   std::memcpy(static_cast<void*>(to), &words, sizeof words);
 }
 
-// Writes the fields of a line to a vector that has their number of elements.
+// Writes the fields of a line to an array that has one element for each field.
 struct FieldWriter {
   [[gnu::always_inline]] void operator()(std::size_t at, std::uint64_t bits) {
     for (; bits != 0; bits &= bits - 1) {
@@ -82,7 +82,7 @@ inline std::vector<View> fields(View line, char separator) {
   return all;
 }
 
-// The same without an allocation for each line: `all` is a vector that the job keeps.
+// Like fields(), but reuses `all`, a vector that the job keeps, to avoid allocating for each line.
 inline void split_fields(View line, char separator, std::vector<View>& all) {
   if (line.size() >= detail::kScanBytes) {
     all.resize(detail::CountLongFields(line, separator));

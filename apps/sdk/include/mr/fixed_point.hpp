@@ -4,7 +4,7 @@
 // mr::Decimal<P, S>: an exact number of at most P digits, of which S follow the decimal point.
 //
 // Decimals add, subtract, multiply and compare exactly. A result that does not fit its type throws
-// BadRecord. Together with any other number, a decimal converts to double.
+// BadRecord. In an expression with any other type of number, a decimal converts to double.
 #pragma once
 
 #include <algorithm>
@@ -106,7 +106,7 @@ class Decimal {
   static constexpr auto kUnscaledMax = static_cast<Unscaled>(detail::PowerOfTen(P) - 1);
 
   Decimal() = default;
-  // Implicit from int, which amount.value_or(0) requires. As a template, it takes no double.
+  // Implicit from int, which amount.value_or(0) requires. A template, so doubles do not match.
   template <detail::Integer I>
   constexpr explicit(!std::is_same_v<I, int>) Decimal(I whole)  // NOLINT
       : Decimal(Unchecked(detail::Rescale(whole, 0, P, S))) {}
@@ -134,7 +134,7 @@ class Decimal {
       detail::NotADecimal(detail::DecimalText(number, S), P, S);
     return Unchecked(number);
   }
-  // For the SDK: the same for a number that is known to fit.
+  // For the SDK: from_unscaled() for a number that is known to fit.
   static constexpr Decimal Unchecked(detail::Int128 number) {
     Decimal decimal;
     decimal.unscaled_ = static_cast<Unscaled>(number);
@@ -144,7 +144,7 @@ class Decimal {
   constexpr Unscaled unscaled() const { return unscaled_; }
   std::string text() const { return detail::DecimalText(unscaled_, S); }
   constexpr operator double() const {  // NOLINT(google-explicit-constructor)
-    // Converting 128 bits takes a call.
+    // Converting a 128-bit integer needs a library call.
     const auto low = static_cast<std::int64_t>(unscaled_);
     return (low == unscaled_ ? static_cast<double>(low) : static_cast<double>(unscaled_)) /
            static_cast<double>(kOne);
@@ -185,7 +185,7 @@ inline constexpr bool kIsDecimal<Decimal<P, S>> = true;
 template <int P, int S>
 inline constexpr bool kColumnValue<Decimal<P, S>> = true;
 
-// Has as many digits on each side of the point as either type, as far as 38 allow.
+// Has as many digits on each side of the point as either type, up to 38 in all.
 template <int P, int S, int Q, int T>
 using CommonDecimal =
     Decimal<std::min(std::max(P - S, Q - T) + std::max(S, T), kDecimalDigitsMax), std::max(S, T)>;
@@ -213,7 +213,7 @@ class DecimalSum {
   }
   bool fits() const { return multiples_ == 0; }
   D value() const { return D::Unchecked(rest_); }
-  // A product and a sum would be fused on some processors only, which changes the last digit.
+  // An explicit fma: a * b + c would be fused on some processors only, changing the last digit.
   double real() const {
     return std::fma(static_cast<double>(multiples_), double{D::Unchecked(kMax)}, double{value()});
   }
@@ -277,7 +277,7 @@ constexpr bool operator==(Decimal<P, S> a, Decimal<Q, T> b) {
   return std::is_eq(a <=> b);
 }
 
-// The unscaled number like a signed integer: 8 bytes up to 18 digits, otherwise 16.
+// Encodes the unscaled number as a signed integer: 8 bytes for up to 18 digits, otherwise 16.
 template <int P, int S>
 struct Codec<Decimal<P, S>> {
   using Standard = Decimal<P, S>;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// Reads text as a value of a column whose type is known only at run time, and says why it cannot.
-// The engine and the test host share this. Jobs do not need it.
+// Parses text as a value of a column whose type is known only at run time, and explains failures.
+// The engine and the test host share this header. Jobs do not need it.
 #pragma once
 
 #include <cstdint>

@@ -20,14 +20,14 @@ namespace mr::detail {
 struct HotKey {
   std::string group;  // the encoded key
   std::uint64_t hash = 0;
-  // The key has this many partitions, from the one that its hash selects, which is its home.
+  // The key is spread over this many partitions, starting at its home, which its hash selects.
   std::uint32_t width = 0;
   bool has_right_row = false;  // in this map task
 };
 
-// Appends the keys of the parameter mr_hot_keys, in which mrsubmit passes what it has found:
-// "none", or GROUP:WIDTH with commas between them, where GROUP is hexadecimal. Returns false if the
-// text has another form.
+// Parses the parameter mr_hot_keys, which mrsubmit sets, and appends its keys to `keys`. The text
+// is "none", or a comma-separated list of GROUP:WIDTH, where GROUP is hexadecimal. Returns false if
+// the text is malformed.
 inline bool ParseHotKeys(View text, std::vector<HotKey>& keys) {
   const auto parse = [](View digits, auto& number, int base) {
     const char* const end = digits.data() + digits.size();
@@ -54,7 +54,7 @@ class HotKeyTable {
  public:
   bool empty() const { return keys_.empty(); }
 
-  // Of equal keys, the first one counts.
+  // If a key is repeated, its first entry wins.
   void Set(std::vector<HotKey> keys, std::uint32_t partition_count) {
     keys_ = std::move(keys);
     slots_.assign(std::bit_ceil(8 * keys_.size()), 0);
@@ -81,7 +81,7 @@ class HotKeyTable {
   }
 
   std::vector<HotKey> keys_;
-  std::vector<std::uint32_t> slots_;  // the number of a key from 1; 0 = free
+  std::vector<std::uint32_t> slots_;  // 1 + the index in keys_, or 0 if free
 };
 
 }  // namespace mr::detail

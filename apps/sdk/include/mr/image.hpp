@@ -21,15 +21,15 @@
 namespace mr::detail {
 
 // No interface makes a std::string or a std::vector refer to given memory, so Image writes their
-// words itself. The ABI of libstdc++ fixes them: address, size and capacity of a string; begin, end
-// and end of capacity of a vector.
+// representation directly. The ABI of libstdc++ fixes the layout: address, size and capacity of a
+// string; begin, end and end of capacity of a vector.
 #if defined(__GLIBCXX__) && _GLIBCXX_USE_CXX11_ABI && !defined(_GLIBCXX_DEBUG)
 inline constexpr bool kKnowsContainers = true;
 #else
 inline constexpr bool kKnowsContainers = false;
 #endif
 
-// Refuses the bases of Row, so that their members are counted one by one.
+// A rule for Initializer that rejects the bases of Row, so that their members count one by one.
 template <class Row>
 struct MemberOfRow {
   template <class T>
@@ -94,7 +94,7 @@ class Image {
     return reinterpret_cast<std::uintptr_t>(address);
   }
 
-  // The bytes of some objects, in which pointers are replaced.
+  // A byte copy of some objects, whose pointers are patched before it is appended to the image.
   class Draft {
    public:
     Draft(const void* objects, std::size_t size) : origin_(Word(objects)) {
@@ -103,7 +103,7 @@ class Image {
     void Replace(const void* member, const void* bytes, std::size_t size) {
       std::memcpy(&bytes_[Word(member) - origin_], bytes, size);
     }
-    // `member` begins with a pointer into the objects themselves.
+    // Marks `member` for relocation: it begins with a pointer into the copied objects themselves.
     void MoveAlong(const void* member) { inner_pointers_.push_back(Word(member) - origin_); }
     const char* MovedTo(const void* address) {
       for (const std::size_t offset : inner_pointers_) {
@@ -121,14 +121,14 @@ class Image {
     std::vector<std::size_t> inner_pointers_;
   };
 
-  // Appends what `v` points to, and lets its draft point there.
+  // Appends the data that `v` points to, and patches the copy of `v` in `draft` to point to it.
   template <class T>
   void Redirect([[maybe_unused]] const T& v, [[maybe_unused]] Draft& draft) {
     if constexpr (std::is_same_v<T, View>) {
       const View moved(AddPlain(v.data(), v.size()), v.size());
       draft.Replace(&v, &moved, sizeof(View));
     } else if constexpr (std::is_same_v<T, std::string>) {
-      // A short text lies in the string itself. No string has less capacity than that room.
+      // A short string is stored inline. No string's capacity is less than that inline buffer.
       if (Word(v.data()) - Word(&v) < sizeof(T)) return draft.MoveAlong(&v);
       const std::uintptr_t words[] = {Word(AddPlain(v.c_str(), v.size() + 1)), v.size(),
                                       std::max(v.size(), T().capacity())};

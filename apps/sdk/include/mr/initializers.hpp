@@ -41,7 +41,7 @@ consteval bool BeginsWithMembers() {
   return false;
 }
 
-// Whether T has no other members than these.
+// Like BeginsWithMembers(), but T must have no further members.
 template <class T, class Rule, std::size_t kCount>
 consteval bool HasExactlyMembers() {
   if constexpr (BeginsWithMembers<T, Rule, kCount>()) {

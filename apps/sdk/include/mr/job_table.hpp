@@ -187,7 +187,7 @@ class JobDef : public JobTable {
     using C = typename CombinerOf<T>::type;
     using V = typename T::Value;
     const char* const name = Keep(Demangle(typeid(C).name()));
-    // Not the "mr::Unique" of plugins that keep one value per key, whose outputs do not fit.
+    // The name "mr::Unique" means one value per key, and such map outputs are not interchangeable.
     if constexpr (std::is_same_v<C, Unique> && kNeedsDistinctValues<T>) return "mr::Dedup";
     const bool own_sum = std::is_same_v<C, Sum> && !ExactFold<Sum, V>;  // the plugin's operator +=
     return kHasCombine<T> || own_sum || std::strncmp(name, "mr::", 4) != 0 ? "custom" : name;

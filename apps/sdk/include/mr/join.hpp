@@ -71,7 +71,7 @@ struct Join : detail::JoinBase {
 
 namespace detail {
 
-// A value of the type that holds every A and every B, which are of the same Kind.
+// Only the return type matters: it can hold every A and every B, which are of the same Kind.
 template <class A, class B>
 constexpr auto CommonPart() {
   if constexpr (std::is_same_v<A, B>) {
@@ -87,7 +87,7 @@ constexpr auto CommonPart() {
   }
 }
 
-// The key in which both sides are shuffled.
+// The key type by which both sides are shuffled.
 template <class LeftKey, class RightKey>
 struct CommonKey;
 template <auto... kLeft, auto... kRight>
@@ -110,13 +110,13 @@ struct CommonKey<KeyColumns<kLeft...>, KeyColumns<kRight...>> {
 
 template <class T>
 inline constexpr bool kIsSideTable = false;
-// Other rows may have mutable members.
+// Rows that do not fit an image may have mutable members, in which the job could keep state.
 template <auto kKey>
 inline constexpr bool kIsSideTable<Lookup<kKey>> = FitsImage<typename Lookup<kKey>::Row>();
 template <class Row>
 inline constexpr bool kIsSideTable<SideRows<Row>> = true;
 
-// The parts of a job through which no call can tell a later one anything.
+// Accepts the bases and members of a job that cannot carry state from one call to the next.
 struct StatelessMember {
   template <class T>
   static constexpr bool kAccepts =
@@ -124,17 +124,18 @@ struct StatelessMember {
       std::is_base_of_v<CounterBase, T> || std::is_same_v<T, SideFile> || kIsSideTable<T>;
 };
 
-// Whether the rows of the join J may depend on which pairs a reduce task gets, as they do if it
-// remembers the last key or adds up the pairs of each. Even const functions can change a mutable
-// member. mrsubmit looks for global variables.
+// Whether the output of the join J may depend on which pairs a reduce task gets, for example
+// because J remembers the last key or sums the pairs of each key. Even const functions can change a
+// mutable member. mrsubmit checks for global variables separately.
 template <class J>
 consteval bool MayKeepState() {
   return !HasOnlyMembers<J, StatelessMember>();
 }
 
-// Whether J has the same result if every map task holds this side. No task would know that a held
-// row has no partner anywhere, and a filter might keep other rows in each task. setup() and
-// finish() may depend on the phase, and a raw output counts groups as its records.
+// Whether J gives the same result if one side (the right if kRight) is broadcast to all map tasks.
+// No task can tell that a broadcast row has no match anywhere, and a filter might keep different
+// rows in each task. setup() and finish() may depend on the phase, and a raw output counts groups
+// as its records.
 template <class J, bool kRight>
 consteval bool MayBroadcast() {
   if (kRight ? kHasRightOnly<J> || kHasKeepRight<J> : kHasLeftOnly<J> || kHasKeepLeft<J>)
@@ -148,9 +149,9 @@ consteval bool MayBroadcast() {
 // which is the group, and then a route: the top bit is set for a right row, so that left rows sort
 // first. The other bits are 0 to partition by the key's hash, or else the partition plus 1.
 //
-// Each partition of a hot key gets all of its left rows, and some of its right rows. The one that
-// the hash selects is the key's home, and alone calls left_only(). For that, it gets the first
-// right row of each map task. So the result is the same whichever keys are hot.
+// Each partition of a hot key gets all of its left rows, and some of its right rows. The partition
+// that the hash selects is the key's home. Only the home calls left_only(), so each map task sends
+// it the key's first right row. The result therefore does not depend on which keys are hot.
 template <class J>
 class JoinJob : public J {
   using LeftKey = typename J::MrLeftKey;
@@ -184,7 +185,7 @@ class JoinJob : public J {
     find_hot_.type = "enum:auto|on|off";
   }
 
-  // Completes the job's table.
+  // Sets the fields of `def` that are specific to joins.
   static void Describe(mr_job_def& def) {
     if constexpr (kMayBroadcast) {
       def.map = &MapWithPlan;
@@ -287,7 +288,7 @@ class JoinJob : public J {
     return Scale(Hash(View(key.data, key.size - sizeof(std::uint32_t))), count);
   }
 
-  // Depends only on the task and the row, so that all attempts agree.
+  // A random number that depends only on the task and the row, so that all attempts agree.
   std::uint32_t DrawBelow(std::uint32_t count) const {
     return Scale(Rng(task_->seed + task_->record_no)(), count);
   }
@@ -368,7 +369,7 @@ class JoinJob : public J {
                       kTakesHotKeys ? "keys whose right rows are spread over all reduce tasks"
                                     : "not possible in this join",
                       HotKeys()};
-  // Only mrsubmit reads this one, and it sets the next one.
+  // Only mrsubmit reads find_hot. It passes the keys that it finds in mr_hot_keys.
   Param<std::string> find_hot_{"find_hot", "whether to find hot keys in a sample of the input",
                                MayKeepState<J>() ? "off" : "auto"};
   Param<std::string> found_{"mr_hot_keys", "the hot keys that were found; mrsubmit sets this", ""};

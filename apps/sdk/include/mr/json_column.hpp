@@ -59,7 +59,7 @@ class JsonMembers {
   std::span<const std::string> taken_;
 };
 
-// Adds members to the rows that lack them, such as the columns that a file's directories give.
+// Adds members to the rows that lack them, such as a file's partition columns.
 class JsonDefaults {
  public:
   // `defaults` is an object without spaces. The result is valid until the next call. Throws

@@ -18,13 +18,13 @@ class JsonDocument {
  public:
   static constexpr std::size_t kNone = ~std::size_t{0};
 
-  // A member of an object or an element of an array. Entries move, so refer to one by its number.
+  // A member of an object or an element of an array. Entries may move, so refer to them by index.
   struct Entry {
     View name;  // unescaped
     View raw;
     std::size_t bracket;  // of an object or array: the index of its opening bracket
-    // kNone until it is asked for. Then the size of a string's unescaped text, or the index of an
-    // object's or array's Children.
+    // The size of a string's unescaped text, or the index of an object's or array's Children. It is
+    // kNone until first use.
     std::size_t cached;
   };
   // The consecutive entries of one object or array.
@@ -36,7 +36,7 @@ class JsonDocument {
 
   explicit JsonDocument(JsonScanner scanner = FastestJsonScanner()) : scanner_(scanner) {}
 
-  // Throws BadRecord unless `line` is an object. The document then has no members.
+  // Throws BadRecord, and leaves the document empty, unless `line` is an object.
   void Parse(View line) {
     line_ = line;
     root_ = {};
@@ -62,8 +62,8 @@ class JsonDocument {
     return nested_[entries_[entry].cached];
   }
 
-  // The member of that name, or kNone. The last one wins, as in most parsers. Inlined, so that a
-  // constant name is compared without a call.
+  // The member called `name`, or kNone. If the name is repeated, the last member wins, as in most
+  // parsers. Inlined, so that a constant name is compared without a call.
   [[gnu::always_inline]] std::size_t Find(Children& object, View name) {
     if (object.count > kMaxUnhashedMembers && ++object.searches > kMaxUnhashedSearches)
       return FindHashed(object, name);
@@ -122,7 +122,7 @@ class JsonDocument {
     while (IsSpace(Peek(line, at))) ++at;
     return at;
   }
-  // Returns the byte at which it stops, or NUL at the end. Most writers put at most one space.
+  // Returns the next byte that is not a space, or NUL at the end. Optimised for at most one space.
   [[gnu::always_inline]] static char SkipSpace(View line, std::size_t& at) {
     if (at + 1 < line.size()) [[likely]] {
       if (line.data()[at] > ' ') [[likely]]
@@ -133,7 +133,7 @@ class JsonDocument {
     at = SpaceEnd(line, at);
     return Peek(line, at);
   }
-  // Skips the spaces before `c`. False if something else follows them.
+  // Skips spaces, and returns whether the next byte is `c`.
   [[gnu::always_inline]] static bool IsNext(View line, std::size_t& at, char c) {
     if (Peek(line, at) == c) [[likely]]
       return true;
@@ -222,8 +222,8 @@ class JsonDocument {
     return end;
   }
 
-  // Pairs the brackets of the value that `first` opens, and returns the index of its last one.
-  // While a bracket is open, its partner is the enclosing one, so no depth needs a stack.
+  // Pairs the brackets of the value that `first` opens, and returns the closing bracket's index.
+  // While a bracket is open, `partner` links to the enclosing bracket, so no stack is needed.
   [[gnu::always_inline]] std::size_t PairBrackets(View line, std::size_t first) {
     JsonBracket* const brackets = index_.brackets.data();
     const std::size_t count = index_.bracket_count;
@@ -251,7 +251,7 @@ class JsonDocument {
       std::uint64_t word = 0;
       std::memcpy(&word, line.data() + at, sizeof word);
       word = LittleEndianWord(word) ^ kEachByte * '0';
-      // A byte above 9 gets its top bit set. Its carry can only disturb the bytes behind it.
+      // A byte above 9 gets its top bit set. Its carry can only disturb later bytes.
       const std::uint64_t others = ((word + kEachByte * (0x80 - 10)) | word) & kEachByte * 0x80;
       if (others != 0) return at + static_cast<unsigned>(__builtin_ctzll(others)) / 8;
     }
@@ -259,7 +259,7 @@ class JsonDocument {
     return at;
   }
 
-  // The end of the number or literal that begins with `c`. Numbers may also be written 007 or 1.
+  // The end of the number or literal that begins with `c`. Also accepts "007" and "1.".
   [[gnu::always_inline]] std::size_t WordEnd(View line, std::size_t begin, char c) const {
     const std::size_t digits = begin + (c == '-' ? 1 : 0);
     std::size_t at = DigitsEnd(line, digits);
@@ -280,7 +280,7 @@ class JsonDocument {
     return at;
   }
 
-  // Python writes the last three.
+  // NaN, Infinity and -Infinity are not JSON, but Python writes them.
   [[gnu::always_inline]] static std::size_t LiteralSize(View text) {
     const auto is = [text](const auto& word) {
       return text.size() >= sizeof word - 1 && std::memcmp(text.data(), word, sizeof word - 1) == 0;
@@ -292,8 +292,8 @@ class JsonDocument {
     return is("-Infinity") ? 9 : 0;
   }
 
-  // An escape is longer than its character, so the result takes the same place in unescaped_ as
-  // the string has in the line. The buffer thus never moves while views into it are in use.
+  // Unescaping never lengthens a string, so the result has the same offset in unescaped_ as the
+  // string has in the line. The buffer thus never moves while views into it are in use.
   [[gnu::noinline]] View Unescape(std::size_t begin, std::size_t end) {
     if (unescaped_bytes_ < line_.size()) {
       const std::size_t bytes = std::max(line_.size(), 2 * unescaped_bytes_);
@@ -322,8 +322,8 @@ class JsonDocument {
     return slot_of(name);
   }
 
-  // For a string without an end in the index: names its invalid escape, or the text that follows
-  // its last valid one.
+  // Reports a string whose closing quote is not in the index. The error points at its invalid
+  // escape, or else at the text after its last valid escape.
   [[noreturn, gnu::cold]] void RefuseString(std::size_t at) const {
     for (;;) {
       const std::size_t escape = line_.find('\\', at);
@@ -333,7 +333,7 @@ class JsonDocument {
       at = escape + size;
     }
   }
-  // `at` follows the last bracket. Names a broken string behind it, or else the rest of the line.
+  // Reports an unclosed bracket, or a broken string after `at`, the end of the last bracket.
   [[noreturn, gnu::cold]] void RefuseUnclosed(std::size_t at) const {
     for (;;) {
       const std::size_t quote = line_.find('"', at);

@@ -46,7 +46,7 @@ inline char* PutUtf8(std::uint32_t c, char* out) {
 }
 
 // Unescapes line[at, end), the inside of a string that the scanner has checked, and returns the
-// end of the result. Writes within end - at bytes from `out`.
+// end of the result. Writes at most end - at bytes to `out`.
 inline char* UnescapeJson(const char* line, const std::uint64_t* stops, std::size_t at,
                           std::size_t end, char* out) {
   static constexpr auto kByteOfLetter = [] {

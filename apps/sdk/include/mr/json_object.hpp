@@ -52,10 +52,9 @@ class JsonObject {
     if (IsAbsent<T>(document, member)) RefuseAbsent(name);
     return to<T>(document.Text(member));
   }
-  // The same, but returns `fallback` if the member is missing or null. If T is text, the call can
-  // also be a path, as in get<View>("repo", "name"): it is one if the member is an object that has
-  // a member of that name. row["repo"]["name"].get<View>() and row["repo"].get<View>("name") have
-  // one meaning each.
+  // The same, but returns `fallback` if the member is missing or null. If T is text, a call such as
+  // get<View>("repo", "name") is ambiguous: it follows a path if "repo" is an object with a member
+  // "name". row["repo"]["name"].get<View>() and row["repo"].get<View>("name") are unambiguous.
   template <class T>
   T get(View name, T fallback) const {
     Document& document = documents_.OfThisThread();
@@ -70,8 +69,8 @@ class JsonObject {
     return to<T>(document.Text(member));
   }
 
-  // The same three for a path of names and indexes: get<View>("commits", 0, "sha"). If T is a
-  // number or bool and so is the last argument, that is the fallback: get<int>("a", "b", 0).
+  // has(), raw() and get() for a path of names and indexes: get<View>("commits", 0, "sha"). If T
+  // and the last argument are arithmetic, that argument is the fallback: get<int>("a", "b", 0).
   template <detail::JsonStep... Steps>
   bool has(View name, const Steps&... steps) const {
     return Follow((*this)[name], steps...).exists();
@@ -87,8 +86,8 @@ class JsonObject {
     return GetAt<T>((*this)[name], step, more...);
   }
 
-  // Throws BadRecord unless `line` is a JSON object. Of nested values, only the strings and the
-  // brackets are checked until they are entered. Keeps a view of `line`.
+  // Throws BadRecord unless `line` is a JSON object. Until a nested value is accessed, only its
+  // strings and brackets are checked. Keeps a view of `line`.
   void parse(View line) { documents_.Parse(line); }
 
  private:

@@ -27,10 +27,10 @@ struct JsonBracket {
 // The vectors only grow, so that no line allocates after the longest one. The index ends before
 // the first invalid escape: the string that contains it appears to have no end.
 struct JsonIndex {
-  // One bit for each byte, in little-endian words. Two words of ones follow and stop every search.
+  // One bit for each byte, in little-endian words, followed by two sentinel words of all ones.
   std::vector<std::uint64_t> quotes;  // quotes that begin or end a string
   std::vector<std::uint64_t> stops;   // the same, and the backslash that begins each escape
-  std::vector<JsonBracket> brackets;  // those outside of strings
+  std::vector<JsonBracket> brackets;  // only brackets outside of strings
   std::size_t bracket_count = 0;
 };
 
@@ -75,8 +75,8 @@ struct EscapeBits {
   std::uint64_t letter, u, hex_digit;
 };
 
-// A kernel has the instructions of one kind of processor. Bit i of Bits<kKind>(block) is set if
-// block[i] is of that kind; it reads exactly 64 bytes.
+// A kernel classifies bytes with one instruction set. Bits<kKind>(block) reads exactly 64 bytes,
+// and sets bit i if block[i] is of the kind kKind.
 template <class Kernel>
 struct BasicJsonKernel {
   static EscapeBits Escapes(const char* block) {
@@ -145,7 +145,7 @@ struct Avx2JsonKernel {
   [[MR_SCAN_AVX2]] static std::uint64_t Bits(const char* block) {
     return Half<kKind>(block) | Half<kKind>(block + 32) << 32;
   }
-  // Looks up both halves of each byte. A bit that both tables give is the byte's class:
+  // Looks up both nibbles of each byte. The AND of the two table entries is the byte's class:
   // 0x80 u; 0x40 r t; 0x20 b f n; 0x10 backslash; 0x08 " /; 0x02 A-F a-f; 0x01 0-9.
   [[MR_SCAN_AVX2]] static EscapeBits HalfEscapes(const char* text) {
     const Bytes by_low = {1, 3, 0x6b, 3, 0x43, 0x83, 0x23, 1, 1, 1, 0, 0, 0x10, 0, 0x20, 8,
@@ -211,7 +211,7 @@ class JsonBlockScanner {
     std::size_t n = 0;
     while (n < last && Scan({text.data() + n * kScanBytes, n, 0})) ++n;
     if (n == last) {
-      // The last block overlaps the one before it, so that no byte behind the text is read.
+      // The last block overlaps the one before it, to avoid reading past the end of the text.
       Scan({text.data() + text.size() - kScanBytes, n, blocks * kScanBytes - text.size()});
     } else {
       while (++n < blocks) quotes_[n] = stops_[n] = 0;
@@ -249,7 +249,7 @@ class JsonBlockScanner {
       escapes = EscapingBackslashes(backslashes);
       letters = escapes << 1 | first_letter;
       strings = Kernel::InStrings(quotes & ~letters) ^ in_string_;
-      // Outside of strings, a backslash escapes nothing. The masks are right up to the first.
+      // A backslash outside of strings escapes nothing, and spoils the masks after it: retry.
       const std::uint64_t stray = escapes & ~strings;
       if (stray == 0) [[likely]]
         break;
@@ -266,7 +266,7 @@ class JsonBlockScanner {
     return invalid == 0;
   }
 
-  // `strings` has the bits inside of strings, and `outside` those at which a bracket counts.
+  // `strings` marks the bytes inside of strings, and `outside` the bytes that may be brackets.
   [[gnu::always_inline]] void Store(const Block& block, std::uint64_t quotes, std::uint64_t escapes,
                                     std::uint64_t strings, std::uint64_t outside) {
     in_string_ = -(strings >> 63);
@@ -295,10 +295,10 @@ class JsonBlockScanner {
   std::uint64_t* quotes_ = nullptr;
   std::uint64_t* stops_ = nullptr;
   JsonBracket* out_ = nullptr;
-  const JsonBracket* out_limit_ = nullptr;  // up to here, a block's brackets have room
-  // What the next block inherits.
+  const JsonBracket* out_limit_ = nullptr;  // the last out_ with room for a block's brackets
+  // State that is carried over to the next block.
   std::uint64_t in_string_ = 0;  // all ones or all zeros
-  std::uint64_t due_ = 0;  // bits 0 to 3: these bytes are digits of \u; kLetterDue: 0 is escaped
+  std::uint64_t due_ = 0;        // bits 0 to 3 mark hex digits of \u; kLetterDue: byte 0 is escaped
 };
 
 template <class Kernel>

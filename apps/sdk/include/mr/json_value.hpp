@@ -31,7 +31,7 @@ bool IsJsonNull(View raw) {
   return raw[0] == 'n' || (!std::is_floating_point_v<T> && raw[0] == 'N');
 }
 
-// Yields a JsonValue or a JsonMember for each of some consecutive entries.
+// Iterates over consecutive entries, and yields a JsonValue or a JsonMember for each.
 template <class Item>
 class JsonIterator {
  public:
@@ -188,9 +188,9 @@ class JsonValue {
   }
 
   Document* document_;
-  std::size_t entry_;  // of a missing value: the last one on its path that exists
+  std::size_t entry_;  // for a missing value, its nearest ancestor that exists
   bool missing_ = false;
-  // For messages, the step that found nothing. It is copied, because it may be a temporary.
+  // The name or index that was not found, for messages. It is copied, as it may be a temporary.
   bool step_is_index_ = false;
   std::uint8_t step_size_ = 0;
   std::array<char, 45> step_{};

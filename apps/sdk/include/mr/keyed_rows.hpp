@@ -128,7 +128,7 @@ inline std::string ShownMebibytes(std::uint64_t bytes) {
 template <class Row>
 class HeldRows {
  public:
-  static constexpr std::size_t kBlockRows = 512;  // that lie side by side
+  static constexpr std::size_t kBlockRows = 512;  // the rows of a block are contiguous
 
   std::size_t size() const { return size_; }
   std::uint64_t bytes() const { return bytes_; }
@@ -201,7 +201,7 @@ class HeldRows {
   }
 
   std::vector<std::vector<Row>> blocks_;
-  std::vector<std::string> texts_;  // none grows beyond the capacity that it was given
+  std::vector<std::string> texts_;  // no string outgrows its capacity, so views stay valid
   std::size_t size_ = 0;
   std::uint64_t bytes_ = 0;
 };

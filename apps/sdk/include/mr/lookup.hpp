@@ -90,7 +90,7 @@ bool IsSamePart(const Part& a, const Part& b) {
 }
 
 // Calls take(Row&&, file, number) for each row of a side table; the rows of a file are numbered
-// from 0. The last three are as in mr_side_callback.
+// from 0. For `column`, `lowest` and `highest`, see mr_side_callback.
 template <class Row, class Take>
 void EachPlacedSideRow(const Task& task, View name, Take take, const char* column = nullptr,
                        View lowest = {}, View highest = {}) {
@@ -144,12 +144,12 @@ void EachSideRow(const Task& task, View name, Take take, const char* column = nu
   throw Failed{};
 }
 
-// The two indexes are hash tables with linear probing, of whose slots at most half are used. An
-// index owns no memory: Build() lets it point into a Storage, and CopyTo() returns one that points
+// RowIndex and SmallRowIndex are hash tables with linear probing, and are at most half full. An
+// index owns no memory: Build() points it into a Storage, and CopyTo() returns a copy that points
 // into an image. Build() returns a row whose key is repeated, or null.
 
-// A slot has 32 bits: the number of its row from 1, and above that, bits of the key's hash. So a
-// search for a missing key seldom reads a row.
+// A slot has 32 bits: the low bits are the row's index plus 1, and the high bits come from the
+// key's hash. So a search for a missing key seldom reads a row.
 template <class Row, auto... kMembers>
 class RowIndex {
  public:
@@ -298,7 +298,7 @@ template <class Row, auto... kMembers>
 struct IndexOf {
   using type = RowIndex<Row, kMembers...>;
 };
-// Such a row has no room for a View, and owns no memory.
+// A row this small has no room for a View beside its key, and owns no memory.
 template <class Row, auto kMember>
   requires(Integer<WithoutNull<MemberType<kMember>>> && sizeof(Row) <= sizeof(View) &&
            std::is_trivially_copyable_v<Row>)
@@ -320,7 +320,7 @@ class LookupTable<KeyColumns<kMembers...>> {
   std::size_t size() const { return head_.size; }
   std::uint64_t bytes() const { return head_.bytes; }
 
-  // `bytes_before`: what the job's other lookups take.
+  // `bytes_before` is the memory that the job's other lookups use.
   void Load(const Task& task, View name, std::uint64_t bytes_before) {
     Keys::RequireColumns("an mr::Lookup");
     if constexpr (FitsImage<Row>()) {
@@ -350,7 +350,7 @@ class LookupTable<KeyColumns<kMembers...>> {
   struct Head {
     Index index;
     std::size_t size = 0;
-    std::uint64_t bytes = 0;  // the most that loading has needed
+    std::uint64_t bytes = 0;  // peak memory use while loading
   };
 
   [[gnu::noinline]] void Read(const Task& task, View name, std::uint64_t bytes_before) {
@@ -384,7 +384,7 @@ class LookupTable<KeyColumns<kMembers...>> {
                 "mr::Join");
   }
 
-  // Returns false if the table is still to be read.
+  // Uses or builds the worker's shared image. Returns false if the caller must still call Read().
   bool Share(const Task& task, View name, std::uint64_t bytes_before) {
     bool is_read = false;
     const View shared = SharedImage(task, name, [&](Image& image) {
@@ -428,7 +428,7 @@ class LookupTable<KeyColumns<kMembers...>> {
 };
 
 // A table that this process has loaded for its current job. Each attempt has a new instance of the
-// job, but finds the table again. These are templates so that other plugins need not compile them.
+// job, but reuses the table. These are templates so that other plugins need not compile them.
 template <class Any = void>
 struct LoadedLookup {
   std::string job_id, name;
@@ -461,9 +461,9 @@ std::shared_ptr<const Table> LoadOnce(const Task& task, View name) {
 
 }  // namespace detail
 
-// A member of a job. The table is loaded at its first use, once for each worker if its rows fit an
-// image, and else once in each task process. Repeated keys, or more than half of the memory limit,
-// fail the job. Rows with a null key are left out.
+// A member of a job. The table is loaded on first use: once for each worker if its rows can be
+// shared (image.hpp), and otherwise once in each task process. The job fails if a key is repeated,
+// or if its lookups need more than half of the memory limit. Rows with a null key are skipped.
 template <auto kKey>
 class Lookup {
   using Keys = typename detail::KeyColumnsOf<kKey>::type;

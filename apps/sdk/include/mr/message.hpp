@@ -3,7 +3,7 @@
 
 // Builds the messages and names that every plugin contains. In C++20, std::to_string and each
 // operator of std::string are compiled into the plugin, and inlined wherever they are used. These
-// functions are compiled once, and for size.
+// functions are compiled once, and are optimised for size.
 #pragma once
 
 #include <initializer_list>

@@ -12,8 +12,8 @@
 
 namespace mr::detail {
 
-// Holds a spin lock. A job may read a const row from several threads, so what the row computes on
-// demand is written under a lock. A mutex would cost more than that work.
+// Holds a spin lock. A job may read a const row from several threads, so the row's lazily computed
+// state is written under a lock. A mutex would cost more than the work that it guards.
 class SpinGuard {
  public:
   explicit SpinGuard(std::atomic<bool>& is_locked) : is_locked_(is_locked) {
@@ -77,7 +77,7 @@ class NameCache {
  private:
   static constexpr std::size_t kNameBytesMax = 4096;
 
-  // `head` and `tail` together contain all bytes of a name that has at most 16.
+  // For a name of at most 16 bytes, `head` and `tail` together contain all of its bytes.
   struct Key {
     std::uint64_t head = 0, tail = 0;
     std::size_t hash = 0;

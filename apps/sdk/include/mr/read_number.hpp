@@ -2,7 +2,7 @@
 // A plugin that includes this file may have any licence.
 
 // Reads numbers and bools from text. These functions define what mr::to, parameters, and columns of
-// CSV and JSON accept; the fast paths of their callers only anticipate the result.
+// CSV and JSON accept; the fast paths of their callers must give the same results.
 //
 // A type takes every text whose value it can hold, so 3.0 and 1e3 are integers, but 3.5 is not.
 //
@@ -33,7 +33,7 @@ enum class Fit : std::uint8_t {
 
 constexpr bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
-// Only ASCII letters have a case here.
+// Ignores the case of ASCII letters only.
 constexpr bool EqualsIgnoringCase(View a, View b) {
   if (a.size() != b.size()) return false;
   for (std::size_t i = 0; i < a.size(); ++i) {
@@ -43,7 +43,7 @@ constexpr bool EqualsIgnoringCase(View a, View b) {
   return true;
 }
 
-// False if Bare() would certainly return `text`, which is not empty, as it is.
+// A quick test: if it is false, Bare() has nothing to trim. `text` must not be empty.
 inline bool MayBePadded(View text) {
   return static_cast<signed char>(text.front()) <= ' ' ||
          static_cast<signed char>(text.back()) <= ' ';
@@ -80,7 +80,7 @@ class Cursor {
     ++next_;
     return true;
   }
-  // -1, or 1 for a plus; 0 if there is no sign.
+  // Returns -1 for a minus, 1 for a plus, and 0 if there is no sign.
   constexpr int TakeSign() { return Take('-') ? -1 : Take('+') ? 1 : 0; }
   constexpr View TakeDigits(std::size_t count_max = View::npos) {
     const char* const first = next_;
@@ -92,7 +92,7 @@ class Cursor {
     const int sign = TakeSign();
     const View digits = TakeDigits();
     exponent = 0;
-    // The limit is beyond the size of any record, so it changes no result.
+    // The exponent saturates far above the size of any record, so saturation changes no result.
     for (const char c : digits) {
       if (exponent < std::int64_t{1} << 40) exponent = exponent * 10 + (c - '0');
     }
@@ -156,8 +156,8 @@ Fit ReadInteger(View text, T& value) {
   return is_same ? Fit::kFits : Fit::kTooLarge;
 }
 
-// Whether `text` is an integer that has become another one as the double `value`. Programs print
-// a large double with zeros in place of its last digits, so trailing zeros do not count.
+// Whether `text` is an integer that was rounded in the conversion to the double `value`. Programs
+// print a large double with zeros in place of its last digits, so trailing zeros are ignored.
 [[gnu::noinline]] inline bool IsRoundedInteger(View text, double value) {
   Cursor in(text);
   in.TakeSign();
@@ -185,7 +185,7 @@ constexpr std::size_t NonFiniteLength(View text) {
   return end != View::npos && text[end] == ')' ? end + 1 : 3;
 }
 
-// Does what std::from_chars does for a floating-point type, with the C library. That gets the
+// Implements std::from_chars for a floating-point type with strtod() and its variants. They get the
 // number without its decimal point, which is the only part that depends on the locale.
 template <class T>
 std::from_chars_result RealFromCharsWithLibc(View text, T& value) {
@@ -221,8 +221,8 @@ std::from_chars_result RealFromCharsWithLibc(View text, T& value) {
   return {in.rest().data(), std::errc()};
 }
 
-// Before version 20, libc++ lacks std::from_chars for floating-point types, and that of GCC 11
-// refuses subnormal numbers.
+// Before version 20, libc++ lacks std::from_chars for floating-point types, and GCC 11's version
+// rejects subnormal numbers.
 template <class T>
 std::from_chars_result RealFromChars(View text, T& value) {
 #if defined(_GLIBCXX_RELEASE) && _GLIBCXX_RELEASE >= 12
@@ -242,7 +242,7 @@ Fit ReadNearestReal(View text, T& value) {
   return read.ec == std::errc() ? Fit::kFits : Fit::kTooLarge;
 }
 
-// The same, but a double takes an integer only unchanged, because it may be an identifier.
+// Like ReadNearestReal(), but rejects an integer that a double would round: it may be an id.
 template <class T>
 Fit ReadReal(View text, T& value) {
   if (const Fit fit = ReadNearestReal(text, value); fit != Fit::kFits) return fit;

@@ -6,7 +6,7 @@
 //
 //   2026-01-31    2026-01-31 08:30    2026-01-31T08:30:00.25+01:00
 //
-// The engine uses this header too, so it includes only those that the engine may include.
+// The engine uses this header too, so it includes only headers that the engine may include.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +16,10 @@
 
 namespace mr::reading {
 
-// What a text says.
+// A parsed date or timestamp.
 struct Moment {
   std::int64_t days = 0;     // since 1970
-  std::int64_t seconds = 0;  // of that day, less the offset, so it may be negative or exceed a day
+  std::int64_t seconds = 0;  // since midnight, minus the offset: may be negative or exceed a day
   std::int64_t micros = 0;
   bool is_finer_than_micros = false;
   bool has_time = false;
@@ -57,7 +57,7 @@ constexpr bool TakeDate(Cursor& in, std::int64_t& days) {
   return false;
 }
 
-// The digits after the point of the seconds.
+// Parses the digits of fractional seconds.
 [[gnu::always_inline]] constexpr bool TakeFraction(Cursor& in, Moment& moment) {
   int micros = 0, count = 0, digit = 0;
   for (; count < 6 && in.TakeDigit(digit); ++count) micros = micros * 10 + digit;
@@ -68,7 +68,7 @@ constexpr bool TakeDate(Cursor& in, std::int64_t& days) {
   return true;
 }
 
-// All that follows the date, which may be nothing.
+// Parses the optional time and zone that follow the date.
 [[gnu::always_inline]] constexpr bool ReadTimeOfDay(Cursor in, Moment& moment) {
   if (in.done()) return true;
   moment.has_time = true;
@@ -103,7 +103,7 @@ constexpr Fit ReadDate(View text, std::int32_t& days) {
 
 // The two kinds of timestamps. Both count microseconds.
 enum class Clock : std::uint8_t {
-  kUtc,    // takes a time without a zone for UTC, and drops nanoseconds, as mr::Timestamp promises
+  kUtc,    // assumes UTC if there is no zone, and drops nanoseconds, as mr::Timestamp promises
   kLocal,  // has no zone
 };
 

@@ -5,8 +5,8 @@
 // the splits, or on the order of records and tasks.
 //
 // The engine adds only integers. So the sum is a fixed-point number that covers the whole range of
-// double, and each digit that is used is a counter of its own: digit i is NAME~real~i, with two
-// decimal places for i, and counts units of 2^(32 i - 1074). The engine relies on this layout.
+// double, and each digit that is used is a counter of its own: digit i is NAME~real~i, with i
+// padded to two characters, and counts units of 2^(32 i - 1074). The engine relies on this layout.
 #pragma once
 
 #include <array>
@@ -60,7 +60,7 @@ std::map<std::string, Value> TakeRealCounters(Counters& counters) {
 }  // namespace detail
 
 // mr::RealCounter loose{"loose"};   loose += page.rank;
-// A sum beyond the largest double is shown as infinite, but sums on the way to it may be larger.
+// A final sum beyond the largest double is shown as infinite; intermediate sums do not overflow.
 // With an infinity, the sum is infinite. With a NaN, or with both infinities, it is NaN.
 class RealCounter final : public detail::CounterBase {
  public:
@@ -96,7 +96,7 @@ class RealCounter final : public detail::CounterBase {
   RealCounter& operator-=(double by) { return *this += -by; }
 
  private:
-  // A task's digits stay below this, so that those of 2^18 tasks add up without overflow.
+  // A task's digits stay below this limit, so the sum over 2^18 tasks cannot overflow.
   static constexpr std::int64_t kDigitLimit = std::int64_t{1} << 44;
 
   void Add(std::size_t index, std::int64_t by) {

@@ -16,11 +16,11 @@
 
 namespace mr {
 
-// Takes all types but unions, views and run-end encoding. Decoding gives a column with a dictionary
-// the type of its values. One thread.
+// Supports all types except unions, views and run-end encoding. A dictionary-encoded column is
+// decoded to the type of its values. Not thread-safe.
 class RowBytes {
  public:
-  // The flag for null gives each row at least one byte.
+  // The null flag ensures that each row has at least one byte.
   explicit RowBytes(const ArrowSchema& schema) : RowBytes(schema, /*is_nullable=*/true) {}
 
   // Appends row `index` of `array`, which has the schema and has been checked against it.
@@ -197,7 +197,7 @@ class RowBytes {
     offsets_.append(reinterpret_cast<const char*>(&end_offset_), offset_width_);
   }
 
-  // Below a null, a column that is not nullable gets zero or an empty value.
+  // Inside a null parent, a column that is not nullable gets zero or an empty value.
   void AppendNull() {
     if (offset_width_ > 0) {
       AppendOffset(0);

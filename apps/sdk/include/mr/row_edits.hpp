@@ -75,7 +75,7 @@ class Cells {
     }
     return false;
   }
-  // For State::kValue.
+  // Requires state(row, column) == State::kValue.
   View value(std::size_t row, std::size_t column) const {
     const Cell& cell = cells_[row * targets_.size() + column];
     return View(bytes_).substr(cell.begin, cell.size);
@@ -92,17 +92,17 @@ class Cells {
   std::string bytes_;
 };
 
-// Rewrites the rows of one text file. All bytes outside the changed values stay. Its functions
-// throw Fatal and BadRecord.
+// Rewrites the rows of one text file, and preserves all bytes outside the changed values. Its
+// functions throw Fatal and BadRecord.
 class LineEditor {
  public:
-  // Appends a JSON string, and returns the number of U+FFFD that replace bytes that are not UTF-8.
+  // Appends a JSON string. Returns how often it has replaced invalid UTF-8 with U+FFFD.
   using QuoteJson = std::uint64_t (*)(View text, std::string& to);
 
   // For JSON lines. `cells` must outlive the editor.
   LineEditor(const Cells& cells, QuoteJson quote) : cells_(cells), quote_(quote) {}
 
-  // Makes it an editor of CSV. The arguments are those of reading::ReadHead().
+  // Switches the editor to CSV. The arguments are those of reading::ReadHead().
   void BeginCsv(View head, char separator, bool exact_width, const reading::Spelling& spelling) {
     is_csv_ = true;
     has_decimal_comma_ = spelling.decimal_comma;
@@ -123,7 +123,7 @@ class LineEditor {
     }
   }
 
-  // What the head of CSV gets before its line end.
+  // The text to append to the CSV header, before its line end.
   const std::string& added_names() const { return added_names_; }
   std::uint64_t replaced() const { return replaced_; }
 

@@ -23,7 +23,7 @@ using View = std::string_view;
 
 inline constexpr std::uint32_t kRowFlags = MR_JOB_CSV_ROWS | MR_JOB_JSON_ROWS | MR_JOB_PAIR_ROWS;
 inline constexpr View kByteOrderMark = "\xef\xbb\xbf";
-inline constexpr View kSeparators = ",;\t|";  // those that are detected
+inline constexpr View kSeparators = ",;\t|";  // the candidates for automatic detection
 // The limit for one quoted field. The field is held in memory until its end is found, and if a
 // quote is stray, there may be no end in the whole file.
 inline constexpr std::size_t kQuotedBytesMax = 64u << 20;
@@ -95,17 +95,17 @@ enum class Verdict : std::uint8_t { kRecord, kSkipped, kEmpty, kRepeatedHead };
 struct Layout {
   std::uint32_t flags = 0;  // MR_JOB_* of the job that reads the file
   char separator = ',';
-  std::uint64_t data_begin = 0;    // earlier rows are no records: a sep= line, skipped rows
+  std::uint64_t data_begin = 0;    // earlier rows are not records: a sep= line, skipped rows
   std::uint64_t skipped_rows = 0;  // by --skip-header
   std::string head;                // MR_JOB_HEAD_ROW: the row that names the columns
   std::uint64_t head_offset = 0;
-  bool has_columns = false;  // several: in the head, or a key and a value
+  bool has_columns = false;  // the header has several columns, or rows have a key and a value
   bool exact_width = false;  // see mr_records
   bool has_no_data = false;  // --skip-header has left nothing
   std::string problem;       // why the file cannot be read, and the remedy
 
-  // Decides on the row at `offset` of the file. Removes a byte order mark from its front: files
-  // that were concatenated have one in the middle.
+  // Classifies the row at `offset` of the file. Strips a leading byte order mark from the row,
+  // because concatenated files have such marks in the middle.
   Verdict Judge(View& row, std::uint64_t offset) const {
     if (offset < data_begin) return Verdict::kSkipped;
     if ((flags & MR_JOB_PAIR_ROWS) != 0)  // without values, an empty line is the empty key
@@ -120,7 +120,7 @@ struct Layout {
   // Calls visit(row) for each row of a line that may contain CRs.
   template <class Visit>
   void EachRow(View line, Visit visit) const {
-    // A value may contain a CR, so the CR must lie between two rows with a TAB.
+    // A value may contain a CR, so split a line of pairs only if a CR lies between two TABs.
     const std::size_t tab = line.find('\t');
     if ((flags & MR_JOB_PAIR_ROWS) != 0 && line.find('\t', line.find('\r', tab)) == View::npos)
       return visit(line.ends_with('\r') && tab != View::npos ? line.substr(0, line.size() - 1)
@@ -166,8 +166,8 @@ inline Shape ShapeOf(View row, char separator) {
       may_open = true;
       continue;
     }
-    // A quote opens a field after any separator, so that a wrong candidate does not count those
-    // of its own kind within quoted fields.
+    // A quote may open a field after any candidate separator. Otherwise, a wrong candidate would be
+    // counted within quoted fields.
     may_open = c == ' ' || kSeparators.find(c) != View::npos;
     if (c == ' ' || c == '\t') continue;
     is_filled = true;
@@ -195,8 +195,8 @@ inline std::vector<Shape> Sample(View text, char separator) {
   return shapes;
 }
 
-// The separator of a text that begins with the names of its columns; 0 if they have none. If
-// several fit, it is the comma. A job then misses its columns, and its error names the option.
+// Detects the separator of a text that begins with a header; 0 if the header has none. If several
+// fit, returns the comma. If that is wrong, the error about a missing column names the option.
 inline char SeparatorOfNames(View text) {
   std::string present, fitting;
   for (const char separator : kSeparators) {
@@ -224,7 +224,7 @@ inline bool HasOnlyDecimalCommas(View row) {
   return true;
 }
 
-// Without names, a separator other than the comma must give all rows the same number of fields.
+// Without a header, a separator other than the comma must give all rows the same number of fields.
 inline void SeparateData(View text, Layout& layout) {
   std::string fitting;
   for (const char separator : kSeparators.substr(1)) {
@@ -245,9 +245,9 @@ inline void SeparateData(View text, Layout& layout) {
   }
 }
 
-// With --skip-header, the names follow the skipped rows, unless the first row of the file has them
-// and the skipped rows after it are units or the like. `first` and `rest`: from the first row on,
-// and after the skipped rows.
+// With --skip-header, the column names follow the skipped rows, unless they are in the first row
+// and the other skipped rows hold units or the like. `first` is the text from the first row on, and
+// `rest` is the text after the skipped rows.
 inline bool FirstRowHasNames(View first, View rest, char separator) {
   const std::vector<Shape> top = Sample(first, separator), data = Sample(rest, separator);
   if (top.empty() || data.empty()) return false;
@@ -258,14 +258,14 @@ inline bool FirstRowHasNames(View first, View rest, char separator) {
   return names_all && !(data[0].could_be_names() && data.size() > 1 && data[1].numbers > 0);
 }
 
-// Compares the head with the rows below it. `text` begins with the head, which has `above` rows
-// above it.
+// Compares the header with the rows below it. `text` begins with the header, and `above` is the
+// number of rows before it.
 inline void CheckHead(View text, std::uint64_t above, Layout& layout) {
   const std::vector<Shape> rows = Sample(text, layout.separator);
   if (rows.empty()) return;
   const Shape& head = rows[0];
   layout.has_columns = head.fields > 1;
-  // If the last column can be empty, an empty extra field may be its value, moved by a separator.
+  // If the last column can be empty, an empty extra field may mean that the fields have shifted.
   layout.exact_width = std::any_of(rows.begin() + 1, rows.end(), [&head](const Shape& row) {
     return row.fields == head.fields && row.width < row.fields;
   });
@@ -293,10 +293,10 @@ inline char DeclaredSeparator(View line) {
 struct Cursor {
   View text;
   std::size_t at = 0;
-  bool is_open = false;  // a row that was passed may continue after the text
+  bool is_open = false;  // a consumed row may continue past the end of the text
 
   View rest() const { return text.substr(at); }
-  // `separator`: 0 for lines.
+  // Consumes a CSV row, or a plain line if `separator` is 0.
   View Take(char separator) {
     const RowEnd end = separator != 0 ? FindRowEnd(rest(), separator) : RowEnd{LineSize(rest())};
     if (end.is_open && rest().size() <= kQuotedBytesMax) is_open = true;
@@ -356,9 +356,9 @@ inline void FindCsvLayout(Cursor& cursor, char separator, std::uint64_t skip, La
 
 }  // namespace detail
 
-// The layout of the file that begins with `text`, or nothing if more of it is needed. `is_all`:
-// the file ends there. `is_csv`: the job gets rows of CSV. `separator` and `skip` are the values of
-// --csv-separator (0: none) and --skip-header.
+// The layout of the file that begins with `text`, or nullopt if more text is needed. `is_all` means
+// that `text` is the whole file, and `is_csv` that the job gets rows of CSV. `separator` and `skip`
+// are the values of --csv-separator (0 if not given) and --skip-header.
 inline std::optional<Layout> FindLayout(View text, bool is_all, std::uint32_t flags, bool is_csv,
                                         char separator, std::uint64_t skip) {
   Layout layout;

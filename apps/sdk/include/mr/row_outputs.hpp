@@ -23,11 +23,11 @@ namespace mr::detail {
 // that a plugin without rows contains none of their code.
 class RowSink {
  public:
-  // Adds the values of a row, from `first` on. Returns the first column that is left.
+  // Adds the values of a row to the columns from `first` on. Returns the first unfilled column.
   using Fill = ColumnBuilder* (*)(RowSink&, ColumnBuilder* first, const void* key,
                                   const void* value);
   virtual void AddPair(mr_sink* sink, Fill fill, const void* key, const void* value) = 0;
-  // These throw Fatal if `column` is null or of another kind, and if a column is `left`.
+  // Both throw Fatal: if `column` is null or of the wrong kind, and if `left` is not null.
   virtual void AddCell(ColumnBuilder* column, const Cell& cell) = 0;
   virtual void CheckFilled(const ColumnBuilder* left) = 0;
 
@@ -116,7 +116,7 @@ class RowValue {
                   "out.row({…}): no column can take a value of this type; null is std::nullopt");
   }
 
-  // A RowSink::Fill for a list of these.
+  // A RowSink::Fill for an initializer_list of RowValue.
   static ColumnBuilder* SpreadAll(RowSink& rows, ColumnBuilder* column, const void*,
                                   const void* list) {
     const None no_key;
@@ -131,8 +131,8 @@ class RowValue {
   RowSink::Fill fill_;
 };
 
-// Rows are copied at once, because their views die with the record. This is a template because g++
-// compiles every overrider that it can see of a virtual function that is called.
+// Rows are copied immediately, because their views expire with the record. This is a template so
+// that plugins without rows skip it: g++ compiles all visible overriders of a called function.
 template <class = void>
 class RowOutputs final : public RowSink {
  public:
@@ -164,7 +164,7 @@ class RowOutputs final : public RowSink {
       return cell_bytes_;
     });
   }
-  // Does what AddCell() does, or returns false if `value` needs a conversion or a refusal.
+  // The fast path of AddCell(). Returns false if `value` must be converted or rejected.
   template <class T>
   [[gnu::always_inline]] bool AddUnconverted(ColumnBuilder* column, const T& value) {
     if constexpr (!List<T> && IsColumnType<T>()) {
@@ -186,7 +186,7 @@ class RowOutputs final : public RowSink {
     if (left != nullptr) RefusePair("there is no value for column " + left->path());
   }
 
-  // Writes the rest. `sink`: that of the main output.
+  // Flushes all outputs. `sink` belongs to the main output.
   void Finish(mr_sink* sink) {
     Flush(main_, sink);
     for (Batch* batch = named_; batch != nullptr; batch = batch->next) Flush(*batch, batch->sink);
@@ -204,7 +204,7 @@ class RowOutputs final : public RowSink {
     std::size_t rows = 0, bytes = 0;
     const std::type_info* type = nullptr;
     const char* names = nullptr;
-    mr_sink* sink = nullptr;  // only of a named output: the main one is valid for just one call
+    mr_sink* sink = nullptr;  // for named outputs only: the main sink is valid for just one call
     Batch* next = nullptr;
   };
 
@@ -227,7 +227,7 @@ class RowOutputs final : public RowSink {
     return *batch;
   }
 
-  // add() adds a row to the columns, and returns its size. A row that fails leaves nothing behind.
+  // add() adds a row to the columns, and returns its size. If it throws, the row is rolled back.
   template <class Add>
   void AddWhole(Batch& batch, mr_sink* sink, Add add) {
     for (;;) {
@@ -279,7 +279,7 @@ class RowOutputs final : public RowSink {
   }
 
   Batch main_;
-  Batch* named_ = nullptr;  // a list
+  Batch* named_ = nullptr;  // a linked list
   std::size_t bytes_max_ = kBatchBytesMax;
   std::size_t cell_bytes_ = 0;  // of the row that AddPair() is adding
 };

@@ -34,7 +34,7 @@ namespace detail {
 struct KeptRows {};  // the Output of a Filter
 struct JoinBase : JobBase {};
 
-// The columns of a struct. Each schema that a job declares is one of these.
+// The columns of a struct. Every schema that a job declares is a TableType.
 struct TableType : ArrowSchema {
   void (*declare)(ColumnBuilder& table);  // for code that does not know the struct
 };
@@ -76,13 +76,13 @@ mr_bytes BytesToSet(const T& value) {
 }
 }  // namespace detail
 
-// A map-only job with `bool keep(const T& row)`. The rows that it keeps are written as the input
-// has them, with all their columns. With a second struct, keep() may set the columns of that one.
+// A map-only job with `bool keep(const T& row)`. The rows that it keeps are written as they are in
+// the input, with all their columns. If Set is given, keep() may set the columns of that struct.
 template <class T, class Set = void>
 struct Filter : Filter<T> {
   static_assert(detail::Columns<Set>, "mr::Filter<T, Set>: Set is a struct with MR_COLUMNS");
 
-  // Gives the current row another value, which is copied. A file that lacks the column gets it.
+  // Sets a column of the current row to a copy of `value`. Adds the column if the file lacks it.
   template <class Value>
   void set(Value Set::*member, const std::type_identity_t<Value>& value) {
     if (sink_ == nullptr || this->task().abi()->where->phase != MR_PHASE_MAP)

@@ -28,8 +28,8 @@ namespace mr::detail {
 inline constexpr std::size_t kScanBytes = 64;
 
 #if defined(MR_SCAN_NEON)
-// NEON has no instruction that gathers a bit of each byte. So each byte keeps the bit of its place
-// in a group of eight, and the groups are added up.
+// NEON has no movemask instruction. So each byte keeps only the bit for its position in a group of
+// eight, and the bytes of each group are summed.
 inline uint8x16_t PlaceBits(uint8x16_t matches) {
   return vandq_u8(matches, uint8x16_t{1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128});
 }
@@ -76,8 +76,8 @@ inline std::uint64_t EqualBits16(const char* text, char byte) {
 #endif
 }
 
-// Bit i is set if an odd number of the bits 0 to i is set. For the bits of quotes, that is each
-// opening quote and the text behind it.
+// Bit i is set if an odd number of the bits 0 to i is set. Applied to a mask of quotes, this marks
+// each opening quote and the quoted text.
 inline std::uint64_t PrefixXor(std::uint64_t bits) {
   bits ^= bits << 1;
   bits ^= bits << 2;
@@ -87,10 +87,10 @@ inline std::uint64_t PrefixXor(std::uint64_t bits) {
   return bits ^ bits << 32;
 }
 
-// A scanner that takes one of these two as a template argument can run with either set of
-// instructions. Its version for AVX2 is a function with MR_SCAN_AVX2 and gnu::flatten.
+// A scanner takes BaselineMasks or Avx2Masks as a template argument, to select its instruction set.
+// Its version for AVX2 is a function with MR_SCAN_AVX2 and gnu::flatten.
 struct BaselineMasks {
-  static constexpr bool kCountsBits = false;  // with one instruction
+  static constexpr bool kCountsBits = false;  // whether popcount is a single instruction
   static std::uint64_t Equal(const char* text, char byte) { return EqualBits(text, byte); }
   static std::uint64_t Parity(std::uint64_t bits) { return PrefixXor(bits); }
 };
@@ -115,7 +115,7 @@ struct Avx2Masks {
   }
 };
 
-// Asked at run time: plugins are built without -march, and run on other machines than their own.
+// Checked at run time: plugins are built without -march, and may run on other machines.
 inline bool HasAvx2() {
   __builtin_cpu_init();
   return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi") &&
@@ -124,8 +124,8 @@ inline bool HasAvx2() {
 }
 #endif
 
-// The next three return one mask for each of `bytes`: bit i is set if text[at + i] is that byte.
-// Where the text ends, their loads overlap, so they read nothing outside of it.
+// The TextBits functions return a mask for each of `bytes`: bit i is set if text[at + i] is that
+// byte. At the end of the text, their loads overlap, so they never read out of bounds.
 
 // For a text of at least kScanBytes, from any position within it.
 template <class Masks = BaselineMasks, class... Char>
@@ -135,7 +135,7 @@ template <class Masks = BaselineMasks, class... Char>
   return {(Masks::Equal(text.data() + from, bytes) >> (at - from))...};
 }
 
-// For the whole of a shorter text.
+// For the whole of a text that is shorter than kScanBytes.
 template <class... Char>
 [[gnu::always_inline]] inline std::array<std::uint64_t, sizeof...(Char)> ShortTextBits(
     std::string_view text, Char... bytes) {
@@ -193,7 +193,7 @@ inline std::size_t CountBits(std::uint64_t bits) {
 #endif
 }
 
-// Like text.find_first_of(), which calls memchr for each byte of the text.
+// Replaces text.find_first_of(), which calls memchr for each byte of the text.
 template <char... kBytes>
 std::size_t FindFirstOf(std::string_view text) {
   for (std::size_t at = 0; at < text.size(); at += kScanBytes) {

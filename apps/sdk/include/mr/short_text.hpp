@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// Copies and searches for the codecs. Most strings in keys are so short that a call of memcpy or
-// memchr takes longer than the work itself. No function here reads beyond its arguments.
+// Copy and search functions for the codecs. Most strings in keys are so short that calling memcpy
+// or memchr takes longer than the work itself. No function here reads beyond its arguments.
 #pragma once
 
 #include <bit>
@@ -23,7 +23,7 @@ namespace mr::detail {
     std::memcpy(&head, from, 8);
     std::memcpy(&tail, from + n - 8, 8);
     std::memcpy(to + n - 8, &tail, 8);
-    // The head is last, so that a load of the first word can take it from this store.
+    // The head is stored last, so that a load of the first word can use store forwarding.
     std::memcpy(to, &head, 8);
   } else if (n >= 4) {
     std::uint32_t head, tail;
@@ -39,7 +39,7 @@ namespace mr::detail {
   return to + n;
 }
 
-// The lowest bit of the result is in the first byte of the word at `from` that is 0.
+// Loads a word from `from`. The lowest set bit of the result marks its first zero byte.
 template <class Word>
 [[gnu::always_inline]] inline std::uint64_t ZeroBytes(const char* from) {
   constexpr Word kOnes = static_cast<Word>(~Word{0}) / 255;

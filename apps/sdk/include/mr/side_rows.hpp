@@ -15,7 +15,7 @@
 
 namespace mr {
 
-// The views of a row are valid only during the call that gets it.
+// The views of a row are valid only during the callback that receives the row.
 template <class Row>
 class SideRows {
   static_assert(detail::Columns<Row> && detail::IsColumnType<Row>(),

@@ -6,7 +6,7 @@
 
 namespace mr::detail {
 
-// "SIGSEGV", for example. Null for a real-time signal, and for a number that is no signal.
+// "SIGSEGV", for example. Null for a real-time signal or an invalid number.
 constexpr const char* NameOfSignal(int number) {
   constexpr std::pair<int, const char*> kNames[] = {
       {SIGHUP, "SIGHUP"},       {SIGINT, "SIGINT"},       {SIGQUIT, "SIGQUIT"},

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// Warns of members that a job would silently ignore: those with the names of Hadoop, Spark, Beam or
-// mrjob, and results that are returned instead of emitted.
+// Warns of members that Millrace would silently ignore: members that are named as in Hadoop, Spark,
+// Beam or mrjob, and functions that return their results instead of emitting them.
 //
 // A member is suspected if it is public, takes the arguments of the function that it resembles, and
 // the job lacks that function. It may still be a helper, so no check here may fail a valid job.
@@ -11,7 +11,7 @@
 #include <mr/check.hpp>
 
 // A warning must show despite -isystem, and must not become an error with -Werror. Pragmas cannot
-// ensure that in GCC, which forgets those of a precompiled header, so the assembler warns.
+// ensure that in GCC, which forgets pragmas in a precompiled header, so the assembler warns.
 #pragma GCC diagnostic push
 #if defined(__clang__)
 #pragma GCC diagnostic ignored "-Wgcc-compat"
@@ -31,7 +31,7 @@
 
 namespace mr::detail {
 
-// The arguments of the functions of a job. Other kinds of jobs get a type of their own.
+// The argument types of a job's functions. Jobs that have no such types get a placeholder.
 template <class T>
 struct ArgumentsOf {
   struct Absent {};
@@ -51,8 +51,8 @@ struct ArgumentsOf<T> {
   using Emit = typename T::Emit;
 };
 
-// Whether a function that returns an R has probably meant it as its output. A bool or an int may be
-// a status.
+// Whether a return value of the type R was probably meant as output. A bool or an int may be a
+// status.
 template <class R, class Value>
 concept ReturnedOutput =
     std::is_class_v<R> || std::is_floating_point_v<R> || std::is_same_v<R, Value>;
@@ -101,7 +101,7 @@ concept CombineReturnsOutput = requires(T& t, typename T::Values& values, typena
   if constexpr (CONDITION) {               \
     MR_DETAIL_WARN(TEXT);                  \
   }
-// Each of these warns if T has a member NAME in place of the right one.
+// The MR_DETAIL_NO macros warn if T has a member NAME instead of the correctly named member.
 #define MR_DETAIL_NO(HAS_RIGHT_ONE, NAME, IS_MEMBER, REMEDY)                        \
   if constexpr (!(HAS_RIGHT_ONE))                                                   \
   MR_DETAIL_WARN_IF(IS_MEMBER, "the job's " NAME " is ignored by Millrace: " REMEDY \
@@ -132,7 +132,7 @@ concept CombineReturnsOutput = requires(T& t, typename T::Values& values, typena
                MR_DETAIL_CALL(NAME, {An<Key>()}, {1u}) ||                  \
                    MR_DETAIL_CALL(NAME, {An<Key>()}, {An<Value>()}, {1u}), \
                "write `uint32_t partition(const Key& key, uint32_t count)`")
-// OR_BARE: also without arguments, because no helper would have such a name.
+// OR_BARE: warn even if NAME takes no arguments, because no helper would have that name.
 #define MR_DETAIL_NO_SETUP(NAME, OR_BARE)                                                 \
   MR_DETAIL_NO(kHasSetup<T>, #NAME "()",                                                  \
                MR_DETAIL_CALL(NAME, {An<Task>()}) || ((OR_BARE) && MR_DETAIL_CALL(NAME)), \
@@ -153,7 +153,7 @@ concept CombineReturnsOutput = requires(T& t, typename T::Values& values, typena
       requires { requires IS_SUCH_A_TYPE<typename T::NAME>; }, "call it `using " #RIGHT_NAME "`")
 // NOLINTEND(bugprone-macro-parentheses)
 
-// Instantiating this makes the checks. Those of check.hpp explain what is no job at all.
+// Instantiating this function runs the checks. check.hpp diagnoses types that are not jobs.
 template <class T>
 constexpr bool CheckSlips() {
   return true;

@@ -30,10 +30,10 @@ struct DistinctValues : NeedsAllValues {};
 
 }  // namespace detail
 
-// Of a sample, as in SQL: they divide by the number of values minus 1.
+// Sample statistics, as in SQL: they divide by the number of values minus 1.
 using Variance = Aggregates<detail::Dispersion<false, true>>;
 using StdDev = Aggregates<detail::Dispersion<true, true>>;
-// Of a whole population: they divide by the number of values.
+// Population statistics: they divide by the number of values.
 using PopulationVariance = Aggregates<detail::Dispersion<false, false>>;
 using PopulationStdDev = Aggregates<detail::Dispersion<true, false>>;
 // The quantile at a fraction from 0 to 1, interpolated linearly between the two nearest values.
@@ -49,7 +49,7 @@ template <class R, class T>
   requires(!std::is_same_v<R, Count>)
 class Aggregator<Aggregates<R>, T> : public Aggregator<R, T> {};
 
-// The rounded product, and what the rounding has lost.
+// The rounded product and its rounding error.
 inline std::pair<double, double> ExactProduct(double a, double b) {
   const volatile double product = a * b;  // so that it is not fused with a later addition
   return {double{product}, std::fma(a, b, -product)};
@@ -60,7 +60,7 @@ template <bool kTakesRoot, bool kIsOfSample, class T>
 class Aggregator<Dispersion<kTakesRoot, kIsOfSample>, T> {
   static_assert(std::is_arithmetic_v<WithoutNull<T>> || kIsDecimal<WithoutNull<T>>,
                 "mr::Variance and StdDev need a number, which may be optional");
-  // The values, their rounded squares, and what the rounding has lost.
+  // The sums of the values, of their rounded squares, and of the squares' rounding errors.
   using Sums = std::array<SumTerms<double>, 3>;
 
  public:
@@ -92,7 +92,7 @@ class Aggregator<Dispersion<kTakesRoot, kIsOfSample>, T> {
     const auto count = static_cast<double>(count_);
     const double divisor = count * (count - (kIsOfSample ? 1 : 0));
     double variance = divisor > 0 ? ScaledSquares() / divisor : kNan;
-    // It is negative only if squares have underflowed.
+    // The variance is negative only if squares have underflowed.
     variance = std::isfinite(variance) ? std::max(variance, 0.0) : kNan;
     return OrNull<T>(divisor > 0, kTakesRoot ? std::sqrt(variance) : variance);
   }
@@ -144,7 +144,7 @@ class Aggregator<QuantileAt<kNumerator, kDenominator>, T> {
     const Uint128 position = Uint128{count_ - 1} * kNumerator;
     const auto rank = static_cast<std::size_t>(position / kDenominator);
     const double share = static_cast<double>(position % kDenominator) / kDenominator;
-    constexpr double kNan = std::numeric_limits<double>::quiet_NaN();  // the greatest value
+    constexpr double kNan = std::numeric_limits<double>::quiet_NaN();  // NaN sorts last
     if (rank + (share > 0 ? 1 : 0) >= numbers_.size()) return kNan;
     const auto at = numbers_.begin() + static_cast<std::ptrdiff_t>(rank);
     std::nth_element(numbers_.begin(), at, numbers_.end());
@@ -163,7 +163,7 @@ class Aggregator<QuantileAt<kNumerator, kDenominator>, T> {
 template <class T>
 class Aggregator<DistinctValues, T> {
   using E = WithoutNull<T>;
-  // Other values are held in their encoding, which refers to no record.
+  // Values other than numbers are stored encoded, so that they do not point into a record.
   static constexpr bool kIsNumber = Integer<E> || Real<E> || ParsedValue<E>;
   using Held = std::conditional_t<kIsNumber, E, std::string>;
 

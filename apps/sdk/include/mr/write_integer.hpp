@@ -34,7 +34,7 @@ inline void PutDigits(char* to, std::uint64_t digits) {
 
 // Writes a number below 10^8 without leading zeros. Overwrites eight bytes.
 inline char* PutShortNumber(char* to, std::uint32_t value) {
-  // The next piece waits for the size, which comparisons give much sooner than the digits would.
+  // The next write depends on the size, which comparisons give much sooner than the digits would.
   const int size = 1 + (value >= 10) + (value >= 100) + (value >= 1000) + (value >= 10'000) +
                    (value >= 100'000) + (value >= 1'000'000) + (value >= 10'000'000);
   PutDigits(to, DigitsOfValue(value) >> (64 - 8 * size));

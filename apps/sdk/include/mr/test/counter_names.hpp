@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// The names of counters in the results of tests. They are those that the engine shows.
+// Names the counters in the results of tests as the engine does.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,8 @@ namespace mr::test::detail {
 
 using CounterCells = std::map<std::pair<std::string, std::string>, std::int64_t>;  // group, name
 
-// A counter is called GROUP.NAME, or NAME in the group "user". If that is the same for two counters
-// with groups, a group with dots is put in brackets.
+// A counter is called GROUP.NAME, or NAME in the group "user". If counters of two groups would get
+// the same name, a group that contains dots is put in brackets.
 inline std::map<std::string, std::int64_t> NameCounters(const CounterCells& cells) {
   const auto has_group = [](const std::string& group) { return !group.empty() && group != "user"; };
   const auto without_digit = [](const std::string& group, const std::string& name) {

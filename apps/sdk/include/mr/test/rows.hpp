@@ -71,10 +71,10 @@ inline bool HasKind(const ColumnBuilder& column, View raw) {
 
 // The name that a declared column has in the files, after a parameter has chosen it.
 struct SourceColumn {
-  View name;  // empty: nowhere
+  View name;  // empty if no column was chosen
   bool is_id = false;
 };
-// `text` is null for rows that are no input.
+// `text` is null unless the column is a top-level column of an input.
 inline SourceColumn SourceOf(View name, const RowsAsText* text) {
   if (text == nullptr || text->job == nullptr) return {name};
   for (std::uint32_t i = 0; i < text->job->param_count; ++i) {
@@ -173,7 +173,7 @@ class JsonRows {
 // Applies the engine's rules for CSV (csv_fields.hpp) to the columns of a ColumnBuilder.
 class CsvRows {
  public:
-  // Throws Fatal if the head does not suit the table.
+  // Throws Fatal if the header does not match the table.
   CsvRows(ColumnBuilder& table, const RowsAsText& text) : table_(table) {
     const reading::Spelling spelling = text.input.spelling();
     const reading::CsvNames head{reading::ReadHead(text.head, text.separator, text.exact_width,

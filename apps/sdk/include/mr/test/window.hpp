@@ -19,8 +19,8 @@
 
 namespace mr::test {
 
-// In this host, a table is text: an input is JSON lines or CSV, and an output is JSON lines. So its
-// rows can be compared, and left out, like any records.
+// In the test host, a table is text: an input is JSON lines or CSV, and an output is JSON lines. So
+// its rows can be compared or skipped like any other records.
 struct RowsAsText {
   const Input& input;
   const std::vector<mr_bytes>& rows;  // without line ends, in one buffer
@@ -36,15 +36,15 @@ struct BadRow {
   std::uint32_t index;  // in RowsAsText::rows
   std::string why;
 };
-// Applies mr_sink.set() to those rows. Both functions may throw a std::exception.
+// Applies mr_sink.set() to the rows of a RowsAsText. Both functions may throw a std::exception.
 class RowSetter {
  public:
   virtual ~RowSetter() = default;
   virtual void Set(std::uint32_t row, std::uint32_t column, mr_bytes value) = 0;
   virtual View Edited(std::size_t row, View line) = 0;  // valid until the next call
 };
-// Converts between that text and batches. All functions may throw a std::exception, and read()
-// also BadRow.
+// Converts between rows as text and batches. All functions may throw a std::exception, and read()
+// may also throw BadRow.
 struct RowText {
   std::function<std::shared_ptr<const ArrowArray>(const ArrowSchema& declared, const RowsAsText&)>
       read;
@@ -107,7 +107,7 @@ class Window : public mr_sink {
 
   std::string taken;
   std::map<std::string, Window> others;
-  std::vector<mr_bytes> rows_to_keep;  // those of the current call of map(), in a job that keeps
+  std::vector<mr_bytes> rows_to_keep;  // in a filter, the rows of the current call of map()
   std::unique_ptr<RowSetter> setter;   // for the same rows, or null
 
  private:
