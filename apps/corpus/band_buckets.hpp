@@ -18,7 +18,7 @@
 
 namespace corpus {
 
-// A block is an array of these.
+// A block is an array of BandMember.
 struct BandMember {
   std::uint64_t band = 0, node = 0;
   std::uint64_t hash() const { return band; }
@@ -35,10 +35,10 @@ class Scatter {
         members_(bucket_count * block_members_),
         sizes_(block_members_ > 0 ? bucket_count : 0) {}
 
-  // Calls emit(bucket, block) if that fills a block.
+  // Adds `member` to its bucket's block, and calls emit(bucket, block) if the block is then full.
   template <class Emit>
   void Add(Member member, Emit&& emit) {
-    // BandTable uses the low bits.
+    // The high bits choose the bucket, because BandTable uses the low bits.
     const auto bucket = static_cast<std::uint32_t>((member.hash() >> 32) * bucket_count_ >> 32);
     if (block_members_ == 0) return emit(bucket, Block(&member, 1));
     Member* const block = &members_[bucket * block_members_];
@@ -94,14 +94,14 @@ class BandTable {
         slot = member;
         ++size_;
       } else {
-        // A full table stays full, so all members of this band come here.
+        // A full table stays full, so all members of this band go to the overflow.
         if (!overflow_) overflow_.emplace(overflow_path_, overflow_budget_bytes_);
         overflow_->Add(block.substr(0, sizeof(BandMember)));
       }
     }
   }
 
-  // Links the members that had no room, and empties the table.
+  // Links the members that overflowed, and empties the table.
   template <class Link>
   void FinishBucket(Link link) {
     std::fill(slots_.begin(), slots_.end(), BandMember{kFree, 0});
@@ -118,7 +118,7 @@ class BandTable {
   }
 
  private:
-  static constexpr std::uint64_t kFree = 0;  // a band with this hash takes the way of the overflow
+  static constexpr std::uint64_t kFree = 0;  // a band with this hash always goes to the overflow
 
   BandMember& SlotOf(std::uint64_t band) {
     const std::size_t mask = slots_.size() - 1;

@@ -49,7 +49,7 @@ inline unsigned HighBits(ByteVector bytes) {
   using Chars = char __attribute__((vector_size(16)));
   return static_cast<unsigned>(__builtin_ia32_pmovmskb128(reinterpret_cast<Chars>(bytes)));
 #elif defined(__aarch64__)
-  // Each byte keeps the bit of its place in its half. The halves are interleaved and added up.
+  // Each byte keeps the bit for its position in its half. The halves are interleaved and summed.
   const uint8x16_t places = {1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};
   const uint8x16_t bits = vandq_u8(vcltzq_s8(reinterpret_cast<int8x16_t>(bytes)), places);
   return vaddvq_u16(vreinterpretq_u16_u8(vzip1q_u8(bits, vextq_u8(bits, bits, 8))));

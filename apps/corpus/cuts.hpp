@@ -16,7 +16,7 @@
 namespace corpus {
 
 struct Cut {
-  static constexpr std::uint32_t kWhole = UINT32_MAX;  // as `end`: the document itself goes
+  static constexpr std::uint32_t kWhole = UINT32_MAX;  // as `end`: remove the whole document
 
   std::uint64_t position = 0;        // of the document in its file
   std::uint32_t begin = 0, end = 0;  // bytes of its text
@@ -40,7 +40,7 @@ inline void CopyUncut(mr::View text, std::span<const Cut> cuts, std::string& res
 // Gives each document its cuts, in the order of the file.
 class FileCuts {
  public:
-  // `file`: see Escaped(). `first_stage` has read it before.
+  // `file` is a result of Escaped(). `first_stage` names the stage that first read the file.
   FileCuts(mr::Task& task, std::string file, std::string first_stage)
       : file_(std::move(file)),
         first_stage_(std::move(first_stage)),
@@ -50,7 +50,7 @@ class FileCuts {
   void Add(const Cut& cut) { all_.Add(cut); }
   void Sort() { all_.Sort(); }
 
-  // Cuts that touch are joined. The result is valid until the next call.
+  // Returns a document's cuts, merged where they touch. The result is valid until the next call.
   std::span<const Cut> Take(std::uint64_t position, mr::View text) {
     taken_.clear();
     for (; next_ < all_.size() && all_[next_].position == position; ++next_) {

@@ -15,7 +15,7 @@ namespace corpus {
 
 class Decomposer {
  public:
-  // The result lies in `text` or in this object, until the next call. Invalid UTF-8 stays.
+  // The result points into `text` or this object, until the next call. Invalid UTF-8 is preserved.
   std::string_view Decompose(std::string_view text) {
     if (std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; })) return text;
     text_.clear();
@@ -74,7 +74,7 @@ class Decomposer {
     text_ += bytes;
   }
 
-  // The order of marks matters only within a class, whose marks have the same place on a letter.
+  // Canonical ordering: sorts marks by combining class, and keeps their order within a class.
   void FlushMarks() {
     if (marks_.size() > 1) std::ranges::stable_sort(marks_, {}, &Mark::combining_class);
     for (const Mark& mark : marks_) text_ += mark.bytes;
@@ -82,7 +82,7 @@ class Decomposer {
   }
 
   std::string text_;
-  std::vector<Mark> marks_;  // those behind the last character of text_
+  std::vector<Mark> marks_;  // the marks that follow the last character of text_
 };
 
 }  // namespace corpus

@@ -1,4 +1,4 @@
-// The jobs of the pipeline dedup.toml, in its order.
+// The jobs of the pipeline dedup.toml, in the order of its stages.
 //
 // Documents are ordered: those of `against` first, then the longest, then by path and position. A
 // document is removed only if it matches an earlier one that is kept. Pairs, Groups and Gather only
@@ -34,7 +34,7 @@
 namespace corpus {
 namespace {
 
-// Another attempt would read the same bytes, so a wrong sketch ends the job.
+// Another attempt would read the same bytes, so an invalid sketch fails the job.
 SketchReader::Hashes ReadSketch(SketchReader& reader, View sketch, View values) {
   try {
     return reader.Read(sketch, values);
@@ -63,7 +63,7 @@ struct Sign : mr::MapOnly {
   mr::Param<bool> fold_digits{"fold_digits", "all numbers count as the same word", false};
   mr::Param<bool> keep_symbols{"keep_symbols",
                                "symbols are words, and marks and case count, as in code", false};
-  // The engine obeys this parameter.
+  // The engine reads this parameter; the job only declares it.
   mr::Param<std::string> where_exempt{"mr_where_exempt", "a tag that --where does not apply to",
                                       ""};
 
@@ -95,7 +95,7 @@ struct Sign : mr::MapOnly {
     if (!row_.against) file_.Add(hash, row_.position);
     if (sketches_) sketches_->Write(document.text, row_.sketch.bytes, row_.values.bytes);
     if (sketches_ && row_.sketch.size() == 0) {
-      // A text without shingles can match only by its hash, so equivalent ones need the same.
+      // A text without shingles matches only by its hash, so equivalent texts need equal hashes.
       const View decomposed = decomposer_.Decompose(document.text);
       if (decomposed.data() != document.text.data()) hash = HashText(decomposed);
     }
@@ -243,7 +243,7 @@ struct Gathered {
   MR_KEY_FIELDS(group, file, position, id, against, length, hash_high, values, sketch)
 };
 
-// The key is the node, and whether the value is more than a group.
+// The key is the node, and a flag that is false for a link and true for a signature.
 struct Gather : mr::Job<std::tuple<uint64_t, bool>, Gathered, mr::First<1>> {
   static constexpr const char* kHelp = "gives signatures their groups, and drops the others";
   using Input = std::tuple<mr::TaggedRows<"signatures", Signature>, mr::TaggedRows<"links", Link>>;
@@ -275,7 +275,7 @@ struct Gather : mr::Job<std::tuple<uint64_t, bool>, Gathered, mr::First<1>> {
   }
 
  private:
-  // Without a group, the copies of the text form their own, in which Decide needs no sketch.
+  // Without a group, the copies of the text form their own group, for which Decide needs no sketch.
   void WriteRow(const Gathered& from, uint64_t node, std::optional<uint64_t> group, Out& out) {
     row_.file = from.file;
     row_.position = from.position;
@@ -297,7 +297,7 @@ struct Gather : mr::Job<std::tuple<uint64_t, bool>, Gathered, mr::First<1>> {
 
 // ---- decide
 
-// The group, and the order of the rule: not of `against`, length, file, position.
+// The group, and then the sort order of documents: !against, length, file, position.
 using Rank = std::tuple<uint64_t, bool, mr::Desc<uint64_t>, View, uint64_t>;
 // The id, the two halves of the text's hash, values and sketch.
 using Content = std::tuple<std::optional<View>, uint64_t, uint64_t, View, View>;
@@ -340,7 +340,7 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
       KeptDocuments::Document& kept = *match.kept;
       removals_->Add(mr::encode(
           Removal{file, position, id, *kept.file, kept.position, kept.id, match.similarity}));
-      // The last rule makes the choice independent of the order of the groups.
+      // Ties are broken by the place, so that the result does not depend on the order of groups.
       if (++kept.copies < most_copies_) continue;
       std::string place = PlaceText(*kept.file, kept.position, kept.id);
       if (kept.copies > most_copies_ || place < most_copied_) most_copied_ = std::move(place);
@@ -440,8 +440,8 @@ struct Write : mr::Filter<Document, Changes> {
     return true;
   }
 
-  // All documents must be those that were signed, not only the removed ones: a kept one may be the
-  // reason for a removal. A failure here comes before the part is published.
+  // Checks that no document has changed since it was signed. Kept documents count too, because they
+  // may be the reason for a removal. A failure here comes before the part is published.
   void finish(Out&) {
     if (!cuts_) return;
     cuts_->CheckAllTaken();

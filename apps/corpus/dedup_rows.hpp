@@ -44,7 +44,7 @@ struct NodeSketch {
   MR_COLUMNS(node, sketch)
 };
 
-// A node that shares a band with another, and a node of its group. Groups ends with the smallest.
+// Links a node that shares a band to a node of its group: the smallest, once Groups has converged.
 struct Link {
   uint64_t node = 0, group = 0;
   MR_COLUMNS(node, group)
@@ -70,7 +70,7 @@ struct RemovedPlace {
 struct CutPlace {
   View file;
   uint64_t position = 0;
-  // The first byte and the end of each piece of the text that goes. Null if the document does.
+  // The begin and end offsets of each piece to remove. Null if the whole document is removed.
   std::optional<std::vector<std::uint32_t>> cuts;
   MR_COLUMNS(file, position, cuts)
 };
@@ -95,7 +95,7 @@ struct FileDigest {
 // The file that a map is reading. One task may read several, or only a split of one.
 class CurrentFile {
  public:
-  // Call it for each document. Before it turns to another file, it calls leave().
+  // Call it for each document. When the file changes, it first calls leave().
   void Follow(const mr::Task& task, const auto& leave) {
     if (task.input_name == path_) return;
     leave();
@@ -113,14 +113,14 @@ class CurrentFile {
   FileDigest read_;
 };
 
-// A fact for the later stages. The kinds are:
+// A statistic for the later stages. The kinds are:
 //   documents             `number` documents of `file` were read
 //   digest                `number` is the sum of their FileDigest
 //   removed               `number` of them were removed
 //   example               `text` describes the removal at the position `number`
-// Only of dedup:
+// Only in dedup:
 //   copies                `text` names a kept document with `number` copies
-// Only of dedup-paragraphs and decontaminate:
+// Only in dedup-paragraphs and decontaminate:
 //   bytes, removed bytes  `number` bytes of text in `file`
 //   shortened, marked     `number` of its documents
 //   frequent              `text` is in `number` documents; `file` only decides ties
@@ -133,7 +133,7 @@ struct Tally {
   MR_COLUMNS(kind, file, number, text)
 };
 
-// As JSON lines, so that the directory of a stage has only one kind of Parquet files.
+// Tallies are JSON lines, so that all Parquet files in a stage's directory have the same schema.
 inline std::string TallyLine(View kind, View file, uint64_t number, View text) {
   return "{\"kind\":" + mr::json_text(kind) + ",\"file\":" + mr::json_text(file) +
          ",\"number\":" + std::to_string(number) + ",\"text\":" + mr::json_text(text) + "}";
@@ -142,8 +142,7 @@ inline void WriteTally(mr::Out& out, View kind, View file, uint64_t number, View
   out.to("tally").line(TallyLine(kind, file, number, text));
 }
 
-// The summary shows so many examples of a file, and so many frequent paragraphs. So no task needs
-// to write more.
+// How many examples per file and frequent paragraphs the summary shows. Tasks need write no more.
 inline constexpr uint64_t kExamples = 2, kFrequentShown = 5;
 
 // Sign and Write must agree on which records are bad.

@@ -1,4 +1,4 @@
-// Sorts byte strings in a bounded amount of memory, with a scratch file for the rest.
+// Sorts byte strings in a bounded amount of memory, and spills to a scratch file.
 #pragma once
 
 #include <algorithm>
@@ -61,11 +61,11 @@ class ExternalSort {
 
  private:
   struct Record {
-    std::uint64_t digit;  // eight of the bytes, while Sort() runs
+    std::uint64_t digit;  // the eight bytes that Sort() currently compares
     std::string_view bytes;
   };
 
-  // While the vector grows, the old and the new one exist together.
+  // While records_ grows, its old and new buffers exist together.
   static constexpr std::uint64_t kRecordOverheadBytes = 3 * sizeof(Record);
   static constexpr std::uint64_t kChunkBytesMax = 64 << 10;
   static constexpr std::uint64_t kReadBytesMax = 64 << 10;
@@ -73,15 +73,14 @@ class ExternalSort {
 
   // Sorted records in the file.
   struct Run {
-    std::uint64_t next = 0, end = 0;  // what has not been read
+    std::uint64_t next = 0, end = 0;  // the unread range of the file
     std::string buffer = {};
-    std::size_t used = 0;          // bytes of the buffer
+    std::size_t used = 0;          // bytes of the buffer that were consumed
     std::string_view record = {};  // the current one, in the buffer
   };
 
-  // The records agree in their first `depth` bytes. Comparing them as strings would read each one
-  // many times, mostly for a common beginning such as a path, so they are sorted by the first eight
-  // bytes in which any differ.
+  // The records share their first `depth` bytes. Comparing them as strings would reread long common
+  // prefixes, such as paths, so they are sorted by the eight bytes after their common prefix.
   static void Sort(std::span<Record> records, std::size_t depth, int levels_left) {
     constexpr std::size_t kFewRecords = 8;
     if (records.size() <= kFewRecords || levels_left == 0) {

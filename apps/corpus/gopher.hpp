@@ -21,7 +21,7 @@ namespace corpus {
 
 struct GopherRule {
   const char* name;  // "min_…" is a lower limit, "max_…" an upper one
-  double limit;      // the published one
+  double limit;      // the value in the paper
   bool is_share;     // the measure lies between 0 and 1
   const char* help;
 };
@@ -123,8 +123,8 @@ class GopherFilter {
     admits_unspaced_ = !unspaced_stop_words_.empty() || options_.limits[kMinStopWords] == 0;
   }
 
-  // Whether the last text, which has broken that rule, may only be in another language than the
-  // stop words.
+  // Whether the last text may have broken `rule` only because it is not in the language of the stop
+  // words.
   bool MayBeOtherLanguage(std::size_t rule) const {
     return rule == kMinStopWords || (rule == kMinWordLength && is_unspaced_);
   }
@@ -150,7 +150,7 @@ class GopherFilter {
     const auto words = static_cast<double>(tokens.words);
     is_unspaced_ = 2 * tokens.unspaced > tokens.words;
     double word_length = words == 0 ? 0 : static_cast<double>(tokens.word_characters) / words;
-    if (is_unspaced_ && admits_unspaced_) word_length = NAN;  // its real words are not known
+    if (is_unspaced_ && admits_unspaced_) word_length = NAN;  // word boundaries are unknown
     if (!accept(words) || !accept(words) || !accept(word_length) || !accept(word_length) ||
         !accept(Share(Occurrences(text, "#"), tokens.all)) ||
         !accept(Share(Occurrences(text, "...") + Occurrences(text, "…"), tokens.all))) {
@@ -191,7 +191,7 @@ class GopherFilter {
   struct Repeats {
     std::size_t all = 0, repeated = 0, characters = 0;
   };
-  // Of all tokens before one: the polynomial in kBase of their hashes, and their total length.
+  // The polynomial hash (in kBase) and the total length of a prefix of the tokens.
   struct Prefix {
     std::uint64_t hash = 0;
     std::size_t characters = 0;
@@ -245,7 +245,7 @@ class GopherFilter {
         counts.stop_words += std::erase(unseen_stop_words_, token.text) != 0;
       }
     }
-    // Such a word may consist of several tokens.
+    // A stop word in a script without spaces may consist of several tokens.
     for (const std::string& word : unspaced_stop_words_) {
       counts.stop_words += text.find(word) != text.npos;
     }
@@ -313,7 +313,7 @@ class GopherFilter {
   }
 
   // The characters in all occurrences of the most frequent n-gram, with one space between tokens;
-  // 0 if none repeats. Of equally frequent n-grams, the first one counts.
+  // 0 if none repeats. Among equally frequent n-grams, the first wins.
   std::size_t TopGramCharacters(std::size_t n) {
     counter_.Clear(prefixes_.size());
     std::size_t most = 0, first = 0;
@@ -339,9 +339,9 @@ class GopherFilter {
 
   GopherOptions options_;  // without the unspaced stop words
   std::set<std::string> unspaced_stop_words_;
-  bool admits_unspaced_ = false;    // the options ask for such a language, or for any language
+  bool admits_unspaced_ = false;    // the options select an unspaced language, or any language
   bool is_unspaced_ = false;        // most words of the last text are in scripts without spaces
-  std::uint64_t stop_lengths_ = 0;  // spares most words the comparison with the stop words
+  std::uint64_t stop_lengths_ = 0;  // a bitmap of stop word lengths, to skip most comparisons
   std::vector<std::string_view> unseen_stop_words_;
   std::vector<Prefix> prefixes_;
   HashCounter counter_;

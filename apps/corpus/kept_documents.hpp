@@ -15,7 +15,7 @@
 
 namespace corpus {
 
-// What is known about a text. The last two are empty if it can only match exactly.
+// The hashes of a text. `bands` and `values` are empty if the text can only match exactly.
 struct Fingerprint {
   TextHash hash;
   std::string_view bands;   // 8 bytes each
@@ -40,7 +40,7 @@ class KeptDocuments {
     const std::string* file = nullptr;
     std::uint64_t position = 0;
     std::optional<std::string> id = {};
-    std::uint64_t copies = 0;  // that were removed in its favour
+    std::uint64_t copies = 0;  // documents that were removed as its duplicates
   };
   struct Match {
     Document* kept = nullptr;  // null: none
@@ -55,8 +55,8 @@ class KeptDocuments {
     return equal;
   }
 
-  // The document with the same text. Otherwise the most similar one that shares a band and reaches
-  // `least_similarity`, and of several such, the earliest.
+  // Returns the document with the same text, or else the most similar document that shares a band
+  // and reaches `least_similarity`. The earliest document wins a tie.
   Match Find(const Fingerprint& text, double least_similarity) {
     if (Document* const equal = FindEqual(text.hash)) return {equal, 1};
     ++searches_;
@@ -111,7 +111,7 @@ class KeptDocuments {
     std::string values;
     std::uint64_t last_search = 0;  // so that several common bands cost one comparison
   };
-  // Of a chained hash table from the hashes of bands and texts to documents.
+  // An entry of the chained hash table that maps the hashes of bands and texts to documents.
   struct Entry {
     std::uint64_t key;
     std::uint32_t index, next;
@@ -126,7 +126,7 @@ class KeptDocuments {
     }
   }
 
-  // For the newest document.
+  // Maps `key` to the newest document.
   void AddEntry(std::uint64_t key) {
     entries_.push_back({key, static_cast<std::uint32_t>(kept_.size() - 1), kNone});
     std::size_t first = entries_.size() - 1;

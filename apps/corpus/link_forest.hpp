@@ -11,8 +11,8 @@
 
 namespace corpus {
 
-// Nodes are hashes. The links that leave the forest connect the same nodes as those that have
-// entered it, but each leads straight to the smallest node that the forest could reach.
+// Nodes are hashes. The output links connect the same nodes as the input links, but each leads
+// straight to the smallest node of its component in the forest.
 class LinkForest {
  public:
   void SetBudget(std::uint64_t bytes) {
@@ -35,7 +35,7 @@ class LinkForest {
   // ascend, so the output does not depend on the order of the links.
   template <class Write>
   void Flush(Write write) {
-    assert(nodes_.size() <= slots_.size());  // the table is cleared anyway, so it lends its memory
+    assert(nodes_.size() <= slots_.size());  // `order` reuses slots_, which is cleared anyway
     const std::span<std::uint32_t> order(slots_.data(), nodes_.size());
     std::iota(order.begin(), order.end(), 0);
     std::sort(order.begin(), order.end(),

@@ -9,7 +9,7 @@
 
 namespace corpus {
 
-// Sorts the rows of a list by file and position, so that Write finds those of a file quickly. The
+// Sorts the rows of a list by file and position, so that Write finds a file's rows quickly. The
 // value is an encoded Row, or a line of the output `tally`.
 template <class Row, class From = Document>
 struct ListingJob : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {

@@ -35,7 +35,7 @@ struct alignas(64) MinHashTile {
   std::uint32_t minima[kValues];
 };
 
-// Lowers the minima by a batch of shingles.
+// Updates the minima with a batch of shingles.
 using MinHashKernel = void (*)(std::span<MinHashTile>, std::span<const std::uint32_t> shingles);
 
 namespace minhash_kernels {
@@ -142,7 +142,7 @@ class MinHasher {
     return has_shingles;
   }
 
-  // The three steps of Sign(), for a caller that stores shingles. See Shingler for the first.
+  // ForEachBatch(), Add() and Finish() are the steps of Sign(), for a caller that stores shingles.
   template <class Consume>
   void ForEachBatch(std::string_view text, Consume consume) {
     if (keep_symbols_) {
@@ -196,7 +196,7 @@ class MinHasher {
   Shingler shingler_;
   std::vector<MinHashTile> tiles_;
   std::vector<std::uint64_t> bands_;
-  // These two are padded to whole tiles.
+  // minima_ and signature_ are padded to whole tiles.
   std::vector<std::uint32_t> minima_;
   std::vector<std::uint16_t> signature_;
 };

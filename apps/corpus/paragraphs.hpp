@@ -19,8 +19,8 @@ inline std::string_view WithoutMargins(std::string_view text) {
   return text;
 }
 
-// Calls visit(begin, end) with the bytes that go if a paragraph is removed. A line has its line
-// end. A paragraph is a run of lines that are not blank, and has the blank lines that follow it.
+// Calls visit(begin, end) with the byte range of each line or paragraph. A line includes its line
+// end. A paragraph is a run of lines that are not blank, and includes the blank lines after it.
 template <class Visit>
 void ForEachParagraph(std::string_view text, bool are_lines, Visit visit) {
   std::size_t open = text.npos;  // the beginning of the current paragraph

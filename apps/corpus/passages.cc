@@ -33,7 +33,7 @@ using std::uint32_t;
 
 // ---- dedup-paragraphs: find
 
-// The blocks that maps emit are arrays of these.
+// The blocks that maps emit are arrays of Paragraph.
 struct Paragraph {
   TextHash text;
   Cut cut;
@@ -54,7 +54,7 @@ struct Occurrence {
 struct Found {
   View file;
   mr::Binary cuts;  // an array of Cut
-  // Unless it is 0, the only Cut is not for removal, but shows a paragraph of so many documents.
+  // If not 0, the row is only for the summary: its one Cut is a paragraph in this many documents.
   uint64_t copies = 0;
   uint64_t hash = 0;  // of that paragraph
   MR_COLUMNS(file, cuts, copies, hash)
@@ -159,8 +159,8 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
     }
   }
 
-  // Applies the rule to the occurrences of one text, and returns their end. It reads them twice,
-  // so that it need not hold any.
+  // Decides which occurrences of one paragraph to cut, and returns the index after the last one. It
+  // reads the occurrences twice, so that it need not hold them in memory.
   uint64_t JudgeParagraph(uint64_t begin, Out& out) {
     RecordSort<Occurrence>& all = *bucket_;
     const Occurrence first = all[begin];
@@ -321,7 +321,7 @@ struct List : mr::MapOnly {
   uint64_t documents_ = 0, bytes_ = 0, removed_ = 0, shortened_ = 0, removed_bytes_ = 0;
 };
 
-// Without it, each task of Write would open a part of the list for each input file.
+// Without this stage, each task of Write would open a part of the list for each input file.
 struct Index : ListingJob<CutPlace, CutPlace> {
   static constexpr const char* kHelp = "sorts the list into few parts";
   void map(const CutPlace& place, Emit& emit) { EmitRow(emit, place); }

@@ -75,7 +75,7 @@ class Quality : public mr::Filter<QualityRow> {
   }
 
  private:
-  // No document could pass a minimum that lies above its range.
+  // The ranges exclude minimums that no document could reach.
   static std::string_view RangeOf(const corpus::GopherRule& rule) {
     const std::string_view name = rule.name;
     if (name == "min_words") return "0..max_words";

@@ -1,5 +1,5 @@
-// Sorts small records of a fixed size in a bounded amount of memory. Unlike an ExternalSort, which
-// takes what exceeds that memory, it needs no encoding, and its result can be read more than once.
+// Sorts small records of a fixed size in a bounded amount of memory, and spills to an ExternalSort.
+// Unlike that class, it needs no encoding in memory, and its result can be read more than once.
 #pragma once
 
 #include <algorithm>
@@ -19,8 +19,8 @@
 
 namespace corpus {
 
-// A Record has no pointers, and MR_KEY_FIELDS and operator< in the same order. rank() is its first
-// field. Sorting is fastest if ranks are spread evenly, as hashes are.
+// A Record has no pointers, and its MR_KEY_FIELDS and operator< give the same order. rank() is its
+// first field. Sorting is fastest if ranks are spread evenly, as hashes are.
 template <class Record>
 class RecordSort {
  public:
@@ -66,7 +66,7 @@ class RecordSort {
   }
 
   std::uint64_t size() const { return size_; }
-  // After Sort(). Going back is allowed, but may read the file again.
+  // Call it after Sort(). Reading backwards is allowed, but may read the file again.
   Record operator[](std::uint64_t index) {
     assert(index < size_);
     if (index - first_held_ >= held_.size()) [[unlikely]]

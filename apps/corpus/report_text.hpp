@@ -10,8 +10,8 @@
 
 namespace corpus {
 
-// Valid UTF-8 on one line, and different for different names: a backslash, a control character and
-// a byte that is not UTF-8 become \xHH.
+// Escapes a name, so that it is valid UTF-8 on one line and different names stay different: a
+// backslash, a control character and a byte that is not UTF-8 become \xHH.
 inline std::string Escaped(std::string_view name) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string text;
@@ -41,7 +41,7 @@ inline std::string Sortable(std::uint64_t number) {
   return std::string(20 - digits.size(), '0') + digits;
 }
 
-// "41.8 %". Rounding never gives 0 for something, or 100 for less than all.
+// "41.8 %". The result is 0.0 % or 100.0 % only if that is exact.
 inline std::string Percent(std::uint64_t part, std::uint64_t whole) {
   std::uint64_t tenths = whole == 0 ? 0 : (2000 * part + whole) / (2 * whole);
   if (part > 0 && tenths == 0) return "under 0.1 %";
@@ -68,7 +68,7 @@ inline std::string PlaceText(std::string_view file, std::uint64_t position,
   return text;
 }
 
-// One word for a shell.
+// Quotes `text` as one word for a shell.
 inline std::string ShellWord(std::string_view text) {
   if (text.find_first_of(" !\"#$&'()*;<>?[\\]^`{|}~") == text.npos) return std::string(text);
   std::string word = "'";

@@ -1,5 +1,5 @@
-// The hash by which `shuffle` holds a row out. It depends only on the names and values that the row
-// has, because its format, its other columns and its types also depend on the other files of a job.
+// The hash by which `shuffle` chooses validation rows. It depends only on a row's own names and
+// values, because the row's format, null columns and types also depend on the job's other files.
 //
 // Equal rows must have equal hashes. Different rows that share one merely land in the same set, so
 // the hash ignores whatever a conversion could change.
@@ -44,7 +44,7 @@ class RowHasher {
     return std::isnan(number) ? kNothing : MixHash(std::bit_cast<std::uint64_t>(number + 0.0), 1);
   }
 
-  // A field of CSV or a directory's value is a number or a text, depending on the other files.
+  // A CSV field or a partition value may be typed as a number or as text, depending on other files.
   static std::uint64_t OfText(mr::View text) {
     if (text.empty()) return kNothing;
     double number = 0;
@@ -53,7 +53,7 @@ class RowHasher {
     return is_number ? OfNumber(number) : HashText(text).low;
   }
 
-  // A struct, an object or a map has the sum of these, so the order of members has no effect.
+  // A struct, an object or a map sums the hashes of its members, so their order has no effect.
   static std::uint64_t OfMember(std::uint64_t name, std::uint64_t value) {
     return value == kNothing ? kNothing : MixHash(name, value);
   }
@@ -149,7 +149,7 @@ class RowHasher {
         {static_cast<const char*>(buffer) + begin, static_cast<std::size_t>(end - begin)});
   }
 
-  // The format is "d:PRECISION,SCALE", and perhaps ",BITS". Of 256 bits, the lower half counts.
+  // The format is "d:PRECISION,SCALE[,BITS]". Only the low half of a 256-bit decimal is hashed.
   static std::uint64_t OfDecimal(mr::View format, const ArrowArray& array, std::int64_t at) {
     __extension__ using Wide = __int128;
     const mr::View from_scale = format.substr(format.find(',') + 1);
@@ -200,7 +200,7 @@ class RowHasher {
     return (static_cast<const std::uint8_t*>(bitmap)[at / 8] >> (at % 8) & 1) != 0;
   }
 
-  // `format` ends with a NUL.
+  // `format` must be NUL-terminated.
   static std::int64_t NumberAfter(char mark, mr::View format) {
     return std::strtol(&format[format.find(mark) + 1], nullptr, 10);
   }

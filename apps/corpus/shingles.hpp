@@ -138,7 +138,7 @@ class Shingler {
   bool fold_digits_;
   std::uint64_t expired_weight_ = 1;  // of the word that has just left the shingle
   std::uint64_t polynomial_ = 0;
-  std::uint64_t partial_hash_ = 0;  // of the blocks of the piece's first word in earlier pieces
+  std::uint64_t partial_hash_ = 0;  // of the part of an unfinished word in earlier pieces
   std::array<char, kBufferBytes> folded_{};
   std::array<std::uint16_t, kBufferBytes> edges_{};
   // The last words_ words of earlier pieces, then those of this piece.

@@ -1,7 +1,7 @@
-// The jobs of the pipeline shuffle.toml, in its order.
+// The jobs of the pipeline shuffle.toml, in the order of its stages.
 //
 // Plan numbers the rows of the result in the order of tag, path and position; a repeated row gets
-// several numbers. Write moves each to the place that a permutation gives its number. So nothing
+// several numbers. Write permutes the numbers to get each row's place in the output. So nothing
 // depends on splits, and the parts are ranges of equal length.
 #include <algorithm>
 #include <cstdint>
@@ -68,15 +68,15 @@ void AppendEntries(View bytes, std::vector<uint64_t>& entries) {
   std::memcpy(entries.data() + entries.size() - count, bytes.data(), count * sizeof(uint64_t));
 }
 
-// The reader of web archives obeys this parameter. Plan and Write must get the same rows.
+// The engine's WARC reader uses this parameter. Plan and Write must get the same rows.
 struct WithoutWarcinfo {
   mr::Param<std::string> warcinfo{"mr_warcinfo", "omit: warcinfo records are no rows", "omit"};
 };
 
 // ---- plan
 
-// The key is a source and the first position of a piece. The value has its entries, in which 1 copy
-// marks a row of the training set, and 0 one that is held out.
+// The key is a source and the first position of a piece. The value holds the piece's entries, whose
+// number of copies is 1 for a row of the training set, and 0 for a row that is held out.
 struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
   static constexpr const char* kHelp = "decides how often each row is written, and numbers them";
   static constexpr bool kExactOffsets = true;  // Write finds a row by its position
@@ -113,7 +113,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
           !tags_.emplace(tag, TagCounts{.weight = weight}).second)
         throw mr::Fatal("-P weights needs one weight from 0 to 10,000 for each tag that it names");
     }
-    mr::Rng seeds(~*seed);  // Permutation uses those of the seed itself
+    mr::Rng seeds(~*seed);  // inverted, because Permutation draws from Rng(seed)
     validation_seed_ = seeds();
     sample_seed_ = seeds();
   }
@@ -128,7 +128,7 @@ struct Plan : mr::Job<std::tuple<View, uint64_t>, View, mr::First<1>> {
     }
     next_record_ = task().record_no + 1;
     if (!entries_.empty() && BlockOf(entries_[0]) != position >> kBlockBits) finish(emit);
-    // The content decides, so that equal rows are never on both sides.
+    // The row's hash decides, so that equal rows are never in both sets.
     const bool is_held_out =
         *validation > 0 && mr::Rng(validation_seed_ ^ hasher_.Hash(row)).uniform() < *validation;
     entries_.push_back(position << kCopyBits | (is_held_out ? 0 : 1));

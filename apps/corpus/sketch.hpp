@@ -36,8 +36,8 @@ struct SketchHeader {
 };
 static_assert(sizeof(SketchHeader) == 6);
 
-// Each reader hashes the stored shingles again. With more of them, that would take longer than
-// moving the bytes that they save.
+// Each reader hashes the stored shingles again. Above this limit, that would take longer than
+// transferring the larger signature.
 inline constexpr std::size_t kStoredShinglesMax = 64;
 
 class SketchWriter {
@@ -90,7 +90,7 @@ class SketchReader {
   };
 
   // A caller that needs only the bands may leave out `values`. The result is valid until the next
-  // call. Throws std::invalid_argument if the sketch is not one of SketchWriter.
+  // call. Throws std::invalid_argument if SketchWriter cannot have written the sketch.
   Hashes Read(std::string_view sketch, std::string_view values = {}) {
     if (sketch.empty()) return {};
     if (sketch.size() <= sizeof(SketchHeader)) Refuse("is cut off");

@@ -24,7 +24,7 @@ struct Summary : mr::Job<std::tuple<View, View, uint64_t, View>, mr::None, mr::F
     if (tally.kind == "digest") return;
     emit({tally.file, tally.kind, tally.number, tally.text}, {});
     if (tally.kind != "removed" && tally.kind != "marked") return;
-    // The stage that counts these has also written the list of them, in the same directory.
+    // The stage that counts removed or marked documents writes their list to the same directory.
     const View path = task().input_name;
     emit({"", "directory", 0, path.substr(0, path.rfind('/'))}, {});
   }

@@ -19,8 +19,8 @@
 
 namespace corpus {
 
-// An item has runs of `run_words` words, or is one shorter run. The hash of a run only finds
-// candidates, whose words are then compared by their hashes of 64 bits.
+// Indexes each run of `run_words` words of an item, or the whole item if it is shorter. The hash of
+// a run only finds candidates, whose words are then compared by their 64-bit hashes.
 class TestItems {
  public:
   struct Item {
@@ -79,8 +79,8 @@ class TestItems {
     }
   }
 
-  // The item of the run that begins first in the text, and of several, the shortest. Null if there
-  // is none.
+  // Returns the item with the earliest matching run in the text, or null. If several runs begin at
+  // the same word, the shortest wins.
   const Item* Find(std::string_view text) {
     Restart();
     const Item* found = nullptr;
@@ -116,7 +116,7 @@ class TestItems {
   std::uint64_t HashAt(std::size_t at, std::size_t length) const {
     return MixHash(prefixes_[at + length] - prefixes_[at] * powers_[length], length);
   }
-  // Bit n - 1 is set if a short item of n words may begin there. That saves trying each length.
+  // Bit n - 1 is set if a short item of n words may begin at `at`. That saves trying each length.
   std::uint64_t& ShortLengthsAt(std::size_t at) {
     return short_lengths_[HashAt(at, shortest_) & (short_lengths_.size() - 1)];
   }
@@ -131,7 +131,7 @@ class TestItems {
     }
   }
 
-  // Tries each place from which the window has at least `needed` words, and then forgets it.
+  // Searches at each position that has at least `needed` words left, then drops those positions.
   const Item* Scan(std::size_t needed) {
     std::size_t at = 0;
     for (; at + needed <= window_.size(); ++at) {
@@ -152,14 +152,14 @@ class TestItems {
   }
 
   const std::size_t run_words_;
-  std::size_t shortest_;  // words of a run
+  std::size_t shortest_;  // the number of words in the shortest run
   std::size_t runs_ = 0, short_items_ = 0, item_bytes_ = 0;
   std::array<std::uint64_t, kMaxShingleWords + 1> powers_{};
   std::deque<std::string> files_;
   std::vector<Item> items_;
   std::vector<std::uint64_t> words_;
   std::vector<Run> table_;  // with linear probing
-  // A bit for each run. Most searches end here, and it fits the cache better than the table.
+  // A Bloom filter of the runs. Most searches end here, and it fits the cache better than table_.
   std::vector<std::uint8_t> filter_;
   std::vector<std::uint64_t> short_lengths_;
 

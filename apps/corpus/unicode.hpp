@@ -64,7 +64,7 @@ void ForEachDecomposition(std::string_view table, Take take) {
   }
 }
 
-// No table lists Hangul syllables, because their letters follow from their numbers.
+// No table lists Hangul syllables, because their letters can be computed from their code points.
 inline constexpr char32_t kFirstHangulSyllable = 0xac00;
 inline constexpr std::size_t kMaxJamoBytes = 9;
 
@@ -77,7 +77,7 @@ inline char* WriteJamo(char32_t syllable, char* out) {
     *out++ = static_cast<char>(0x80 | (jamo >> 6 & 0x3f));
     *out++ = static_cast<char>(0x80 | (jamo & 0x3f));
   };
-  constexpr char32_t kVowels = 21, kEndings = 28;  // the first ending is none
+  constexpr char32_t kVowels = 21, kEndings = 28;  // ending 0 means no final consonant
   const char32_t number = syllable - kFirstHangulSyllable;
   write(0x1100 + number / kEndings / kVowels);
   write(0x1161 + number / kEndings % kVowels);
@@ -91,7 +91,7 @@ class Unicode {
   struct Folded {
     char text[kMaxFoldedBytes] = {};
     std::uint8_t bytes = 0;
-    // Of a compound, such as a fraction, which has no `text`: where PartsOf() finds its parts.
+    // A compound, such as a fraction, has no `text`. These fields locate its parts for PartsOf().
     std::uint8_t parts_bytes = 0;
     std::uint16_t parts_at = 0;
 
@@ -113,7 +113,7 @@ class Unicode {
     return number == 0 ? nullptr : &folds_[number - 1];
   }
 
-  // The characters that a compound stands for, which are not folded yet, and are no compounds.
+  // The characters that a compound stands for. They are not folded yet, and are never compounds.
   static std::string_view PartsOf(const Folded& compound) {
     return {unicode_table::kCompounds + compound.parts_at, compound.parts_bytes};
   }

@@ -20,8 +20,8 @@ inline constexpr std::size_t kFoldOverrunBytes = 2 * sizeof(ByteVector);
 // Rewrites a text, piece by piece, as folded words with one or more spaces between them. With
 // `fold_digits`, each number ("7", "3.14", "1,024", the "86" of "x86") becomes "0".
 //
-// With kKeepsSymbols, each symbol is a word too, and case and marks stay. Equivalent texts then
-// have the same words only after a Decomposer.
+// With kKeepsSymbols, each symbol is a word too, and case and marks are preserved. Equivalent texts
+// then have the same words only if they have passed through a Decomposer.
 template <bool kKeepsSymbols = false>
 class WordFolder {
  public:
@@ -48,8 +48,8 @@ class WordFolder {
   }
 
  private:
-  // Folds the next 16 bytes, or those before the first that needs FoldCharacter(). Returns whether
-  // there is no such byte.
+  // Folds the next 16 bytes, but stops at the first byte that needs FoldCharacter(). Returns
+  // whether it has folded all 16.
   [[gnu::always_inline]] bool FoldAscii(char*& out) {
     if (in_number_) return false;
     const auto bytes = Load<ByteVector>(at_);
@@ -113,8 +113,8 @@ class WordFolder {
     if (stands_alone) *out++ = ' ';
   }
 
-  // The parts of a compound are read as if they stood in the text. None has the 16 bytes of ASCII
-  // with which FoldAscii() could reach their end.
+  // Reads the parts of a compound as if they were in the text. No compound expands to 16 bytes of
+  // ASCII, so FoldAscii() never reaches the end of the parts.
   [[gnu::always_inline]] void EnterCompound(const Unicode::Folded& compound) {
     after_compound_ = {at_, end_};
     const std::string_view parts = Unicode::PartsOf(compound);
@@ -128,7 +128,7 @@ class WordFolder {
     after_compound_ = {};
   }
 
-  // Whether the character just read, which follows a digit, is a point or comma before another.
+  // Whether `code`, which was just read after a digit, is a point or comma before another digit.
   [[gnu::always_inline]] bool IsInsideNumber(char32_t code) const {
     if (code != '.' && code != ',') return false;
     const std::string_view rest = done() ? after_compound_ : std::string_view(at_, end_);
