@@ -16,11 +16,11 @@
 
 namespace mr {
 
-// regcomp() has no limits. It recurses for each level of groups, writes out each repetition, and
-// needs memory by the square of the number of choices. This class measures a pattern beforehand.
+// regcomp() has no limits. It recurses for each level of groups, expands each repetition, and needs
+// memory that is quadratic in the number of choices. This class measures a pattern beforehand.
 class PatternLimits {
  public:
-  // Returns which limit the pattern exceeds, as the rest of a sentence about it.
+  // Describes the limit that the pattern exceeds, if any, as in "has more than …".
   static std::optional<std::string> FindExcess(std::string_view pattern) {
     PatternLimits limits(pattern);
     while (!limits.rest_.empty()) {
@@ -72,12 +72,12 @@ class PatternLimits {
   void CloseGroup() {
     const Group group = groups_.back();
     groups_.pop_back();
-    if (total_.elements == group.before.elements) ++total_.choices;  // it matches nothing
+    if (total_.elements == group.before.elements) ++total_.choices;  // an empty group
     SetLast({total_.elements - group.before.elements, total_.choices - group.before.choices,
              group.levels + 1});
   }
 
-  // The last element is written `copies` times, of which `skippable` may be left out.
+  // Expands the last element to `copies` copies, of which `skippable` are optional.
   void Repeat(uint64_t copies, uint64_t skippable) {
     const Size once = groups_.back().last;
     const Size all{once.elements * copies, once.choices * copies + skippable, once.levels + 1};
@@ -111,7 +111,7 @@ class PatternLimits {
     return error == std::errc() ? std::optional<uint64_t>(number) : std::nullopt;
   }
 
-  // The rest of "[^]a[:digit:]]".
+  // Skips a bracket expression such as "[^]a[:digit:]]", whose opening bracket has been consumed.
   void SkipSet() {
     if (rest_.starts_with('^')) Skip(1);
     if (rest_.starts_with(']')) Skip(1);

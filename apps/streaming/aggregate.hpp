@@ -123,7 +123,7 @@ class Aggregate {
     if (__builtin_add_overflow(sum, number, &sum))
       Refuse("the sum does not fit into 64 bits; use DoubleValueSum");
   }
-  // The number of items, and of their counts: minimum, median, maximum, mean, standard deviation.
+  // The number of items, and the minimum, median, maximum, mean and standard deviation of counts.
   std::string Histogram() const {
     std::vector<std::int64_t> counts;
     std::int64_t total = 0;

@@ -1,5 +1,5 @@
 // Chooses the reduce task of a key as Hadoop's partitioners do, so that each part of the output has
-// the same keys as there.
+// the same keys as in Hadoop.
 #pragma once
 
 #include <bit>

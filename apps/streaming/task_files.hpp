@@ -17,10 +17,10 @@ inline std::string TaskFilesDirectory(const mr::Task& task) {
 }
 
 // Call it after the task's last command. `sink` is the task's output, or null if it has none.
-// `is_complete`: no process of a command was still running at the command's end. Throws mr::Fatal
+// `is_complete` means that no command has left a background process running. Throws mr::Fatal
 // rather than lose a file.
 inline void PublishTaskFiles(const mr::Task& task, mr_sink* sink, bool is_complete) {
-  std::error_code removed;  // by a command: then there are no files
+  std::error_code removed;  // a command may have removed the directory; then there are no files
   for (const auto& file : std::filesystem::directory_iterator(TaskFilesDirectory(task), removed)) {
     const std::string name = file.path().filename();
     const auto refuse = [&name](const char* why) {
