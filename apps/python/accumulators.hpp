@@ -154,7 +154,7 @@ class RealSums final : public AccumulatorOf<RealPair> {
   View Neutral() const override { return "0"; }
 
  private:
-  std::unordered_map<std::uint32_t, mr::detail::RealSum<double>> excess_;  // what no pair could add
+  std::unordered_map<std::uint32_t, mr::detail::RealSum<double>> excess_;  // inexact in a RealPair
 };
 
 inline double Itself(double value) { return value; }
@@ -246,7 +246,7 @@ class BestRows final : public Accumulator {
   std::vector<std::vector<std::string>> heaps_;  // by group
 };
 
-// All values, packed. A term is a list of some of them.
+// Keeps all values of a group, packed. Each term is a list of up to kTermValues values.
 class AllValues final : public Accumulator {
  public:
   AllValues(Columns columns, GroupStates& states, bool drops_repeats)

@@ -35,7 +35,7 @@ inline std::string Parameter(const mr_task& task, View name) {
   return value.size == MR_UNSET ? "" : std::string(value.data, value.size);
 }
 
-// Errors leave all functions as the exceptions that mr::detail::ReportCurrentException() knows.
+// All functions report errors with the exceptions that mr::detail::ReportCurrentException() knows.
 class Attempt {
  public:
   Attempt(const mr_task* abi, bool writes_rows)
@@ -59,8 +59,8 @@ class Attempt {
     request_ = {};
   }
 
-  // Small groups wait in the payload, as the JSON list [KEY,[VALUE,…],KEY,[VALUE,…],…]. A large
-  // group goes alone and in pieces.
+  // Small groups are batched in the payload, as the JSON list [KEY,[VALUE,…],KEY,[VALUE,…],…]. A
+  // large group is sent separately, in pieces.
   void Reduce(mr_group& group, mr_sink* sink) {
     OpenOutput(sink);
     Payload& payload = child_->payload();
@@ -93,7 +93,7 @@ class Attempt {
         task_.count("python", "tasks_without_column_" + name);
     }
     streaming::PublishTaskFiles(task_, target_ == Target::kShuffle ? nullptr : sink, true);
-    idle_ = std::move(child_);  // otherwise it ends with this object
+    idle_ = std::move(child_);  // otherwise, the destructor kills the child
   }
 
  private:
@@ -101,24 +101,24 @@ class Attempt {
   static constexpr std::size_t kFoldShare = 8;  // the FoldTable gets 1/8 of --task-memory
   // The engine limits the names and the number of counters.
   static constexpr std::size_t kCountedNameBytesMax = 200, kCountedColumnsMax = 200;
-  static constexpr int kLookEveryMs = 10;  // at the child's position, while it works
+  static constexpr int kLookEveryMs = 10;  // how often to poll the busy child's position
 
-  // The engine can blame only its current group. That needs a round trip for each group, which
-  // costs more than most groups do, so it is for attempts that may skip a group or are to explain
-  // a failure. Otherwise the child's message names the key.
+  // The engine can attribute a failure only to its current group. That needs a round trip for each
+  // group, which costs more than most groups do, so it is done only in attempts that may skip a
+  // group or must diagnose a failure. Otherwise the child's message names the key.
   static bool NeedsExactGroup(const mr::Task& task) {
     const std::string skips = streaming::Variable("MR_TASK_SKIPS");
     return (!skips.empty() && skips != "0") || std::getenv("MR_REPLAY") != nullptr ||
            task.attempt >= 2;
   }
 
-  // The module knows whether the job can have an effect without records.
+  // The Python module sets mr_empty, as it knows whether the job has an effect without records.
   bool RunsWithoutRecords() const {
     const std::string tasks = Parameter(*task_.abi(), "mr_empty");
     return tasks == "first" ? task_.task_index == 0 : tasks != "none";
   }
 
-  // A failure of setup() is not that of the first record, which causes this call.
+  // The first record triggers this call, but must not be blamed for a failure of setup().
   void Begin() {
     const std::uint32_t phase = std::exchange(where_.phase, MR_PHASE_CREATE);
     std::filesystem::create_directories(streaming::TaskFilesDirectory(task_));
@@ -283,7 +283,7 @@ class Attempt {
     held_.blame = in.blame_held;
   }
 
-  // Ends a batch that is not full. A failure is that of map_batch(), even during Finish().
+  // Maps the last, partial batch. A failure is attributed to map_batch(), even during Finish().
   void MapHeldRows() {
     if (held_.count == 0) return;
     const std::uint32_t phase = std::exchange(where_.phase, MR_PHASE_MAP);
@@ -300,8 +300,8 @@ class Attempt {
            records_->leave_out(records_->host, index - held_.count, reason) != 0;
   }
 
-  // Keeps the engine's position current, for the case that the worker kills this process at a time
-  // or memory limit. Another record, a message or a call of status() counts as progress.
+  // Keeps the engine's position current, in case the worker kills this process at a time or memory
+  // limit. Another record, a message or a call of status() counts as progress.
   void FollowChild(bool has_answered) {
     const ControlPage& control = child_->control();
     const std::pair now(control.position.load(), control.status_calls.load());
@@ -365,7 +365,7 @@ class Attempt {
     return true;
   }
 
-  // Precedes all other records, because reduce() gets the first of equal keys.
+  // Call it before emitting other records: of several equal keys, reduce() gets the first emitted.
   void EmitSums() {
     sums_.Drain([this](View key, View text) { Emit(key, text); });
   }
@@ -423,7 +423,7 @@ class Attempt {
   // `place`: what the child was working on, such as "the key 'tea'".
   [[noreturn]] void Fail(std::uint32_t kind, View type, std::string text, View place = {}) {
     if (kind == kFailWorker) {
-      // Another worker may have what this one lacks. No record is to blame.
+      // Another worker may have the missing interpreter or module. No record is to blame.
       kind = task_.attempt == 0 ? MR_FAIL_EXCEPTION : MR_FAIL_FATAL;
       where_.phase = MR_PHASE_CREATE;
     } else if (seen_.first == kInCombine) {
@@ -444,7 +444,7 @@ class Attempt {
     throw mr::detail::Failed{};
   }
 
-  // The child of this process between its attempts. It has never failed.
+  // The child that the next attempt in this process reuses. A child that has failed is not kept.
   static inline std::unique_ptr<Interpreter> idle_;
 
   // The rows of earlier calls that wait in the child for their batch to fill.
@@ -471,7 +471,7 @@ class Attempt {
   const mr_records* records_ = nullptr;           // while the child works on them
   View request_;                                  // their message, which stays in the payload
   std::pair<std::int64_t, std::int64_t> seen_{};  // position and status_calls
-  std::string group_;                             // the beginning of the current one
+  std::string group_;                             // the beginning of the current group
 };
 
 }  // namespace python

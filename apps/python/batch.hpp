@@ -3,7 +3,7 @@
 // An array is a sequence of chunks: a BatchNode, its format and its name (both NUL-terminated), its
 // metadata, and its buffers. Its children or its dictionary follow. A chunk is its size as an int64
 // (-1 if it is missing), an int64 0, and its bytes, padded to a multiple of 16. In a result, the
-// second number may be the offset of the bytes in the current request instead; then none follow.
+// second number may be an offset into the current request, which then holds the bytes instead.
 // apps/sdk/python/millrace/_task/_arrow.py is the other side.
 #pragma once
 
@@ -44,7 +44,7 @@ inline std::size_t DataBytes(View format, std::size_t rows) {
   if (format == "b") return (rows + 7) / 8;
   if (is_one_of("uUzZ+")) return (HasLongOffsets(format) ? 8 : 4) * (rows + 1);
   if (is_one_of("w")) return rows * std::strtoul(format.data() + 2, nullptr, 10);
-  if (is_one_of("d")) {  // "d:PRECISION,SCALE" may have ",BITS" behind it
+  if (is_one_of("d")) {  // "d:PRECISION,SCALE[,BITS]"
     const std::size_t last = format.rfind(',');
     const bool has_bits = last != format.find(',');
     return rows * (has_bits ? std::strtoul(format.data() + last + 1, nullptr, 10) / 8 : 16);
@@ -53,7 +53,7 @@ inline std::size_t DataBytes(View format, std::size_t rows) {
   return rows * (is_one_of("cC") ? 1 : is_one_of("sSe") ? 2 : 8);
 }
 
-// Metadata is the number of pairs, and then each key and value behind its size.
+// Metadata is the number of pairs, followed by length-prefixed keys and values.
 inline std::size_t MetadataBytes(const char* metadata) {
   if (metadata == nullptr) return 0;
   std::int32_t pairs = 0, text_bytes = 0;
@@ -153,7 +153,7 @@ class ReceivedBatch {
     node.array.n_buffers = head.buffer_count;
     node.array.buffers = node.buffers.data();
     node.array.children = node.child_arrays.data();
-    // Arrow takes a struct without this function for one that has been released.
+    // Arrow treats a struct without a release callback as already released.
     node.schema.release = [](ArrowSchema* schema) { schema->release = nullptr; };
     node.array.release = [](ArrowArray* array) { array->release = nullptr; };
     return node;

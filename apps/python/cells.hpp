@@ -17,7 +17,7 @@
 
 namespace python {
 
-// The bytes of one value, as Arrow stores them. A null has no address.
+// The bytes of one value, as Arrow stores them. For a null, data() is nullptr.
 using Cell = View;
 
 inline bool IsNull(Cell cell) { return cell.data() == nullptr; }
@@ -43,7 +43,7 @@ inline Cell UnpackCell(View& packed) {
   return cell;
 }
 
-// As Python's parser reads a float.
+// Appends a number in a form that Python's JSON parser reads as a float.
 inline void AppendReal(double number, std::string& out) {
   if (!std::isfinite(number)) {
     out += std::isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
@@ -199,7 +199,7 @@ inline void PackRow(Columns columns, std::size_t row, std::string& out) {
   for (const Column& column : columns) PackCell(column.cells()[row], out);
 }
 
-// The row of one column is a value, and any other row is a list.
+// A row with one column becomes a single value, and any other row becomes a list.
 inline void AppendJsonRow(Columns columns, View packed, std::string& out) {
   if (columns.size() != 1) out += '[';
   for (const Column& column : columns) {

@@ -16,7 +16,7 @@
 
 namespace python {
 
-// Keys are equal here if their bytes are. The shuffle unites the rest, such as 0.0 and -0.0.
+// Keys are compared by their bytes. The shuffle merges other equal keys, such as 0.0 and -0.0.
 class FoldTable {
  public:
   // The name of `schema` is the plan: the number of key columns, which come first; 1 if a row of
@@ -52,7 +52,7 @@ class FoldTable {
     return true;
   }
 
-  // The table may have reserved twice as much.
+  // The memory in use. The table may have reserved twice as much.
   std::size_t Bytes() const {
     std::size_t bytes = keys_.size() + states_.bytes() + states_.count() * KeyIndex::BytesPerKey();
     for (const auto& each : accumulators_) bytes += each->heap_bytes();
@@ -77,7 +77,7 @@ class FoldTable {
   static constexpr std::size_t kPieceBytes = 128 << 10, kRecordBytes = 64 << 10;
   static constexpr std::uint32_t kNullSize = ~std::uint32_t{0};
 
-  // The table finds a key by its name: the cell of a single column, or else the packed row.
+  // A key's name is the bytes that identify it: the cell of a single column, or the packed row.
   struct Name {
     Head head;
     const char* data;
@@ -156,7 +156,7 @@ class FoldTable {
         key_columns_, [row](const Column& each) { return each.IsValidKey(each.cells()[row]); });
   }
 
-  // Fills terms_ with those of the next group, if there is one.
+  // Loads the terms of the next group into terms_. Returns false after the last group.
   bool TakeGroup() {
     if (taken_ == states_.count()) return false;
     for (std::size_t i = 0; i < terms_.size(); ++i) {
@@ -199,7 +199,7 @@ class FoldTable {
   std::string packed_;
   std::vector<std::uint32_t> groups_;
 
-  std::uint32_t taken_ = 0;   // groups
+  std::uint32_t taken_ = 0;   // the number of groups taken
   std::vector<Terms> terms_;  // of the last group taken, for each accumulator
 };
 

@@ -87,8 +87,8 @@ class GroupTable {
   // The objects of a piece fit into the processor's cache, unless it has a large group.
   static constexpr std::size_t kPieceBytes = 16 << 10;
   static constexpr std::size_t kSamplePairs = 4096, kValuesPerKeyMax = 8;
-  // The child must be able to hold all groups as objects, so the budget counts those, with the
-  // sizes that _task/_shuffle.py assumes. The table itself needs about half as much at most.
+  // The child must be able to hold all groups as Python objects, so the budget counts objects, with
+  // the sizes that _task/_shuffle.py assumes. The table itself needs about half as much at most.
   static constexpr std::size_t kEstimateBytesMax = 64 << 20;
   static constexpr std::size_t kKeyBytes = 400, kKeyCopies = 3, kValueBytes = 32, kListBytes = 64;
 

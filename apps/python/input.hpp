@@ -17,7 +17,7 @@
 
 namespace python {
 
-// Makes a failure name this record of the call, or none if there is no such index.
+// Attributes any failure to the record at `index`, or to no record if `index` is out of range.
 inline void PointAtRecord(const mr_records& in, std::int64_t index, mr_where& where) {
   const bool exists = index >= 0 && index < in.count;
   where.record_data = exists ? in.records[index].data : nullptr;
@@ -25,8 +25,8 @@ inline void PointAtRecord(const mr_records& in, std::int64_t index, mr_where& wh
   where.record_no = in.first_no + (exists ? index : 0);
 }
 
-// Whether the text may have a fraction with more digits than a double holds. Looks at few bytes,
-// because such a number is at least as long as one step. The child judges the numbers themselves.
+// Whether the text may have a fraction with more digits than a double holds. Such a number has at
+// least kStep bytes, so only every kStep-th byte is probed. The child makes the exact check.
 inline bool MayHaveLongFraction(View text) {
   constexpr std::size_t kDoubleDigits = 17, kStep = kDoubleDigits + 2;
   const auto is_part = [](char c) { return (c >= '0' && c <= '9') || c == '.'; };
@@ -45,7 +45,7 @@ inline bool MayHaveLongFraction(View text) {
 
 class InputEncoder {
  public:
-  // `names`: of the columns, with commas between them; empty for all.
+  // `names`: the comma-separated names of the columns, or empty for all columns.
   // `is_for_batches`: the job has map_batch(), so the child makes an Arrow array of plain records.
   explicit InputEncoder(View names, bool is_for_batches = false) : is_for_batches_(is_for_batches) {
     while (!names.empty()) {
@@ -77,7 +77,7 @@ class InputEncoder {
     return Kind::kJsonRows;
   }
 
-  // If the records are from another input than the last ones, appends the payload of kInput.
+  // If the input file or tag has changed, appends the payload of kInput and returns true.
   bool EncodeNewInput(const mr_records& in, Payload& out) {
     const View tag = mr::detail::ToView(in.input_tag), name = mr::detail::ToView(in.input_name);
     if (tag == tag_ && name == input_name_) return false;
@@ -189,7 +189,7 @@ class InputEncoder {
   bool is_for_batches_;
   Document document_;
   mr::detail::JsonDefaults partition_;
-  std::vector<Column> columns_;     // none: all
+  std::vector<Column> columns_;     // empty means all columns
   std::vector<std::string> names_;  // of columns_
   std::string tag_, input_name_;
   bool has_json_rows_ = false;

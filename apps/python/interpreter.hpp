@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cassert>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -33,7 +34,7 @@ inline void ThrowErrnoUnless(bool ok, const char* what) {
   if (!ok) throw std::system_error(errno, std::generic_category(), what);
 }
 
-// Memory that both processes map. Its writer makes it grow.
+// Memory that both processes map. The process that writes to it enlarges it as needed.
 class SharedMemory {
  public:
   explicit SharedMemory(std::size_t bytes) : file_(::memfd_create("millrace", MFD_CLOEXEC)) {
@@ -53,7 +54,7 @@ class SharedMemory {
                      "cannot enlarge the memory for Python");
     Map(bytes);
   }
-  // The first bytes, which the other process has written. None if there are not as many.
+  // The first `bytes` bytes, which the other process has written. Nullopt if the memory is smaller.
   std::optional<View> Read(std::size_t bytes) {
     struct stat now {};
     if (bytes > size_ && ::fstat(file_.get(), &now) == 0) Map(now.st_size);
@@ -90,8 +91,11 @@ class Payload {
     Append(View(reinterpret_cast<const char*>(&value), sizeof value));
   }
   void Clear() { size_ = 0; }
-  // Leaves the last request, which had this size, to the child. The payload must be empty.
-  void Keep(std::size_t bytes) { kept_ += bytes; }
+  // Lets the child keep the last request, which had this size: later payloads are built after it.
+  void Keep(std::size_t bytes) {
+    assert(size_ == 0);
+    kept_ += bytes;
+  }
   View bytes() const { return {memory_.data() + kept_, size_}; }
   std::size_t size() const { return size_; }
   int descriptor() const { return memory_.descriptor(); }
@@ -101,7 +105,7 @@ class Payload {
   std::size_t kept_ = 0, size_ = 0;
 };
 
-// The two processes take turns, so the pair uses one CPU, as a plugin does. One thread.
+// The two processes take turns, so the pair uses one CPU, as a plugin does. Not thread-safe.
 class Interpreter {
  public:
   struct Message {
@@ -157,14 +161,14 @@ class Interpreter {
     }
   }
 
-  // Acknowledges a message with bytes, which replace its payload.
+  // Acknowledges a message, and overwrites its payload with `bytes` as the reply.
   void Reply(View bytes) {
     if (!results_.Read(bytes.size())) results_.Grow(bytes.size());
     bytes.copy(results_.data(), bytes.size());
     Send(Kind::kAck, static_cast<std::uint32_t>(bytes.size()));
   }
 
-  // None if nothing has come in time, or if the child has ended: then end() is set.
+  // Returns nullopt after a timeout, or if the child has exited, in which case end() is set.
   std::optional<Message> Receive(int timeout_ms) {
     pollfd waiting{socket_.get(), POLLIN, 0};
     if (::poll(&waiting, 1, timeout_ms) <= 0) {
@@ -175,7 +179,7 @@ class Interpreter {
     const ssize_t got = ::recv(socket_.get(), &header, sizeof header, MSG_TRUNC);
     if (got < 0 && errno == EINTR) return std::nullopt;
     if (got <= 0) {
-      // The child is ending, or the job has closed the socket and ends it at its next message.
+      // The child is exiting, or the job has closed the socket, so the child's next send is fatal.
       socket_.Reset();
       Reap(WNOHANG);
       return Receive(1);
@@ -186,11 +190,11 @@ class Interpreter {
     return Message{header.kind, header.count, *payload};
   }
 
-  // The status as waitpid() gives it.
+  // The child's status from waitpid(), or nullopt while the child is running.
   const std::optional<int>& end() const { return end_; }
 
  private:
-  // The shipped module comes first. Other files of the working directory are no modules of the job.
+  // Puts the shipped module first on sys.path, and drops the entry for the working directory.
   static constexpr const char* kStart =
       "import os, sys\n"
       "sys.path[:] = [os.environ.get('MR_FILES', '.')] + [each for each in sys.path if each]\n"

@@ -60,7 +60,7 @@ class JoinAttempt {
     attempt_.Reduce(rows, sink);
   }
 
-  // The child holds no rows back.
+  // The child buffers no rows, so no frames are left to route.
   void Finish(mr_sink* sink) { attempt_.Finish(task_.is_map ? &frames_ : sink); }
 
  private:
@@ -126,7 +126,7 @@ class JoinAttempt {
     if (hot == nullptr) return emit(Key(key, side), value);
     const std::uint32_t home = mr::detail::Scale(hot->hash, count);
     if (side == kRight) {
-      // The first row goes home, where it shows that the left rows have a partner.
+      // The first right row goes to the home partition, to show that the left rows have a match.
       const std::uint32_t step =
           std::exchange(hot->has_right_row, true) ? DrawBelow(hot->width) : 0;
       return emit(Key(key, kRight | (step == 0 ? 0 : home + step + 1)), value);

@@ -1,4 +1,4 @@
-// Hashes the names by which SumTable and FoldTable find their keys.
+// Hashes the keys of SumTable and FoldTable. A key's name is the bytes that identify it in a table.
 #pragma once
 
 #include <algorithm>
@@ -13,8 +13,8 @@ namespace python {
 // The first bytes of a name, padded with zeros. Most names fit into it.
 using Head = std::array<std::uint64_t, 2>;
 
-// `readable`: the bytes that may be read from the name's beginning. With enough of them, no
-// branch depends on the name's size.
+// `readable` is the number of bytes that may be read from name.data(). If it is at least
+// sizeof(Head), no branch depends on the name's size.
 inline Head HeadOf(std::string_view name, std::size_t readable) {
   static constexpr std::uint64_t kOnesThenZeros[4] = {~std::uint64_t{0}, ~std::uint64_t{0}, 0, 0};
   Head head{}, mask{};

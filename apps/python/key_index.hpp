@@ -18,7 +18,7 @@ class KeyIndex {
   template <class Key, class AddressOf>
   [[gnu::always_inline]] void Prepare(const std::vector<Key>& keys, AddressOf address_of) {
     while (2 * (count_ + keys.size()) >= slots_.size()) Grow();
-    // The child has had the cache since the last batch. In loops of their own, the misses overlap.
+    // The child has evicted the table from the cache. Separate prefetch loops overlap the misses.
     const std::size_t mask = slots_.size() - 1;
     for (const Key& key : keys) __builtin_prefetch(&slots_[key.hash & mask]);
     for (const Key& key : keys) __builtin_prefetch(address_of(slots_[key.hash & mask].number));
@@ -39,7 +39,7 @@ class KeyIndex {
     return count_++;
   }
 
-  // The most that the table needs for a key, just after it has grown.
+  // The table's peak memory per key, which it reaches just after it has grown.
   static constexpr std::size_t BytesPerKey() { return 4 * sizeof(Slot); }
 
  private:

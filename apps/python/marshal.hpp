@@ -40,7 +40,7 @@ inline void AppendMarshalHead(char code, std::uint32_t number, std::string& out)
 
 class MarshalReader {
  public:
-  // None if the data is malformed, is nested too deeply, or has another type than those of Object,
+  // Returns nullopt if the data is malformed, is nested too deeply, or has a type that Object lacks
   // or an integer of more than 60 bits. The objects are valid until the next call.
   std::optional<Object> Read(std::string_view data) {
     data_ = data;
@@ -201,7 +201,7 @@ class MarshalReader {
   std::size_t at_ = 0;
   std::vector<Object> objects_;  // the first count_ are in use
   std::size_t count_ = 0;
-  std::vector<std::size_t> references_;  // indexes of the objects that later ones may repeat
+  std::vector<std::size_t> references_;  // indexes of the objects that later ones may refer to
   std::string copy_;
 };
 

@@ -1,5 +1,5 @@
 // Encodes plain pairs, which the child passes as Python objects because that costs it much less.
-// The bytes must be those that _keys.py and _values.py give: a key may take either way.
+// The bytes must match the output of _keys.py and _values.py, as either side may encode a key.
 //
 // A plain key is None, an integer below 2^53, text without surrogates, or a tuple of these. A plain
 // value is an integer, a tuple of integers, or text that is JSON already.
@@ -81,8 +81,8 @@ inline void AppendJsonText(std::string_view text, std::string& out) {
 
 class PlainPairs {
  public:
-  // False unless `data` is a marshalled list [KEY, VALUE, KEY, VALUE, …] of plain pairs. The other
-  // functions need a successful call, and its data.
+  // Returns false unless `data` is a marshalled list [KEY, VALUE, KEY, VALUE, …] of plain pairs.
+  // The other functions require a successful read, and `data` must remain valid.
   bool Read(std::string_view data, bool allows_json) {
     data_ = data;
     const std::optional<Object> list = reader_.Read(data);
@@ -100,12 +100,12 @@ class PlainPairs {
     return true;
   }
 
-  // The same for `count` texts with a NUL between them, each of which has the value 1. This most
+  // Like Read(), for `count` NUL-separated text keys, each of which has the value 1. This most
   // common kind of pair costs the child a third less without marshal.
   bool ReadOnes(std::string_view data, std::size_t count) {
     if (count == 0 || count > data.size() + 1 || HasSurrogate(data)) return false;
     data_ = data;
-    // Without a branch on the bytes: each one is taken for the end of its key, until a NUL is.
+    // Branch-free: each position overwrites the current key's end, and a NUL moves to the next key.
     ends_.resize(data.size() + 1);
     std::size_t found = 0;
     for (std::size_t at = 0; at < data.size(); ++at) {

@@ -44,19 +44,19 @@ enum class Kind : std::uint32_t {
   // still use the request. The count of kAck is its size.
   kTakeGroups,
   kReadSide,   // asks for the side table with this name, which arrives in the same way
-  kHold = 32,  // The count is that of the last rows, which wait for their batch to fill.
-  // The count is the index of a row that has failed, among those held and those of the request. The
-  // payload says why, or is empty if the attempt cannot continue. kTaken: the row is left out.
+  kHold = 32,  // The count is the number of trailing rows that wait for their batch to fill.
+  // The count is the index of a failed row, among the held rows followed by the request's rows. The
+  // payload says why, or is empty if the attempt cannot continue. kTaken: the row is skipped.
   kBadRow,
-  kFoldBatch,   // rows for the FoldTable. kDeclined: one is invalid, and the attempt must fail
+  kFoldBatch,   // rows for the FoldTable. kDeclined: a row is invalid; the attempt must fail
   kTakeFolded,  // like kTakeGroups, for the FoldTable
 };
 
 // kFull: the pairs were taken, and the child must take the groups before it sends further pairs.
 enum class Answer : std::uint32_t { kDeclined, kTaken, kFull };
 
-// Goes through the socket. The payload is at the beginning of the sender's shared memory, or
-// behind the request that the job keeps.
+// The part of a message that goes through the socket. The payload is at the beginning of the
+// sender's shared memory, or after the requests that the job keeps.
 struct Header {
   Kind kind;
   std::uint32_t count;
@@ -66,15 +66,15 @@ struct Header {
 // The count of kOutput.
 enum class Target : std::uint32_t { kTsv, kJsonLines, kRows, kShuffle };
 
-// The count of kFailed is an MR_FAIL_*, or this: the worker lacks an interpreter or a module.
+// The count of kFailed is an MR_FAIL_*, or kFailWorker if the interpreter or a module is missing.
 constexpr std::uint32_t kFailWorker = 4;
 
-// Positions that are no index of a record or group. Other negative ones have no meaning here.
+// Special values of ControlPage::position. The plugin ignores other negative values.
 constexpr std::int64_t kNowhere = -1;
 constexpr std::int64_t kInCombine = -2;
 constexpr std::int64_t kInBatch = -16;  // minus the index of the batch's first row in the request
 
-// The child writes it without a system call, and it can still be read after a crash.
+// Shared memory that the child updates without a system call. It is still readable after a crash.
 struct ControlPage {
   std::atomic<std::int64_t> position;  // index of the current record or group in its message
   std::atomic<std::int64_t> status_calls;

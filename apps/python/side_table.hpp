@@ -14,7 +14,7 @@
 
 namespace python {
 
-// The reply has the table's batches, one after the other, each behind a Header.
+// The reply has the table's batches, one after the other, each preceded by a Header.
 inline void ReplyWithSideTable(const mr::Task& task, const std::string& name, Interpreter& child) {
   struct Reading {
     std::uint64_t bytes_max;

@@ -59,8 +59,8 @@ class SumTable {
   }
 
  private:
-  // The table finds a key by its name: a text itself, which saves encoding it for each pair, and
-  // the sorted bytes of any other key.
+  // A key's name is the bytes that identify it: the raw bytes of a text, which saves encoding it
+  // for each pair, and the sortable encoding of any other key.
   struct Name {
     Head head;
     std::size_t begin;  // in the message, or in sorted_
@@ -137,7 +137,7 @@ class SumTable {
   std::vector<Int128> totals_;
   std::string keys_;
   std::vector<Name> names_;  // of the current batch
-  std::string sorted_;       // its keys that are not text
+  std::string sorted_;       // the batch's keys that are not text, encoded
 };
 
 }  // namespace python
