@@ -75,7 +75,7 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name: str) -> object:
-        """Imports the rest on demand, because each task process imports this file."""
+        """Imports the client on demand, because each task process imports this file."""
         if name == "run":
             from ._client import _inline as module
         elif name in ("JobFailed", "Result", "make"):
@@ -90,9 +90,9 @@ else:
 
 
 class _OfClassOrObject(classmethod):  # type: ignore[type-arg]
-    """Embed(model="…").main() must not lose the parameters of its object."""
+    """A classmethod that also gets the instance, so Embed(model="…").main() keeps `model`."""
 
-    def __get__(self, job: Any, owner: Any = None) -> Any:
+    def __get__(self, job: object, owner: Any = None) -> Any:
         bound = super().__get__(job, owner)
         return bound if job is None else lambda arguments=None: bound(arguments, _object=job)
 

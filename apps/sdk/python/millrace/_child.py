@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
     from typing import Any
 
+    from ._api._columns import Columns
+
 _STATUS_AT, _STATUS_BYTES = 64, 256  # in the control page
 _MARSHAL_VERSION = 4  # the one that python.so reads
 _COUNTERS_MAX = 1000  # the engine fails a job with more
@@ -43,7 +45,7 @@ class _Channel(_protocol.Host):
         self._control, self._in, self._out = map(_mapped, (control, inbox, outbox))
         self.position = self._control[:16].cast("q")  # the second number counts calls of status()
         self._lent: memoryview | None = None  # the current request, if the job can see it
-        self._is_lent_to_fork = False  # such a process shares the memory, and may outlive a call
+        self._is_lent_to_fork = False  # a forked child shares the memory, and may outlive a call
         self._kept = 0  # the bytes at the beginning of the inbox that belong to the job
         os.register_at_fork(before=self._note_fork)
 
@@ -67,7 +69,7 @@ class _Channel(_protocol.Host):
         self._is_lent_to_fork |= self._lent is not None
 
     def done(self) -> None:
-        """Ends a request. If the job still has a part of it, later ones lie behind it."""
+        """Ends a request. If the job still refers to its bytes, later requests go after them."""
         lent, self._lent = self._lent, None
         if lent is None:
             return self.post(_protocol.DONE)
@@ -81,7 +83,7 @@ class _Channel(_protocol.Host):
         return self.post(_protocol.DONE, count=int(is_kept))
 
     def post(self, kind: int, parts: Sequence[Any] = (), count: int = 0) -> None:
-        if os.getpid() != self._pid:  # the job has forked, and the new process has come back
+        if os.getpid() != self._pid:  # the job has forked, and the child has returned here
             os._exit(1)
         size = sum(map(len, parts))
         if size > len(self._out):
@@ -137,7 +139,7 @@ class _Channel(_protocol.Host):
         return self.receive()[1] == _protocol.TAKEN
 
     def side_table(self, name: str) -> bytes:
-        """Batches, each behind a header."""
+        """Returns the batches of a side table, each preceded by a header."""
         return bytes(self._ask(_protocol.READ_SIDE, (name.encode(),)))
 
     def more_values(self) -> tuple[str, bool]:
@@ -167,7 +169,7 @@ class _TaskContext(Context):
     def status(self, text: str) -> None:
         self._channel.set_status(text)
 
-    def side_rows(self, name: str, columns: Any) -> Iterator[dict[str, Any]]:
+    def side_rows(self, name: str, columns: Columns) -> Iterator[dict[str, Any]]:
         from ._task import _arrow
 
         rest, head = memoryview(self._channel.side_table(name)), _protocol.HEADER
@@ -190,7 +192,7 @@ class _ErrorStream(io.RawIOBase):
 
     def __init__(self, context: _TaskContext) -> None:
         self._context = context
-        self._line = b""  # the beginning of what may become a report
+        self._line = b""  # an incomplete line that may begin with "reporter:"
 
     def writable(self) -> bool:
         return True
@@ -256,7 +258,7 @@ class _Server:
         _warnings.begin(is_task=True)
         os.chdir(fields[0])
         environment = dict(field.partition(b"=")[::2] for field in fields[1:])
-        # What the job's modules have set when they were imported stays, as do the modules.
+        # Variables that the job's modules set on import are kept, because the modules stay loaded.
         wanted = {**self._after_loading, **dict(environment.items() - self._environment.items())}
         for name in self._environment.keys() - environment.keys():
             wanted.pop(name, None)

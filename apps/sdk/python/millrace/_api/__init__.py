@@ -1,1 +1,1 @@
-"""What the author of a job sees, and the rules for keys and values. It imports no other layer."""
+"""The API for job authors, and the encoding of keys and values. It imports no other layer."""

@@ -18,7 +18,7 @@ _TERM_VALUES = 64
 
 class Accumulator:
     """`start` turns values that are not None into terms, and `merge` turns terms into fewer terms
-    with the same result. The term `neutral` changes no result. python.so knows the `name`."""
+    with the same result. The term `neutral` changes no result. `name` is its id in python.so."""
 
     def __init__(
         self,
@@ -42,7 +42,7 @@ def _squares(numbers: list[Any]) -> list[float]:
 
 
 def _square_errors(numbers: list[Any]) -> list[float]:
-    """What rounding takes from each square. Before Python 3.13, there is no math.fma()."""
+    """The rounding error of each square. Before Python 3.13, there is no math.fma()."""
     errors = []
     for number in _floats(numbers):
         if math.isfinite(square := number * number):
@@ -57,8 +57,8 @@ def _without_negative_zero(value: Any) -> Any:
     return value + 0.0 if type(value) is float else value
 
 
-def _strict_order(value: Any) -> tuple[bytes, str]:
-    """Also orders equal values, such as 1 and 1.0, so that their arrival decides nothing."""
+def _strict_order(value: object) -> tuple[bytes, str]:
+    """Also orders equal values, such as 1 and 1.0, so that arrival order does not matter."""
     return value_order(value), repr(_without_negative_zero(value))
 
 
@@ -75,7 +75,7 @@ def least(terms: Sequence[Any]) -> list[Any]:
 
 
 def greatest(terms: Sequence[Any], limit: int = 1) -> list[Any]:
-    """The greatest comes first. Without any value, the result is [None]."""
+    """Returns the `limit` greatest values in descending order, or [None] if there are none."""
     return _select(heapq.nlargest, limit, terms)
 
 

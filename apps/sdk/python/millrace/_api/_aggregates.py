@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 
 
 class _Aggregate:
-    """`copy` checks and copies a value that is not None; Count has none, because it takes no value.
-    `result` gets the terms of each of the `accumulators`."""
+    """`copy` checks and copies a non-null value; it is None for Count, which takes no value.
+    `result` is called with one sequence of terms for each of the `accumulators`."""
 
     def __init__(
         self,
@@ -64,7 +64,7 @@ class _Aggregation(Fold):
             self._results.append((each.result, slice(first, len(self._inputs))))
 
     def prepare(self, value: Any) -> Any:
-        """Returns a number for all aggregates, or else a list of parts."""
+        """Returns a single number that all aggregates share, or else a list of parts."""
         if type(value) in NUMBERS:
             return value
         parts = value if type(value) is tuple else _values.plain(value)
@@ -80,7 +80,7 @@ class _Aggregation(Fold):
     def _size(self, value: Any) -> int:
         return 64 + sum(32 if type(part) in NUMBERS else Max._size(part) for part in value)
 
-    def of_single_column(self, value: Any) -> Any:
+    def of_single_column(self, value: object) -> tuple[object, ...]:
         return (value,) * len(self._copies)  # a list in a column is one value
 
     def _check_width(self, width: int) -> None:
@@ -179,7 +179,7 @@ class Top(Fold):
         return [each for each in self.shorten(values) if each is not None]
 
 
-def _members_of(fold: Any) -> Sequence[_Aggregate]:
+def _members_of(fold: object) -> Sequence[_Aggregate]:
     if isinstance(fold, _Aggregation):
         return fold.aggregates
     if isinstance(fold, Fold) and fold in _BASIC:
@@ -195,7 +195,7 @@ def _copy_unless_null(copy: Callable[[Any], Any], part: Any) -> Any:
     return None if part is None else copy(part)
 
 
-def _number(value: Any) -> Any:
+def _number(value: object) -> Any:
     number = as_number(value)
     if number is None:
         raise BadRecord(
@@ -204,11 +204,11 @@ def _number(value: Any) -> Any:
     return number
 
 
-def _sum(counts: Sequence[int], terms: Sequence[Any]) -> Any:
+def _sum(counts: Sequence[int], terms: Sequence[float]) -> float | None:
     return rounded_sum(terms) if any(counts) else None
 
 
-def _mean(counts: Sequence[int], terms: Sequence[Any]) -> float | None:
+def _mean(counts: Sequence[int], terms: Sequence[float]) -> float | None:
     count = sum(counts)
     return as_float(rounded_sum(terms)) / count if count else None
 
@@ -231,7 +231,7 @@ def _dispersion(is_of_sample: bool, takes_root: bool) -> _Aggregate:
 
 
 def _exact_ratio(terms: Sequence[float]) -> tuple[int, int]:
-    """The numerator and the denominator of their sum."""
+    """The numerator and the denominator of the exact sum of the terms."""
     ratios = [each.as_integer_ratio() for each in terms]
     common = max(denominator for _, denominator in ratios)  # all are powers of two
     return sum(numerator * (common // denominator) for numerator, denominator in ratios), common
@@ -249,7 +249,7 @@ def _quantile(numerator: int, denominator: int, lists: Sequence[Any]) -> float |
     rank, rest = divmod((len(values) - 1) * numerator, denominator)
     numbers = sorted(itertools.filterfalse(math.isnan, values))
     if rank + (rest > 0) >= len(numbers):
-        return math.nan  # the greatest value
+        return math.nan  # NaN sorts after all numbers
     low, high = numbers[rank], numbers[rank + (rest > 0)]
     if math.isinf(low) or math.isinf(high):
         return low + high

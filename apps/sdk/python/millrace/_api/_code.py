@@ -54,7 +54,7 @@ class Step:
 
 @functools.lru_cache(maxsize=256)
 def steps(code: types.CodeType) -> list[Step]:
-    """Ends with empty steps, so that a search may look ahead and back without a check."""
+    """The normalised instructions, padded with empty steps so that a scan needs no bounds check."""
     found = []
     for each in dis.get_instructions(code):
         name, argument, offset = each.opname, each.argval, each.offset
@@ -69,7 +69,7 @@ def steps(code: types.CodeType) -> list[Step]:
 
 
 def code_of(function: Any) -> types.CodeType | None:
-    """The code that its author wrote for a function or method, also below decorators."""
+    """The code object of a function or method, with any decorators unwrapped."""
     function = getattr(function, "__func__", function)
     while hasattr(function, "__wrapped__"):
         function = function.__wrapped__
@@ -77,7 +77,7 @@ def code_of(function: Any) -> types.CodeType | None:
 
 
 def with_inner(code: types.CodeType) -> Iterator[types.CodeType]:
-    """Also the functions, classes and comprehensions that the code defines."""
+    """Yields `code`, and the code of the functions, classes and comprehensions nested in it."""
     yield code
     for constant in code.co_consts:
         if isinstance(constant, types.CodeType):
@@ -125,7 +125,7 @@ def has_break(code: types.CodeType) -> bool:
 
 
 def has_pair_without_key(code: types.CodeType) -> bool:
-    """Whether the function has a tuple `None, VALUE`, with that very word."""
+    """Whether the function builds a tuple `None, VALUE` with a literal None."""
     for each in with_inner(code):
         found = list(dis.get_instructions(each))
         for index, step in enumerate(found[:-1]):

@@ -15,7 +15,7 @@ from typing import Any
 
 from ._job import BadRecord
 
-# The format in the Arrow C Data Interface of each class that is a type.
+# The Arrow C Data Interface format of each class that may be declared as a column type.
 FORMATS: dict[type, str] = {
     bool: "b",
     int: "l",
@@ -44,7 +44,7 @@ _LOWER = {letter: letter + 32 for letter in range(ord("A"), ord("Z") + 1)}
 
 
 def plain_spelling(kind: Any) -> tuple[Any, bool]:
-    """A class, [TYPE], a dict of types or a type of pyarrow; and whether it allows None."""
+    """Returns the type as a class, [TYPE], dict or pyarrow type, and whether it allows None."""
     choices = typing.get_args(kind)
     if len(choices) == 2 and type(None) in choices and typing.get_origin(kind) is not dict:
         return plain_spelling(choices[choices[0] is type(None)])[0], True
@@ -62,7 +62,7 @@ class ColumnType:
         self.nullable = nullable
         self.children = children or {}
 
-    def as_json(self, name: str) -> dict[str, Any]:
+    def as_json(self, name: str) -> dict[str, object]:
         children = [child.as_json(each) for each, child in self.children.items()]
         return {
             "name": name,
@@ -73,8 +73,8 @@ class ColumnType:
 
 
 def of_columns(columns: Any, owner: str) -> tuple[list[str] | None, dict[str, ColumnType]]:
-    """The names in a dict or a pyarrow.Schema, or None if it ends with `...: ...` for all others;
-    and the types of those that have one. Raises TypeError."""
+    """Returns the column names and the declared types of a dict or a pyarrow.Schema. The names are
+    None if the dict has `...: ...`, which selects all other columns too. Raises TypeError."""
     if not isinstance(columns, dict):
         columns = {field.name: field for field in columns}
     names = [name for name in columns if name is not ...]
@@ -88,7 +88,7 @@ def of_columns(columns: Any, owner: str) -> tuple[list[str] | None, dict[str, Co
     return None if ... in columns else names, types
 
 
-def _type(spelled: Any, place: str) -> ColumnType:
+def _type(spelled: object, place: str) -> ColumnType:
     kind, nullable = plain_spelling(spelled)
     if type(kind).__module__.startswith("pyarrow"):
         is_field = hasattr(kind, "nullable")
@@ -143,11 +143,11 @@ def select(row: Any, names: list[str] | None, types: dict[str, ColumnType]) -> d
     return {**{spellings.get(_folded(name), name): row[name] for name in row}, **result}
 
 
-def _folded(name: Any) -> str:
+def _folded(name: object) -> str:
     return str(name).strip(_SPACES).translate(_LOWER)
 
 
-def _find(row: Any, name: str, taken: list[str]) -> Any:
+def _find(row: object, name: str, taken: list[str]) -> Any:
     """The value of a column; None if the row lacks it. mr/column_names.hpp defines the rule."""
     if not isinstance(row, dict):
         return None
@@ -170,7 +170,7 @@ def _key(row: dict[Any, Any], name: str, is_exact: bool, taken: list[str]) -> An
     return keys[0] if keys else None
 
 
-def _converted(value: Any, column: ColumnType, path: str) -> Any:
+def _converted(value: object, column: ColumnType, path: str) -> Any:
     kind = column.kind
     if value is None or (isinstance(value, float) and value != value and kind is not float):
         if not column.nullable:
@@ -193,7 +193,7 @@ def _converted(value: Any, column: ColumnType, path: str) -> Any:
 
 
 def _scalar(value: Any, kind: type) -> Any:
-    """None if the value has another type, or would change."""
+    """Converts a value to `kind`. Returns None if its type does not fit or it would change."""
     if isinstance(value, bool) or kind is bool:
         return value if type(value) is kind else None
     if isinstance(value, kind):

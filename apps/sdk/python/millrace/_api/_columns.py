@@ -1,4 +1,4 @@
-"""What a job asks of one table, and how it tells the engine (worker/table/input_schema.h)."""
+"""The columns that a job reads from a table, as engine parameters (worker/table/input_schema.h)."""
 
 from __future__ import annotations
 
@@ -10,27 +10,27 @@ if TYPE_CHECKING:
 
 
 class ByTag(dict):  # type: ignore[type-arg]
-    """The columns of each input: ByTag(users={"id": int}, orders=["user"]). A plain dict does too,
-    unless all tags have types: that one would declare columns with members."""
+    """The columns of each input: ByTag(users={"id": int}, orders=["user"]). A plain dict also
+    works, unless all tags have types: such a dict would declare struct columns."""
 
     __module__ = "millrace"
 
 
-def is_by_tag(columns: Any) -> bool:
-    """No type is spelled as "all" or as a list of names."""
+def is_by_tag(columns: object) -> bool:
+    """A dict maps tags if a value is "all" or a list of names, which cannot be a column type."""
     return isinstance(columns, ByTag) or (
         isinstance(columns, dict) and any(map(_lists_names, columns.values()))
     )
 
 
-def _lists_names(value: Any) -> bool:
+def _lists_names(value: object) -> bool:
     if isinstance(value, (list, tuple)):
         return any(isinstance(each, str) for each in value)
     return isinstance(value, str) and value == "all"
 
 
-def names_in(names: Any, owner: str) -> list[str]:
-    """Raises TypeError."""
+def names_in(names: object, owner: str) -> list[str]:
+    """Returns one name or a sequence of unique names as a list. Raises TypeError."""
     if isinstance(names, str):
         return [names]
     if not isinstance(names, (list, tuple)) or not all(isinstance(each, str) for each in names):
@@ -70,7 +70,7 @@ class Columns:
         return _column_types.as_text(names, self.types)
 
     def select(self, row: Any) -> Any:
-        """What the job gets of a whole row that the engine has not read for it, as in run()."""
+        """Selects and converts the columns of a row that the engine has not read, as in run()."""
         if self.names is None and not self.types:
             return row
         from . import _column_types

@@ -1,4 +1,4 @@
-"""The named reduces. They fold the values of a map task before these are shuffled."""
+"""The named reduces. They fold a map task's values before the shuffle."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ class Fold:
 
     ignores_values = False  # the value of each pair is 1 instead
     adds = False  # integers may be replaced by their sum
-    shuffles_values = True  # False: start() gives them another form
-    has_several_results = False  # result() is a list of them
-    _arguments: tuple[Any, ...] = ()  # of the constructor; none if the fold is a constant
+    shuffles_values = True  # False: start() converts the values to partial results
+    has_several_results = False  # result() returns a list
+    _arguments: tuple[object, ...] = ()  # of the constructor; none if the fold is a constant
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -38,7 +38,7 @@ class Fold:
     def __repr__(self) -> str:
         return "millrace." + self.name
 
-    def __reduce__(self) -> Any:
+    def __reduce__(self) -> str | tuple[object, ...]:
         return (type(self), self._arguments) if self._arguments else self.name
 
     def then(self, method: Callable[..., Any]) -> Query:
@@ -50,7 +50,7 @@ class Fold:
         return Query(self).top(limit, by)
 
     def __call__(self, key: Any = None, values: Any = None) -> Iterator[tuple[Any, Any]]:
-        """Makes a fold usable as `combine`, and in a reduce() of one's own."""
+        """Makes a fold usable as `combine`, and inside a job's own reduce()."""
         if values is None:
             raise TypeError(
                 f"write reduce = {self!r}, without parentheses; "
@@ -72,7 +72,7 @@ class Fold:
         return value
 
     def prepare_sized(self, value: Any) -> tuple[Any, int]:
-        """Also estimates the bytes of the copy."""
+        """Returns the result of prepare(), and its estimated size in bytes."""
         value = self.prepare(value)
         return value, 0 if type(value) in NUMBERS else self._size(value)
 
@@ -89,14 +89,14 @@ class Fold:
         return self.shorten(values) if len(values) > 1 else values
 
     def shorten(self, values: list[Any]) -> list[Any]:
-        """A few values with the same result."""
+        """Combines the values into fewer values that give the same result."""
         raise NotImplementedError
 
     def result(self, values: list[Any]) -> Any:
         return self.shorten(values)[0]
 
     def results(self, values: list[Any]) -> Sequence[Any]:
-        """Each of them is written with the key."""
+        """The results of one key. Each is written as a separate record."""
         return (self.result(values),)
 
     def shorten_all(self, values: Iterable[Any]) -> list[Any]:
@@ -142,7 +142,7 @@ class Query:
         return Query(self.fold, self.method, checked_limit(limit), by)
 
 
-def _checked_function(function: Any, user: str, parameters: str) -> Any:
+def _checked_function(function: object, user: str, parameters: str) -> Callable[..., Any]:
     if not callable(function):
         raise TypeError(f"{user} needs a function of ({parameters}), but got {function!r}")
     return function
@@ -191,7 +191,7 @@ class _Sum(Fold):
 
 
 def as_number(number: Any) -> Any:
-    """An int, a float or a Decimal; None for what is no number."""
+    """Converts to an int, a float or a Decimal. Returns None if the value is not a number."""
     if _values.is_instance(number, "decimal", "Decimal"):
         return number
     number = _values.plain(number)
@@ -200,7 +200,7 @@ def as_number(number: Any) -> Any:
     return None
 
 
-def _summand(part: Any, value: Any) -> Any:
+def _summand(part: object, value: object) -> Any:
     if (number := as_number(part)) is not None:
         return number
     hint = "; Aggregates(Sum) skips None" if part is None else ""
@@ -220,8 +220,8 @@ def _columns(values: list[Any]) -> Iterable[Sequence[float]]:
     raise _differ()
 
 
-def _integer_totals(values: list[Any]) -> list[Any] | None:
-    """The fast way for tuples. None if they have a float or a decimal."""
+def _integer_totals(values: list[Any]) -> list[float] | None:
+    """The fast path for tuples. None if they have a float or a decimal."""
     try:
         totals = [sum(column) for column in _columns(values)]
     except (ArithmeticError, TypeError):
@@ -248,10 +248,10 @@ def exact_terms(numbers: Sequence[float]) -> list[float]:
     whole = sum([each for each in numbers if type(each) is int]) if len(reals) < len(numbers) else 0
     if not all(map(math.isfinite, reals)):
         return [sum(each for each in reals if not math.isfinite(each))]
-    if max(max(reals), -min(reals)) > 1e290:  # fsum() could overflow on the way
+    if max(max(reals), -min(reals)) > 1e290:  # fsum() could overflow in an intermediate sum
         whole += sum(map(int, reals))
         reals = [math.modf(each)[0] for each in reals]
-    # fsum() rounds only once, so what it leaves out is the sum of the numbers and its negative.
+    # fsum() rounds only once, so summing again with its negated result gives the rounding error.
     terms = [math.fsum(reals)]
     while True:
         reals.append(-terms[-1])
@@ -297,7 +297,7 @@ def as_float(number: Any) -> float:
 
 
 class _Extreme(Fold):
-    """Values have the order of keys, and NaN is greater than all numbers."""
+    """Values are ordered like keys, and NaN is greater than all numbers."""
 
     def prepare(self, value: Any) -> Any:
         if type(value) in (int, float, str):
@@ -319,7 +319,7 @@ class _Extreme(Fold):
         return [choose(values, key=value_order)]
 
 
-def value_order(value: Any) -> bytes:
+def value_order(value: object) -> bytes:
     try:
         return _keys.order(value, allows_nan=True)
     except Fatal:
@@ -333,18 +333,18 @@ class _Count(Fold):
     ignores_values = True
     adds = True
 
-    def prepare(self, value: Any) -> Any:
+    def prepare(self, value: object) -> int:
         return 1
 
     def steps(self, width: int) -> tuple[list[Step], bool]:
         return [("count", 0, 0, 1)], False
 
-    def shorten(self, values: list[Any]) -> list[Any]:
+    def shorten(self, values: list[int]) -> list[int]:
         return [sum(values)]
 
 
 class _Unique(_Count):
-    def result(self, values: list[Any]) -> Any:
+    def result(self, values: list[Any]) -> None:
         return None
 
 

@@ -12,6 +12,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
     from typing import Any
 
+    from ._columns import Columns
+
 
 class BadRecord(Exception):
     """The current record is the cause of the failure; --skip-bad-records may leave it out."""
@@ -26,19 +28,19 @@ class Fatal(Exception):
 
 
 class Context:
-    """The surroundings of a job. This class stands for those of run(), which has no engine."""
+    """A job's runtime environment. This base class serves run(), which has no engine."""
 
     def __init__(self) -> None:
         self.counters: dict[tuple[str, str], int] = {}
-        self.before_batch: dict[tuple[str, str], int] = {}  # the counters, should the batch fail
+        self.before_batch: dict[tuple[str, str], int] = {}  # counters to restore if a batch fails
         self.task = Task()
-        self.lookups: dict[str, Any] = {}  # those that are loaded
+        self.lookups: dict[str, Any] = {}  # the loaded tables, by name
 
-    def side_rows(self, name: str, columns: Any) -> Iterable[dict[str, Any]]:
+    def side_rows(self, name: str, columns: Columns) -> Iterable[dict[str, Any]]:
         raise Fatal(f"the lookup {name} can only be used while the job runs: use it in setup()")
 
     def status(self, text: str) -> None:
-        """Only a task has a place to show it."""
+        """Does nothing, because only a task can show a status."""
 
 
 class Job:
@@ -81,7 +83,7 @@ class Job:
         """combine(key, values) yields (key, value) for reduce(), from the pairs of one map task."""
 
         reduce: Callable[..., Any]
-        """reduce(key, values) yields tuples of fields, dicts, or text. Or one such as Sum."""
+        """reduce(key, values) yields tuples of fields, dicts, or text. It may be Sum, etc."""
 
     def __init__(self, *arguments: Any, **parameters: Any) -> None:
         """Sets typed parameters. Other arguments are for the job's other base classes."""

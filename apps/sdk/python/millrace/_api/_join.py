@@ -37,7 +37,7 @@ class Join(Job):
 
 
 def sides_of(job: type[Join]) -> dict[str, Columns]:
-    """Raises TypeError if the class is no valid join."""
+    """The columns of each side. Raises TypeError if the class is not a valid join."""
     name = job.__name__
     if job.join is Join.join or job.on is None:
         raise TypeError(f'{name} needs a key, such as on = "id", and a join(self, left, right)')
@@ -58,21 +58,21 @@ def sides_of(job: type[Join]) -> dict[str, Columns]:
 
 
 class _SharedRow(dict):  # type: ignore[type-arg]
-    """A change would reach the later tasks of this process, but not those of others."""
+    """A read-only row. A change would leak into later tasks, and only those of this process."""
 
     __slots__ = ()
 
-    def _refuse(self, *_: Any, **__: Any) -> NoReturn:
+    def _refuse(self, *_: object, **__: object) -> NoReturn:
         raise Fatal("the rows of a lookup are read-only: change a copy, such as dict(row)")
 
     __setitem__ = __delitem__ = __ior__ = _refuse  # type: ignore[assignment]
     clear = pop = popitem = setdefault = update = _refuse  # type: ignore[assignment]
 
-    def __reduce__(self) -> tuple[Any, ...]:
+    def __reduce__(self) -> tuple[object, ...]:
         return dict, (dict(self),)
 
 
-def _kind_of(key: Any) -> Any:
+def _kind_of(key: Any) -> object:
     """Keys of different kinds are never equal."""
     import numbers
 
@@ -86,7 +86,7 @@ def _kind_of(key: Any) -> Any:
 
 
 class _Table(dict):  # type: ignore[type-arg]
-    """Refuses a key that no row could have: a type inferred from CSV would decide the result."""
+    """Rejects a key of the wrong type, so that a type inferred from CSV causes no silent misses."""
 
     def __init__(self, name: str) -> None:
         self._name = name
@@ -101,11 +101,11 @@ class _Table(dict):  # type: ignore[type-arg]
     def __contains__(self, key: object) -> bool:
         return self.get(key) is not None
 
-    def __missing__(self, key: Any) -> NoReturn:
+    def __missing__(self, key: object) -> NoReturn:
         self._check(key)
         raise KeyError(key)
 
-    def _check(self, key: Any) -> None:
+    def _check(self, key: object) -> None:
         if not self or key is None or (isinstance(key, tuple) and None in key):
             return
         example = next(iter(self))
@@ -168,7 +168,7 @@ class Lookup:
 
 
 def lookups_of(job: type[Job]) -> dict[str, Columns]:
-    """By the names of their side files. Raises TypeError."""
+    """The columns of each of the job's lookups, by side file name. Raises TypeError."""
     members = {name: each for owner in reversed(job.__mro__) for name, each in vars(owner).items()}
     lookups = {name: each for name, each in members.items() if type(each) is Lookup}
     for name, lookup in lookups.items():

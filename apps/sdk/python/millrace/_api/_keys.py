@@ -1,7 +1,7 @@
-"""Keys as bytes. The bytes have the order of the keys, and are equal exactly if the keys are.
+"""Encodes keys as bytes that sort like the keys, and are equal exactly if the keys are.
 
-They are never decoded, because 1, 1.0 and True have the same ones: the key itself travels with its
-values. Their hash chooses the part of the output, so they must not change between releases.
+The bytes are never decoded, because 1, 1.0 and True share an encoding: the key itself travels with
+its values. The hash of the bytes selects the partition, so they must not change between releases.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _MICROS_BEFORE_1970 = 719162 * 86400 * 1000_000  # since the year 1
 
 
 def plain_size(key: Any) -> int:
-    """About the bytes of a key that python.so can encode as well, and -1 for any other key."""
+    """The approximate size of a key that python.so can also encode, or -1 for any other key."""
     size = 0
     for part in key if type(key) is tuple else (key,):
         if type(part) is str:
@@ -58,7 +58,7 @@ def encode(key: Any) -> tuple[bytes, str]:
 
 
 def order(key: Any, allows_nan: bool = False) -> bytes:
-    """The first letter gives the order of the types."""
+    """The sortable encoding of a key. Its first letter orders the types."""
     if isinstance(key, str):
         return _text(key.translate(_ESCAPES))
     if key is None:
@@ -111,7 +111,7 @@ def _number(key: Any) -> bytes:
 
 
 def _difference(key: Any, nearest: float) -> tuple[int, bytes]:
-    """Rounded down, and for a decimal, the digits of what that leaves out."""
+    """Returns floor(key - nearest), and for a decimal, the digits of the remaining fraction."""
     if isinstance(key, int):
         return key - int(nearest), b""
     import decimal
@@ -122,7 +122,7 @@ def _difference(key: Any, nearest: float) -> tuple[int, bytes]:
         return whole, format(rest - whole, "f").partition(".")[2].rstrip("0").encode()
 
 
-def _time(key: Any) -> bytes:
+def _time(key: object) -> bytes:
     import datetime
 
     from . import _times

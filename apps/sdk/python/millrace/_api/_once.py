@@ -1,4 +1,4 @@
-"""@millrace.once: lets an attempt leave the work of a method for the next attempt."""
+"""@millrace.once: lets later attempts in the same process reuse the work of a method."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class _FirstCall:
             _warn_of_iterator(method, self.result)
 
     def repeat_for(self, method: Any, job: Any) -> None:
-        """Undoes what earlier attempts have added to these values, as to a buffer."""
+        """Replays the call's effects, and undoes later changes to its containers (e.g. buffers)."""
         self.job = ref(job)
         for container, content in self._contents:
             if content is None:
@@ -78,8 +78,8 @@ def _differs(old: object, new: object) -> bool:
 
 
 def _contents(root: object, job: type) -> Iterator[tuple[Any, Any]]:
-    """The containers in `root`, each with a copy of its items. The objects of libraries, such as a
-    model, are not entered."""
+    """Yields each container in `root` with a copy of its items, and each iterator with None.
+    Library objects, such as a model, are not traversed."""
     seen, waiting = set(), [root]
     while waiting:
         value: Any = waiting.pop()
@@ -134,17 +134,17 @@ def _refill(container: Any, content: Any) -> None:
 
 
 # The key has the names of the class and the method, because each attempt defines the class again.
-_first_calls: dict[Any, _FirstCall] = {}
+_first_calls: dict[object, _FirstCall] = {}
 
 
 class Once:
     def __init__(self, method: Callable[..., Any]) -> None:
         self.__wrapped__ = method
 
-    def __get__(self, job: Any, owner: type | None = None) -> Any:
+    def __get__(self, job: object, owner: type | None = None) -> Any:
         return self if job is None else types.MethodType(self, job)
 
-    def __call__(self, job: Any, *arguments: Any, **named: Any) -> Any:
+    def __call__(self, job: object, *arguments: object, **named: object) -> Any:
         method = self.__wrapped__
         code = getattr(method, "__code__", None)  # differs after a change in a notebook
         key = type(job).__qualname__, method.__qualname__, code, arguments, tuple(named.items())
@@ -165,7 +165,7 @@ _settings: object = None
 
 
 def keep_only_for(settings: object) -> None:
-    """One process may call run() with other parameters or side files, and so need another model."""
+    """Drops the cached calls when run() is called with different parameters or side files."""
     global _settings
     if settings != _settings:
         _first_calls.clear()
@@ -173,7 +173,7 @@ def keep_only_for(settings: object) -> None:
 
 
 def has_raised(error: BaseException) -> bool:
-    """Whether a method with @once and without arguments has raised it, so no row is to blame."""
+    """Whether the error comes from a @once method without arguments, so no row is to blame."""
     trace = error.__traceback__
     while trace is not None:
         if trace.tb_frame.f_code is Once.__call__.__code__:

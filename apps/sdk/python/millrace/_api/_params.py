@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 _OF_THE_PLUGIN = (
     "PYTHON JOB ARGV PATH VERSIONS MR_COLUMNS MR_JSON MR_TYPES MR_MIXED MR_TAGS MR_LOOKUPS".split()
 )
-TYPED_PARAMS = "MR_TYPED_PARAMS"  # JSON with the converted values of those that were given
+TYPED_PARAMS = "MR_TYPED_PARAMS"  # JSON with the converted values of the given parameters
 _FALSE_PARAMS = "MR_FALSE_PARAMS"
 
 
@@ -48,7 +48,7 @@ def side_variable(name: str) -> str:
 
 
 def param_variables(parameters: Mapping[str, str]) -> dict[str, str]:
-    """Raises ValueError if two parameters would become one."""
+    """Raises ValueError if two parameters would map to the same environment variable."""
     check_distinct("parameters", parameters, param_variable)
     variables = {param_variable(name): text for name, text in parameters.items()}
     if false := [name for name, text in variables.items() if isinstance(text, FalseText)]:

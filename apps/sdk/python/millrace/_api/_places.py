@@ -14,11 +14,11 @@ if TYPE_CHECKING:
 
     Variables = dict[tuple[str, Any], Any]  # by place and name
 
-places: dict[str, Any] = {}  # modules, classes, and the dicts in them that began empty
+places: dict[str, Any] = {}  # by name: modules, classes, and their initially empty dicts
 unset: list[tuple[str, str]] = []  # the variables that began as None
 
 
-def add(owner: Any, name: str = "", value: object = "") -> None:
+def add(owner: object, name: str = "", value: object = "") -> None:
     """Notes a module or class, and the value that one of its variables has been given."""
     if isinstance(owner, type):
         place = f"{owner.__module__}.{owner.__qualname__}"

@@ -14,7 +14,7 @@ _MIXED = {"mr_mixed": "text"}
 
 
 class Plan:
-    """Raises TypeError, with a sentence for the user, if the class is no valid job.
+    """Raises TypeError, with a sentence for the user, if the class is not a valid job.
 
     `output_format` is the value of --output-format, if it was given.
     """
@@ -22,7 +22,7 @@ class Plan:
     def __init__(
         self, job: type[Job], output_format: str | None = None, is_checked: bool = False
     ) -> None:
-        if not is_checked:  # a task saves the time
+        if not is_checked:  # tasks skip the check to save time
             from . import _slips
 
             _slips.check(job)
@@ -30,7 +30,7 @@ class Plan:
         name = job.__name__
         methods = [each for each in ("keep", "map_batch") if hasattr(job, each)]
         if job.map is not Job.map:
-            methods = ["map"]  # beside it, methods with these names are the job's own helpers
+            methods = ["map"]  # with map(), keep() and map_batch() are ordinary helper methods
         self.tags: dict[str, Columns] = {}  # empty if all inputs have the same columns
         if issubclass(job, Join):
             methods, self.tags = ["join"], sides_of(job)
@@ -83,7 +83,7 @@ class Plan:
 
     @property
     def columns(self) -> list[str] | None:
-        """Of the current input. None: all."""
+        """The columns to read from the current input, or None for all."""
         return self.table.names
 
     def enter(self, tag: str) -> None:
@@ -115,7 +115,7 @@ class Plan:
         return self._as_options(parameters)
 
     def inline_options(self) -> list[str]:
-        """Those for the input of --inline, where a filter needs whole rows, to print them."""
+        """The input options for --inline, where keep() needs whole rows in order to print them."""
         if self.method != "keep" or self.columns is None:
             return self._as_options(self._input_parameters())
         types = self.table.types_text(self.columns)

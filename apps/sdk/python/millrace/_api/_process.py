@@ -1,7 +1,7 @@
-"""The settings of the standard library that belong to a process.
+"""Records and replays the process-wide settings of the standard library.
 
-Each attempt begins with those of the program. So an attempt that takes over the result of an
-earlier call must also repeat the changes that this call has made to them.
+Each attempt begins with the submitting program's settings. An attempt that reuses the result of an
+earlier call must therefore also repeat that call's changes to the settings.
 """
 
 from __future__ import annotations

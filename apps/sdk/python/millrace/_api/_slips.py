@@ -1,7 +1,7 @@
-"""Checks a class before any task runs: refuses one that cannot work, and warns of likely slips.
+"""Checks a class before any task runs: rejects one that cannot work, and warns of likely mistakes.
 
-Most of these slips are habits from mrjob, Beam, Spark, Ray and Hadoop. _task/_calls.py finds those
-that only a call shows.
+Most of these mistakes are habits from mrjob, Beam, Spark, Ray and Hadoop. _task/_calls.py finds the
+mistakes that show only at run time.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _ARGUMENTS = {
 }
 _SOURCES = ("map", "keep", "map_batch")
 _DATA = ("columns", "schema", "text")
-# What others call our members, in lower case and without underscores.
+# Other frameworks' names for our members, in lower case and without underscores.
 _OTHER_NAMES = {
     "setup": "init mapperinit reducerinit combinerinit startbundle open configure initialize",
     "map": "mapper process flatmap mapfn mappartitions call",
@@ -57,13 +57,13 @@ _NO_COUNTERPART = {
 _MUTATORS = ("append", "extend", "add", "update", "insert", "write")
 _CHANGERS = {*_MUTATORS, "setdefault", "pop", "remove", "discard"}
 _CONTAINERS = (list, set, dict)
-# By these, setup() can add counters or files to the job's result.
+# Names through which setup() can add counters or files to the job's result.
 _EFFECTS = {"count", "stderr", "mapreduce_task_output_dir", "mapred_work_output_dir"}
 _CONSTANTS = (type(None), int, float, str, bytes, tuple, frozenset, types.ModuleType)
 
 
 def check(job: type[Job], is_instantiated: bool = False) -> None:
-    """Raises TypeError. `is_instantiated`: the caller has made the one object that runs it all."""
+    """Raises TypeError. `is_instantiated`: one object, made by the caller, runs the whole job."""
     members = _members(job)
     called = {"setup", "finish", "reduce"}
     called.update(["map"] if "map" in members else _SOURCES)
@@ -80,7 +80,7 @@ def _members(job: type) -> dict[str, Any]:
 
 
 def _globals_of(cls: type) -> dict[str, Any]:
-    """A class that exec() has made may have no module. That of sys then has nothing of interest."""
+    """A class made by exec() may have no module. The globals of sys are a harmless fallback."""
     return vars(sys.modules.get(cls.__module__, sys))
 
 
@@ -102,7 +102,7 @@ def reads_as_text(job: type, name: str) -> bool:
 
 
 def tasks_without_records(job: type[Job]) -> str:
-    """Which of them can have an effect, and so need Python: "all", the "first", or "none"."""
+    """Which tasks without records have an effect, and so need Python: "all", "first" or "none"."""
     members = _members(job)
     variables = {**_globals_of(job), **members}
     words = _reachable_words([members.get("setup"), members.get("__init__")], variables)
@@ -112,7 +112,7 @@ def tasks_without_records(job: type[Job]) -> str:
 
 
 def batches_share_state(job: Job) -> bool:
-    """Whether a call of map_batch() that has failed may have left a trace in later results."""
+    """Whether a failed call of map_batch() may have changed state that affects later results."""
     members = {name: each for name, each in _members(type(job)).items() if not _is_once(each)}
     code = _code.code_of(members.get("map_batch"))
     if "finish" in members or code is None or _changed_globals(code):
@@ -132,7 +132,7 @@ def batches_share_state(job: Job) -> bool:
 
 
 def _reachable_words(members: list[Any], variables: dict[str, Any]) -> set[Any]:
-    """The names and constants in these functions, and in those of `variables` that they name."""
+    """The names and constants in these functions, and in the `variables` that they refer to."""
     names: set[Any] = set()
     while members:
         found = {name for code in _codes(members) for name in _words_of(code)} - names
@@ -142,7 +142,7 @@ def _reachable_words(members: list[Any], variables: dict[str, Any]) -> set[Any]:
 
 
 def may_keep_state(job: type[Job], methods: Iterable[str]) -> bool:
-    """Whether a call of these methods may tell a later one anything. False if they only read
+    """Whether a call of these methods may pass state to a later call. False if they only read
     lookups, and immutable members and variables."""
     members = {name: each for owner in reversed(job.__mro__) for name, each in vars(owner).items()}
     variables = _globals_of(job)
@@ -169,7 +169,7 @@ def _is_ours(owner: type) -> bool:
     return owner is object or str(owner.__module__).partition(".")[0] == "millrace"
 
 
-def _is_once(member: Any) -> bool:
+def _is_once(member: object) -> bool:
     return _is_ours(type(member)) and hasattr(member, "__wrapped__")
 
 
@@ -246,8 +246,8 @@ def _method_problems(name: str, member: Any) -> Iterator[str]:
         yield "keep() yields, and a generator is always true: return True or False"
 
 
-def _accepts(member: Any, count: int) -> bool:
-    """Whether a call with so many arguments fits; True if that is unknown."""
+def _accepts(member: object, count: int) -> bool:
+    """Whether the method accepts `count` arguments; True if that is unknown."""
     function = getattr(member, "__func__", member)
     if not isinstance(function, types.FunctionType) or isinstance(member, types.MethodType):
         return True
@@ -320,8 +320,8 @@ def _ignored_members(job: type[Job], members: dict[str, Any], called: set[str]) 
             yield problem
 
 
-def _advice(name: str, member: Any, members: dict[str, Any], called: set[str]) -> str | None:
-    """For a member whose name suggests that its author expects us to use it."""
+def _advice(name: str, member: object, members: dict[str, Any], called: set[str]) -> str | None:
+    """Advice for an unused member whose name suggests that Millrace should use it, or None."""
     has_source = any(each in members for each in _SOURCES)
     if name in _ARGUMENTS:
         if name in called or member is None or (name == "combine" and "reduce" in members):
@@ -352,7 +352,7 @@ def _advice(name: str, member: Any, members: dict[str, Any], called: set[str]) -
     return f"Did you mean {meant}{'()' if meant in _ARGUMENTS else ''}?"
 
 
-def _could_be(name: str, member: Any) -> bool:
+def _could_be(name: str, member: object) -> bool:
     if name == "text":
         return member is False
     if name == "schema":
@@ -414,7 +414,7 @@ def _codes(members: Iterable[Any]) -> Iterator[types.CodeType]:
 
 
 def _with_wrapped(function: types.FunctionType) -> list[types.FunctionType]:
-    """Also the functions that a decorator may have wrapped, even without functools.wraps()."""
+    """The function, and any that it may wrap as a decorator, even without functools.wraps()."""
     found = [function]
     for each in found:
         for cell in each.__closure__ or ():
@@ -425,7 +425,7 @@ def _with_wrapped(function: types.FunctionType) -> list[types.FunctionType]:
     return found
 
 
-def _receivers(code: types.CodeType, name: str) -> set[Any]:
+def _receivers(code: types.CodeType, name: str) -> set[str | None]:
     """The variables whose attribute the code reads; None stands for any other expression."""
     if name not in code.co_names:
         return set()
@@ -441,8 +441,8 @@ def _receivers(code: types.CodeType, name: str) -> set[Any]:
 
 
 def _attributes(members: dict[str, Any], method: str, action: str) -> set[str]:
-    """The attributes of self with which a method, or one that it calls, does something: LOAD_ATTR,
-    STORE_ATTR, or "change", which is an assignment or a call such as append()."""
+    """The attributes of self to which a method, or a method that it calls, applies `action`:
+    LOAD_ATTR, STORE_ATTR, or "change", which is an assignment or a call such as append()."""
     found: set[str] = set()
     pending, seen = [method], {method}
     while pending:
@@ -466,7 +466,7 @@ def _attributes(members: dict[str, Any], method: str, action: str) -> set[str]:
 
 
 def _state_between_tasks(members: dict[str, Any]) -> Iterator[str]:
-    """Map and reduce have different objects, and only that of the map gets finish()."""
+    """Map and reduce tasks have separate job objects, and only map tasks call finish()."""
     reduce = _code.code_of(members.get("reduce"))
     if reduce is None:
         return
@@ -508,7 +508,7 @@ def _read_globals(code: types.CodeType) -> set[str]:
 
 
 def _changed_globals(code: types.CodeType | None) -> set[str]:
-    """By `total += 1`, `seen.append(x)` or `counts[x] += 1`."""
+    """The globals changed as in `total += 1`, `seen.append(x)` or `counts[x] += 1`."""
     steps = _code.steps(code) if code else []
     found = {step.argument for step in steps if step.name == "STORE_GLOBAL"}
     for step, second, third in zip(steps, steps[1:], steps[2:]):

@@ -31,14 +31,14 @@ class Task:
     @property
     def random(self) -> random.Random:
         if self._random is None:
-            import random  # most tasks save the time
+            import random  # imported on demand, since most tasks do not need it
 
             self._random = random.Random(self._seed)
         return self._random
 
 
 class TaskOfJob:
-    """Has no __set__(), and no value in a class, so that a job may have its own `task`."""
+    """A non-data descriptor that is hidden on the class, so a job may define its own `task`."""
 
     def __get__(self, job: Any, owner: type | None = None) -> Task:
         if job is None:

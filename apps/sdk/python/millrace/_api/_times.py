@@ -1,8 +1,8 @@
 """Times with nanoseconds, which the classes of datetime cannot hold.
 
-A value has one of these classes only if it is not a whole number of microseconds. Their attributes
-are named as those of pandas, so the functions here take its values too. Only a plain datetime
-on the left of + or - ignores the nanoseconds of a duration, because Python asks it first.
+A value has one of these classes only if it is not a whole number of microseconds. The attributes
+have the same names as in pandas, so the functions here also accept pandas values. Only a plain
+datetime on the left of + or - ignores a duration's nanoseconds, because its operator runs first.
 """
 
 from __future__ import annotations
@@ -23,8 +23,8 @@ _MICROSECOND = datetime.timedelta(0, 0, 1)
 _NUMPY_UNITS = {"ns": 1, "ps": 1000, "fs": 1000_000, "as": 1000_000_000}
 
 
-def nanoseconds(value: Any) -> int:
-    """Those beyond the microseconds: 0 to 999."""
+def nanoseconds(value: object) -> int:
+    """The nanoseconds beyond the microseconds: 0 to 999."""
     return getattr(value, "nanosecond", 0) or getattr(value, "nanoseconds", 0)
 
 
@@ -73,8 +73,8 @@ def with_nanoseconds(value: Any, nanos: int) -> Any:
 
 
 def text(value: Any) -> str:
-    """As the engine prints it: an instant in UTC, a duration in seconds, and a fraction with no, 3,
-    6 or 9 digits."""
+    """Formats a time as the engine does: an instant in UTC, a duration in seconds, and a fraction
+    with 0, 3, 6 or 9 digits."""
     if not isinstance(value, tuple(_CLASSES)):
         return str(value)
     nanos, sign, zone = count(value), "", ""
@@ -95,7 +95,7 @@ def text(value: Any) -> str:
 
 
 def of_numpy(value: Any) -> Any:
-    """A datetime64 or timedelta64. Its own tolist() gives a bare integer for nanoseconds."""
+    """Converts a datetime64 or timedelta64, whose tolist() gives a bare integer for nanoseconds."""
     item = value.tolist()
     if not isinstance(item, int):
         return item
@@ -129,13 +129,13 @@ class _Nanoseconds:
     def __repr__(self) -> str:
         return f"{with_nanoseconds(self, 0)!r} and {self.nanosecond} ns"
 
-    def __reduce_ex__(self, protocol: Any) -> Any:
+    def __reduce_ex__(self, protocol: object) -> tuple[object, ...]:
         return with_nanoseconds, (with_nanoseconds(self, 0), self.nanosecond)
 
 
 class _Clock(_Nanoseconds):
     def replace(self, *arguments: Any, **named: Any) -> Any:
-        """Whoever sets the microseconds, as for rounding, means all of the fraction."""
+        """Setting `microsecond`, as for rounding, also clears the nanoseconds."""
         whole = with_nanoseconds(self, 0).replace(*arguments, **named)
         return whole if "microsecond" in named else with_nanoseconds(whole, self.nanosecond)
 
@@ -153,7 +153,7 @@ class _Sums(_Nanoseconds):
     def _plus(self, whole: Any, nanos: int) -> Any:
         return with_nanoseconds(whole + nanos // 1000 * _MICROSECOND, nanos % 1000)
 
-    def __add__(self, other: Any) -> Any:
+    def __add__(self, other: object) -> Any:
         if not isinstance(other, (datetime.datetime, datetime.timedelta)):
             return NotImplemented
         whole = with_nanoseconds(self, 0) + with_nanoseconds(other, 0)
@@ -161,13 +161,13 @@ class _Sums(_Nanoseconds):
 
     __radd__ = __add__
 
-    def __sub__(self, other: Any) -> Any:
+    def __sub__(self, other: object) -> Any:
         if not isinstance(other, (datetime.datetime, datetime.timedelta)):
             return NotImplemented
         whole = with_nanoseconds(self, 0) - with_nanoseconds(other, 0)
         return self._plus(whole, self.nanosecond - nanoseconds(other))
 
-    def __rsub__(self, other: Any) -> Any:
+    def __rsub__(self, other: object) -> Any:
         if not isinstance(other, (datetime.datetime, datetime.timedelta)):
             return NotImplemented
         whole = with_nanoseconds(other, 0) - with_nanoseconds(self, 0)
@@ -175,7 +175,7 @@ class _Sums(_Nanoseconds):
 
 
 class NanoDatetime(_Clock, _Sums, datetime.datetime):  # type: ignore[misc]
-    def astimezone(self, tz: Any = None) -> Any:
+    def astimezone(self, tz: datetime.tzinfo | None = None) -> Any:
         return with_nanoseconds(with_nanoseconds(self, 0).astimezone(tz), self.nanosecond)
 
 

@@ -27,7 +27,7 @@ _BOOLEANS = {
 
 
 def declared(job: type) -> dict[str, Any]:
-    """The types of the job's parameters. Attributes of other types are none."""
+    """The types of the job's parameters. Attributes of unsupported types are not parameters."""
     found = {}
     for owner in reversed(job.__mro__):
         for name, annotation in _annotations(owner).items():
@@ -47,7 +47,7 @@ def _annotations(owner: type) -> dict[str, Any]:
     return dict(library.get_annotations(owner, format=library.Format.FORWARDREF))
 
 
-def _evaluated(annotation: Any, owner: type) -> Any:
+def _evaluated(annotation: object, owner: type) -> Any:
     if not isinstance(annotation, str):
         return annotation
     text = re.sub(r"^(.*?) *\| *None$", r"__optional[\1]", annotation)  # for Python 3.9
@@ -96,7 +96,7 @@ def _converted(value: Any, kind: Any) -> Any:
 
 
 def converted(job: type, given: Mapping[str, Any]) -> dict[str, Any]:
-    """Those of the given values that are for typed parameters. Raises TypeError."""
+    """Converts the given values that belong to typed parameters. Raises TypeError."""
     kinds = declared(job) if given else {}
     values = {}
     for name in sorted(given.keys() & kinds.keys()):
@@ -113,7 +113,7 @@ def converted(job: type, given: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def assign(job: object, given: Mapping[str, Any], refuses_others: bool) -> dict[str, Any]:
-    """For Job.__init__(). Returns the arguments that are no parameters."""
+    """For Job.__init__(). Returns the arguments that are not parameters."""
     values = converted(type(job), given)
     others = {name: value for name, value in given.items() if name not in values}
     if others and refuses_others:
@@ -132,7 +132,7 @@ def of_object(job: object, refuses_others: bool = True) -> dict[str, Any]:
     names = set(declared(cls))
     code = getattr(cls.__init__, "__code__", None)
     if code is not None and not code.co_flags & _TAKES_KEYWORDS:
-        names &= set(named_by_init(cls))  # it may assign the others
+        names &= set(named_by_init(cls))  # __init__() may assign the other attributes
     for name in sorted(vars(job).keys() - names - {"_context"}) if refuses_others else ():
         raise TypeError(
             f"each task creates its own {cls.__name__}, so the attribute {name!r} of this object "

@@ -22,7 +22,7 @@ _TAG_TEXT = '{"\\u0000millrace":'
 
 
 def brief(value: object) -> str:
-    """For messages."""
+    """A truncated repr() for messages."""
     text = repr(value)
     return text if len(text) <= 200 else text[:200] + "…"
 
@@ -47,7 +47,7 @@ def tagged(kind: str, content: object) -> dict[str, Any]:
 
 
 def plain(value: Any) -> Any:
-    """A value of NumPy or pandas as one of Python, and any other value as it is."""
+    """Converts a NumPy or pandas value to a Python value. Returns any other value unchanged."""
     kind = type(value)
     if kind.__name__ in ("NaTType", "NAType"):
         return None
@@ -65,8 +65,8 @@ def plain(value: Any) -> Any:
     return item
 
 
-def is_instance(value: Any, module: str, name: str) -> bool:
-    """Saves importing a module: without it, there is no such value."""
+def is_instance(value: object, module: str, name: str) -> bool:
+    """isinstance() without an import: if the module is not loaded, no instance can exist."""
     return isinstance(value, getattr(sys.modules.get(module), name, ()))
 
 
@@ -145,7 +145,7 @@ def _untag_time(kind: str, content: Any) -> Any:
     if zone_name is not None:
         import zoneinfo
 
-        # The offset tells which of two equal times of a night it is.
+        # The offset disambiguates a local time that occurs twice when the clocks go back.
         local = value.replace(tzinfo=zoneinfo.ZoneInfo(zone_name))
         value = local if local.utcoffset() == value.utcoffset() else local.replace(fold=1)
     return _times.with_nanoseconds(value, nanos)
@@ -165,20 +165,20 @@ def as_tuples(value: Any) -> Any:
 
 
 _chunks = _make_chunker(_tag, is_ascii=True)
-# A name that may have been a number, a boolean or None before JSON made text of it. The first
-# search looks only at its end, which is much faster.
+# These match a dict key that may have been a number, a boolean or None before JSON made it a
+# string. The first search looks only at the key's end, which is much faster.
 _has_doubtful_end = re.compile(r'":(?:(?<=[0-9]":)|(?<=true":|alse":|null":|"NaN":|nity":))').search
 _has_doubtful_name = re.compile(r'"(?:-?[0-9][-+.e0-9]*|true|false|null|NaN|-?Infinity)":').search
 _decode_plain = json.JSONDecoder().decode
 _decode_tagged = json.JSONDecoder(object_hook=_untag).decode
 
 
-def encode(value: Any) -> str:
+def encode(value: object) -> str:
     try:
         text = "".join(_chunks(value, 0))
         if "{" not in text or not _has_doubtful_end(text) or not _has_doubtful_name(text):
             return text
-    except TypeError:  # a dict has a key that JSON cannot even make text of
+    except TypeError:  # a dict has a key that JSON cannot convert to a string
         pass
     return "".join(_chunks(_with_tagged_dicts(value), 0))
 

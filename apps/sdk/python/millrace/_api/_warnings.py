@@ -1,4 +1,4 @@
-"""Reports what only looks like a mistake, once for each job.
+"""Reports likely mistakes as warnings, once for each job.
 
 The submitting program writes a warning to the logger "millrace". A task turns it into a counter of
 the group "warning", which the job's report shows on one line for all tasks. The text must therefore

@@ -1,1 +1,1 @@
-"""What runs in a task. It imports only _api."""
+"""The code that runs in a task. It imports only _api."""

@@ -1,4 +1,4 @@
-"""Batches in Arrow's layout, as they lie in a message, and their values as Python objects.
+"""Batches in Arrow's layout, as serialised in a message, and their values as Python objects.
 
 This file needs no pyarrow. apps/python/batch.hpp describes the bytes.
 """
@@ -38,7 +38,7 @@ class Field:
     """An ArrowSchema. A table has the format "+s". A dictionary has "dictionary:" before the format
     of its indexes, and its values as a child. `metadata` is that of an extension type."""
 
-    is_class = False  # a schema has given a class of Python, which has no unit and no zone
+    is_class = False  # the type was declared as a Python class, which has no unit or time zone
 
     def __init__(
         self,
@@ -59,7 +59,7 @@ class Field:
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Field) and (self is other or self._parts() == other._parts())
 
-    def _parts(self) -> tuple[Any, ...]:
+    def _parts(self) -> tuple[object, ...]:
         return self.name, self.format, self.nullable, self.metadata, self.children
 
     def __str__(self) -> str:
@@ -88,7 +88,7 @@ class Field:
         return Field(self.name, self.format, children, self.nullable, self.metadata)
 
     def descendants(self) -> Iterator[Field]:
-        """Begins with this field."""
+        """Yields this field and all fields nested in it."""
         yield self
         for child in self.children:
             yield from child.descendants()
@@ -139,7 +139,7 @@ def extension_of(metadata: dict[bytes, bytes] | None) -> dict[bytes, bytes] | No
 
 
 def parse_metadata(read_at: Callable[[int, int], bytes]) -> dict[bytes, bytes] | None:
-    """The number of pairs, and then each key and value behind its size."""
+    """The layout is the number of pairs, and then each key and value prefixed with its size."""
     texts, at = [], _SIZE.size
     for _ in range(2 * _SIZE.unpack(read_at(0, _SIZE.size))[0]):
         (size,) = _SIZE.unpack(read_at(at, _SIZE.size))
@@ -171,7 +171,7 @@ def _chunks(data: memoryview) -> Iterator[Any]:
 
 
 def _read_node(chunks: Iterator[Any]) -> Array:
-    """No recursive closure: that is a cycle, and would keep the message until a collection."""
+    """Not a recursive closure, whose reference cycle would keep the message until the next GC."""
     *numbers, buffer_count, child_count, has_dictionary = _NODE.unpack(next(chunks))
     length, offset, nulls, flags = numbers
     form, name = (str(next(chunks)[:-1], "utf-8", "replace") for _ in range(2))
@@ -188,7 +188,7 @@ def _read_node(chunks: Iterator[Any]) -> Array:
 
 def write(array: Array, request: Any = None) -> list[Any]:
     """The parts of a message. `request` is a pyarrow.Buffer with the bytes of the current request.
-    The plugin still has those, so the message only refers to buffers that lie in it."""
+    The plugin still has these bytes, so buffers inside the request are sent by reference."""
     field = array.field
     flags = _NULLABLE if field.nullable else 0
     form = field.format
@@ -214,7 +214,7 @@ def write(array: Array, request: Any = None) -> list[Any]:
 
 
 def _offset_in(request: Any, chunk: Any) -> int:
-    """0 unless the chunk is an aligned part of the request."""
+    """The chunk's offset in the request, or 0 unless it is an aligned part of the request."""
     offset: int = chunk.address - request.address if hasattr(chunk, "address") else 0
     return offset if 0 < offset <= len(request) - len(chunk) and offset % 16 == 0 else 0
 
@@ -358,8 +358,8 @@ def _spans(array: Array, offsets: list[int]) -> list[Any]:
     return [content[a:b].decode("utf-8", "surrogateescape") for a, b in spans]
 
 
-def _as_map(keys: list[Any], items: list[Any]) -> Any:
-    """A list of pairs if a dict would lose one, or cannot have such keys."""
+def _as_map(keys: list[Any], items: list[Any]) -> dict[Any, Any] | list[tuple[Any, Any]]:
+    """Returns a dict, or a list of pairs if the keys are duplicated or unhashable."""
     try:
         result = dict(zip(keys, items))
     except TypeError:
@@ -368,8 +368,8 @@ def _as_map(keys: list[Any], items: list[Any]) -> Any:
 
 
 @functools.lru_cache(maxsize=None)
-def _date_converter(per_day: int) -> Callable[[int], Any]:
-    """Most tables have few different dates."""
+def _date_converter(per_day: int) -> Callable[[int], object]:
+    """Caches the conversions, because most tables have few distinct dates."""
     import datetime
 
     remembered = functools.lru_cache(maxsize=1 << 14)
@@ -377,7 +377,7 @@ def _date_converter(per_day: int) -> Callable[[int], Any]:
 
 
 def converter(form: str) -> Callable[[Any], Any]:
-    """From the stored form of a decimal or a time."""
+    """Returns a function that converts a stored decimal or time to a Python object."""
     if form[0] == "d":
         import decimal
         import sys

@@ -24,8 +24,12 @@ from ._value_order import ValueOrder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Sequence
     from typing import Any
+
+    from ._arrow import Field
+    from ._batch_folder import BatchFolder
+    from ._batcher import Batcher
 
 _flatten = itertools.chain.from_iterable
 _ROUNDED = (
@@ -43,16 +47,16 @@ class Attempt:
         self._named_reduce = reduce if isinstance(reduce, (Fold, Query)) else None
         fold = reduce.fold if isinstance(reduce, Query) else reduce
         self._fold = fold if isinstance(fold, Fold) else None
-        self._folder: Any = None  # a BatchFolder, for map_batch() with a named reduce
+        self._folder: BatchFolder | None = None  # for map_batch() with a named reduce
         self._value_order: ValueOrder | None = None  # for map_batch() with any reduce
         self._fold_results: FoldResults | None = None  # in the reduce task of a named reduce
         self._output: Any = None
-        self._records: Any = ()  # of the current message; for a reduce, its keys
+        self._records: Sequence[object] = ()  # of the current message; for a reduce, its keys
         self._target = _protocol.TO_TSV
         self._largest_batch = 0
-        self._batcher: Any = None  # for map_batch(), from the first rows on
+        self._batcher: Batcher | None = None  # for map_batch(); created at the first rows
         self._floats = FloatReader()
-        self.input: Any = None  # the Field of the columns that the maps get, if they have types
+        self.input: Field | None = None  # the columns that the maps get, if they have types
 
     def handle(self, kind: int, count: int, data: memoryview) -> None:
         if kind == _protocol.OUTPUT:
@@ -62,6 +66,7 @@ class Attempt:
         elif kind == _protocol.FINISH:
             self.finish()
         elif kind == _protocol.END_BATCH:
+            assert self._batcher is not None  # END_BATCH follows rows
             self._batcher.flush()
         elif kind == _protocol.INPUT:
             self.enter(*os.fsdecode(bytes(data)).split("\0"))
@@ -73,7 +78,7 @@ class Attempt:
             from . import _batches
 
             self.map_batch(_batches.of_records(data, count, self._job.text))
-        else:  # lines, or a file of JSON whose beginning has shown no columns
+        else:  # lines, or a JSON file whose sample had no columns
             from . import _batches
 
             records = self.decode(kind, count, data, None)
@@ -165,7 +170,7 @@ class Attempt:
         self._output.flush()
 
     def _method(self, name: str) -> _calls.Method:
-        """For each message, because a job may replace a method of its object."""
+        """Looked up again for each message, because a job may replace a method of its object."""
         is_text = self._target == _protocol.TO_TSV
         needs_pairs = self._target == _protocol.TO_SHUFFLE
         return _calls.Method(self._job, name, needs_pairs, not (is_text or needs_pairs))
@@ -197,7 +202,7 @@ class Attempt:
         text = str(data, "utf-8", "surrogateescape")
         return text.split("\n") if kind == _protocol.LINES else self._json_rows(text, count > 0)
 
-    def _note_input(self, table: Any) -> None:
+    def _note_input(self, table: Field) -> None:
         """A column of the output may take the type of the input's column."""
         if self._plan.method != "keep":
             from . import _arrow
@@ -267,7 +272,7 @@ class Attempt:
         """`request`: as for _arrow.write()."""
         self._started_batcher().add(batch, request)
 
-    def _started_batcher(self) -> Any:
+    def _started_batcher(self) -> Batcher:
         if self._batcher is None:
             from ._batcher import Batcher
 

@@ -21,6 +21,9 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
     from typing import Any
 
+    # Converts a value in the plugin's JSON to the type of its column. None: it needs no change.
+    Restorer = Callable[[Any], Any] | None
+
 _MESSAGE_ROWS = 32768  # the plugin checks its memory after each message
 _SUMS = ("sum", "floats", "squares", "square_errors")
 _NUMBER_FORMATS = "nbdcCsSiIlLfg"  # their first letters
@@ -97,7 +100,7 @@ class BatchFolder:
 
 
 class _Unsupported(Exception):
-    """The rows must become Python objects."""
+    """The plugin cannot fold this schema, so the rows are folded as Python objects."""
 
 
 class _Layout:
@@ -137,7 +140,7 @@ class _Layout:
         return Array(self._table, len(batch), [None], children)
 
     def restore(self, keys: list[Any], texts: list[str]) -> tuple[list[Any], list[str]]:
-        """Gives the keys and terms of the plugin the types of their columns."""
+        """Converts the plugin's keys and terms to the types of their columns."""
         if self._restore_key is not None:
             keys = list(map(self._restore_key, keys))
         if self._restore_terms is not None:
@@ -158,10 +161,7 @@ def _flat_column(column: Any) -> tuple[Field, Any]:
     return field, _batches.arrow_field(field).type
 
 
-# A restorer is a function of a value in the plugin's JSON, or None if that value needs no change.
-
-
-def _restorer(field: Field, kind: Any) -> Any:
+def _restorer(field: Field, kind: Any) -> Restorer:
     convert: Callable[[Any], Any]
     if field.format == "b":
         convert = bool
@@ -191,7 +191,7 @@ def _time_of(field: Field, kind: Any, ticks: int) -> Any:
         ) from None
 
 
-def _list_restorer(restorers: list[Any], container: type) -> Any:
+def _list_restorer(restorers: list[Restorer], container: type) -> Restorer:
     if not any(restorers):
         return None if container is list else container
     return lambda row: container(
@@ -199,7 +199,7 @@ def _list_restorer(restorers: list[Any], container: type) -> Any:
     )
 
 
-def _row_restorer(restorers: list[Any], container: type) -> Any:
+def _row_restorer(restorers: list[Restorer], container: type) -> Restorer:
     return restorers[0] if len(restorers) == 1 else _list_restorer(restorers, container)
 
 

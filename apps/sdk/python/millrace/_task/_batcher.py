@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 
 from .._api import _once, _values
-from .._api._job import Fatal
+from .._api._job import Fatal, Job
 from . import _batches, _protocol
 
 TYPE_CHECKING = False
@@ -18,18 +18,18 @@ _ALL_BAD_ROWS_MIN = 4
 
 
 class Batcher:
-    """`results` calls the job for a batch. `write` takes one of them, and the current request.
+    """`results` calls the job for a batch. `write` takes one result and the current request.
     `check` raises what `write` would raise for a bad row, but writes nothing."""
 
     def __init__(
         self,
-        job: Any,
+        job: Job,
         host: _protocol.Host,
         results: Callable[[Any], Iterable[Any]],
         write: Callable[[Any, Any], None],
         check: Callable[[Any], None],
     ) -> None:
-        # A job whose class has no such number may use the name for its own purposes.
+        # Unless the class declares batch_size as an int or None, it is the job's own attribute.
         is_declared = isinstance(getattr(type(job), "batch_size", ""), (int, type(None)))
         size = job.batch_size if is_declared else None
         self.size: int = size if type(size) is int and size > 0 else 0  # 0: as the rows arrive
@@ -40,7 +40,7 @@ class Batcher:
         self._write = write
         self._check = check
         self._waiting: list[Any] = []  # batches that together have fewer than `size` rows
-        self._held = 0  # their rows, as the host knows them
+        self._held = 0  # the number of waiting rows, as last reported to the host
         self._may_skip = os.environ.get("MR_TASK_SKIPS", "0") != "0"
         self._has_written = False  # in the current call
         self._write_has_failed = False
@@ -100,10 +100,10 @@ class Batcher:
         return None
 
     def _try_rows(self, batch: Any, first: int, of_batch: Exception) -> None:
-        """Returns if the bad rows are left out, and the others are written as one batch.
+        """Retries a failed batch row by row, skips the bad rows, and writes the rest as one batch.
 
-        What the failed call has written or has stored in the job cannot be taken back. Then this
-        only names a row, and the engine repeats the task without it.
+        If the failed call has written output or changed the job's state, it cannot be undone. This
+        method then only blames a row and raises, and the engine repeats the task without that row.
         """
         from .._api._slips import batches_share_state
 
@@ -121,7 +121,7 @@ class Batcher:
             if error is None:
                 good.append(index)
                 continue
-            # A job may fail for any single row, so only the batch's kind of error proves anything.
+            # A job may fail on every one-row batch, so only the original error type is evidence.
             is_explained |= type(error) is type(of_batch)
             if not (continues or is_explained):
                 continue

@@ -47,8 +47,8 @@ _TYPES = {
     **{"tD" + letter: pa.duration(unit) for letter, unit in _UNITS.items()},
 }
 _FORMATS = {kind: form for form, kind in _TYPES.items()}
-_VIEWS = {"string_view": pa.string(), "binary_view": pa.binary()}  # the engine writes none
-# Libraries choose these layouts by themselves, so only a schema keeps them.
+_VIEWS = {"string_view": pa.string(), "binary_view": pa.binary()}  # the engine writes no views
+# Libraries choose these layouts on their own, so they are kept only if the job's schema has them.
 _LAYOUTS = {"large_string": pa.string(), "large_binary": pa.binary(), "date64[ms]": pa.date32()}
 
 buffer_of = pa.py_buffer
@@ -78,7 +78,7 @@ def of_rows(rows: list[dict[str, Any]]) -> Any:
     return pa.RecordBatch.from_pydict({name: [row.get(name) for row in rows] for name in names})
 
 
-def of_lines(lines: list[Any]) -> Any:
+def of_lines(lines: list[str] | list[bytes]) -> Any:
     try:
         return pa.RecordBatch.from_pydict({"line": lines})
     except UnicodeError:
@@ -86,7 +86,7 @@ def of_lines(lines: list[Any]) -> Any:
 
 
 def of_records(message: memoryview, count: int, is_text: bool) -> Any:
-    """The same for the payload of RECORDS, which has the buffers of an array."""
+    """Like of_lines(), for the payload of RECORDS, which has the buffers of an array."""
     offsets, content = bytes(message[: 8 * (count + 1)]), bytes(message[8 * (count + 1) :])
     # A cast from binary to text checks each line, which ASCII does not need.
     kind = pa.large_string() if content.isascii() else pa.large_binary()
@@ -99,7 +99,7 @@ def of_records(message: memoryview, count: int, is_text: bool) -> Any:
 
 
 def joined(batches: list[Any]) -> Any:
-    """Rows of JSON without a schema may have other columns in each batch."""
+    """Concatenates batches. JSON rows without a schema may have different columns in each."""
     if len(batches) == 1:
         return batches[0]
     table = table_of(batches)
@@ -113,7 +113,7 @@ def table_of(batches: list[Any]) -> Any:
 
 
 def arrow_field(field: Field) -> Any:
-    """An extension type, such as UUID, has the type of its storage and a note in its field."""
+    """An extension type, such as UUID, becomes its storage type plus field metadata."""
     form = field.format
     children = [arrow_field(child) for child in field.children]
     if form in _TYPES:
@@ -229,7 +229,7 @@ def _lists_of(rows: list[Any]) -> Any:
 
 
 def _of_frame(frame: Any, input_rows: int) -> Any:
-    """An index becomes columns, unless it is what pandas makes up: the rows' numbers in a batch.
+    """An index becomes columns, unless it is pandas's default: the row numbers of a batch.
     pyarrow would decide by how the index is stored, which differs from batch to batch."""
     index = frame.index
     has_numbers = index.names == [None] and (index.dtype.kind == "i" or len(index) == 0)
@@ -241,7 +241,7 @@ def _of_frame(frame: Any, input_rows: int) -> Any:
 
 
 def python_values(column: Any) -> list[Any]:
-    """Without pandas, pyarrow has no class for nanoseconds; and it cuts those of a time of day."""
+    """Like to_pylist(), which needs pandas for nanoseconds and drops them from a time of day."""
     if "[ns" not in str(column.type):
         values: list[Any] = column.to_pylist()
         return values
@@ -273,7 +273,7 @@ def pairs(batch: Any, key: Sequence[str]) -> Iterator[tuple[Any, Any]]:
 
 
 def declared(kind: Any, name: str, is_table: bool) -> Field:
-    """A job's schema, or a type in it."""
+    """Converts a job's pyarrow schema, or one type in a schema, to a Field."""
     if not is_table:
         field = kind.with_name(name) if isinstance(kind, pa.Field) else pa.field(name, kind)
         return _field_of(field, keeps_layout=True)
@@ -338,7 +338,7 @@ def _checked_cast(column: Any, field: Field) -> Any:
     return result
 
 
-def _infinities(column: Any) -> Any:
+def _infinities(column: Any) -> object:
     compute: Any = importlib.import_module("pyarrow.compute")
     while hasattr(column.type, "value_field"):
         column = column.flatten()
@@ -354,7 +354,7 @@ def _cast(column: Any, field: Field) -> Any:
 
 
 def _reread(array: Array) -> Array:
-    """With the buffers of a message, from which _arrow.values() can read."""
+    """Round-trips an array through a message, so that _arrow.values() can read its buffers."""
     return _arrow.read(memoryview(b"".join(_arrow.write(array))))
 
 
@@ -365,7 +365,7 @@ def _table_of(schema: Any, keeps_layout: bool) -> Field:
 
 
 def _field_of(field: Any, keeps_layout: bool) -> Field:
-    """In a type that the engine writes."""
+    """Converts a pyarrow.Field to a Field of a type that the engine can write."""
     kind, metadata = field.type, _arrow.extension_of(field.metadata)
     if isinstance(kind, pa.BaseExtensionType):
         kind, metadata = kind.storage_type, _extension_of(kind)

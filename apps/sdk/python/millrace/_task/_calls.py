@@ -1,7 +1,7 @@
-"""Calls a job's methods, refuses results that cannot be meant, and warns of doubtful ones.
+"""Calls a job's methods, rejects results that are clearly mistakes, and warns of doubtful ones.
 
-A method's bytecode decides once whether its calls need watching, so the usual one costs nothing.
-_api/_slips.py checks what the class alone shows.
+A method's bytecode is inspected once to decide whether its calls need checks, so a typical method
+has no overhead. _api/_slips.py has the checks that need only the class.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _TEXT_ITERATORS = frozenset(type(iter(each)) for each in ("a", "é", b"a"))
-# Functions that read an iterator once, and functions that may leave a rest for a later loop.
+# Functions that read an iterator once, and functions that may leave items for a later loop.
 _READERS = frozenset("sum min max list tuple set sorted zip next islice join Counter".split())
 _PARTIAL_READERS = frozenset("next islice takewhile zip".split())
 _TRUE_WORDS = frozenset("true t yes y 1 keep".split())
@@ -44,7 +44,7 @@ class Method:
             and not _needs_watching(self._code, needs_pairs)
         )
 
-    def call(self, *arguments: Any) -> Iterable[Any]:
+    def call(self, *arguments: object) -> Iterable[Any]:
         return self.checked(self._function(*arguments))
 
     def for_records(self, records: list[Any], position: Any) -> Iterator[Any]:
@@ -70,8 +70,8 @@ class Method:
             yield function(key, as_iterator(values))
 
     def for_groups(self) -> tuple[Callable[[Any, Any], Any], Callable[[Any], Any]]:
-        """Returns a function of a key and an iterator, which gives an iterable, and the
-        function that makes this iterator of a group's values."""
+        """Returns two functions: the method, which takes a key and an iterator and returns an
+        iterable; and the function that makes that iterator from a group's values."""
         function, code = self._function, self._code
         as_iterator: Any = iter if code is None or _is_harmless(code) else _watched_values
         if self._is_plain_generator:
@@ -99,7 +99,7 @@ class Method:
             raise self._returned(results)
         if isinstance(results, tuple) and self._is_one_result(results):
             self._suspect(results)
-        elif isinstance(results, dict):  # dict.fromkeys() is the usual set with an order
+        elif isinstance(results, dict):  # dict.fromkeys() is the usual ordered set
             if any(self._writes_rows or each is not None for each in results.values()):
                 self._suspect(results)
         checked: Iterable[Any] = results
@@ -130,7 +130,7 @@ class Method:
             "result. Write yield for one result, or return a list of several"
         )
 
-    def _returned(self, result: Any) -> Fatal:
+    def _returned(self, result: object) -> Fatal:
         shown = " ".join(_values.brief(result).split())
         message = (
             f"{self._name}() must yield its results, or return a list of them, but returned the "
@@ -163,14 +163,14 @@ class Method:
 
 @functools.lru_cache(maxsize=256)
 def _needs_watching(code: types.CodeType, needs_pairs: bool) -> bool:
-    """For a generator. A character is no pair, so the shuffle refuses it anyway."""
+    """Whether a generator needs _watched(). The shuffle rejects single characters anyway."""
     delegates = _code.has(code, "GET_YIELD_FROM_ITER") or _code.has(code, "SEND")
     return _code.returns_a_value(code) or (delegates and not needs_pairs)
 
 
 @functools.lru_cache(maxsize=256)
 def _tuple_displays(code: types.CodeType) -> set[int]:
-    """The lengths of the tuples that a function writes out, as in `return url, title`."""
+    """The lengths of the tuple literals that a function returns, as in `return url, title`."""
     steps = _code.steps(code)
     return {
         step.argument
@@ -200,8 +200,8 @@ def _is_harmless(code: types.CodeType) -> bool:
 
 
 class ReduceValues(itertools.chain):  # type: ignore[type-arg]
-    """An iterator that notices a second pass, which would find no values. Its base class keeps the
-    values themselves away from Python code."""
+    """An iterator that detects a second pass, which would find no values. Its base class is written
+    in C, so no Python code runs for each value."""
 
     __slots__ = ("is_open", "readers")
     is_open: list[bool]  # is emptied at the end of the values
@@ -233,7 +233,7 @@ def _watched_values(values: Iterable[Any]) -> ReduceValues:
 
 @functools.lru_cache(maxsize=256)
 def _may_leave_a_rest(code: types.CodeType) -> bool:
-    """A function that takes some values and then the others is right, even if none are left."""
+    """Whether a function may stop reading early. A second loop is then valid, even if empty."""
     names = _PARTIAL_READERS.intersection(code.co_names)
     if _code.has(code, "CALL_FUNCTION_EX"):  # zip(*values) reads all
         names -= {"zip"}
@@ -287,8 +287,8 @@ class OpenGroup:
 
 
 def check_verdicts(verdicts: list[Any]) -> None:
-    """Gets the true results of keep() for a batch, other than True. Text or a match as a condition
-    is usual Python, so this reports only what is true although it says no, or is never false."""
+    """Checks the truthy results of keep() other than True. Text or a match as a condition is
+    idiomatic, so this warns only of values that seem to mean "no" or can never be false."""
     kinds = set(map(type, verdicts))
     if kinds == {str}:
         words = {each.lower() for each in verdicts if len(each) < 6}

@@ -1,4 +1,4 @@
-"""Runs a job as the commands of 'mrsubmit stream', for the options that only commands can follow.
+"""Runs a job as the commands of 'mrsubmit stream', for the options that only commands support.
 
 A line between the commands has three fields: the key's bytes, which sort like the key and have no
 tab or line end; one value; and the key. The last two are JSON. So --sort-fields sees key and value

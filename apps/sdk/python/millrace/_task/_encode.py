@@ -21,10 +21,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from typing import Any
 
-# How far a value may be from the class of its column. Each rule includes those before it.
+# The conversions allowed between a value and its column's class. Each includes the previous ones.
 EXACT = 0  # an integer may become a float or a decimal
-LOSSLESS = 1  # and a whole number an integer
-DECLARED = 2  # and whatever else a job's own schema evidently asks for, such as float32
+LOSSLESS = 1  # a whole float or decimal may become an integer
+DECLARED = 2  # any other conversion that a job's own schema evidently asks for, such as float32
 
 NONE: type = type(None)
 _CLASSES: dict[str, type] = {
@@ -68,11 +68,11 @@ def class_of(field: Field) -> type:
     return _CLASSES[field.format[: 2 if field.format[0] in "t+" else 1]]
 
 
-def classes_of(values: Iterable[Any]) -> set[type]:
+def classes_of(values: Iterable[object]) -> set[type]:
     return {_BASES.get(kind, kind) for kind in set(map(type, values))}
 
 
-def member_path(path: str, name: Any) -> str:
+def member_path(path: str, name: object) -> str:
     return f"{path}.{name}" if path else str(name)
 
 
@@ -99,7 +99,7 @@ def encode(values: list[Any], field: Field, rule: int, path: str = "", hidden: i
     return Array(field, len(values), [validity, *buffers], children, nulls)
 
 
-def _fits(value: Any, field: Field, rule: int) -> bool:
+def _fits(value: object, field: Field, rule: int) -> bool:
     try:
         _contents([value], field, rule, "", int(value is None))
     except (ArithmeticError, ValueError, struct.error):
@@ -107,12 +107,12 @@ def _fits(value: Any, field: Field, rule: int) -> bool:
     return True
 
 
-def _wrong(value: Any, field: Field, path: str) -> Misfit:
+def _wrong(value: object, field: Field, path: str) -> Misfit:
     found = f"{type(value).__name__} {_values.brief(value)}"
     return Misfit(path, f"has the type {field}, which cannot hold the {found}")
 
 
-def _converted(value: Any, field: Field, kind: type, rule: int, path: str) -> Any:
+def _converted(value: object, field: Field, kind: type, rule: int, path: str) -> Any:
     found = _BASES.get(type(value), type(value))
     if value is None or found is kind:
         return value
@@ -126,7 +126,7 @@ def _converted(value: Any, field: Field, kind: type, rule: int, path: str) -> An
 
 
 def _as_class(value: Any, found: type, field: Field, kind: Any, rule: int) -> Any:
-    """None if the rule does not allow it."""
+    """Converts a value to the class `kind`. Returns None if `rule` does not allow that."""
     numbers = (int, float, decimal.Decimal)
     if found in numbers and kind in numbers:
         if rule < (EXACT if found is int else LOSSLESS if kind is int else DECLARED):
@@ -167,7 +167,7 @@ def _rounded(value: Any, is_exact: bool, field: Field) -> Any:
 def _contents(
     values: list[Any], field: Field, rule: int, path: str, nulls: int
 ) -> tuple[list[Any], list[Array]]:
-    """The buffers behind the validity bitmap, and the children."""
+    """The buffers after the validity bitmap, and the children."""
     form = field.format
     if field.is_dictionary:
         entries = {each: None for each in values if each is not None}
@@ -211,12 +211,12 @@ def _members(rows: list[Any], field: Field, rule: int, path: str, nulls: int) ->
     return children
 
 
-def _bitmap(bits: Iterable[Any]) -> bytes:
+def _bitmap(bits: Iterable[object]) -> bytes:
     digits = "".join(["1" if bit else "0" for bit in bits])
     return int("0" + digits[::-1], 2).to_bytes((len(digits) + 7) // 8, "little")
 
 
-def _offsets(values: list[Any], form: str) -> Any:
+def _offsets(values: list[Any], form: str) -> array.array[int]:
     ends = itertools.accumulate(map(len, values), initial=0)
     return array.array(_arrow.offset_code(form), ends)
 
@@ -250,7 +250,7 @@ def _buffers(values: list[Any], field: Field, rule: int) -> list[Any]:
     return [array.array(_arrow.NUMBER_CODES[form], values)]
 
 
-def _decimals(values: list[Any], form: str) -> bytes:
+def _decimals(values: list[decimal.Decimal], form: str) -> bytes:
     precision, scale, width = _arrow.decimal_parts(form)
     exact = decimal.Context(prec=precision, traps=[decimal.Inexact, decimal.InvalidOperation])
     scaled = [int(exact.to_integral_exact(exact.scaleb(value, scale))) for value in values]

@@ -14,7 +14,7 @@ _LOCKS = (_thread.LockType, _thread.RLock)  # type: ignore[attr-defined]
 
 
 class SteadyPickler(pickle.Pickler):
-    """Equal strings may or may not be one object, and the order of a set depends on the process."""
+    """Pickles deterministically: string identity and set order would vary between processes."""
 
     def __init__(self, file: Any) -> None:
         super().__init__(file, protocol=5)
@@ -40,7 +40,7 @@ def _is_enum(value: object) -> bool:
 
 
 class Fingerprint(SteadyPickler):
-    """Covers all data that pickle can see in a value. Code counts by its name."""
+    """A checksum of all data that pickle can see in a value. Code is identified by its name."""
 
     def __init__(self, value: object) -> None:
         self.checksum = 0
@@ -76,7 +76,7 @@ class Fingerprint(SteadyPickler):
 
 
 def _condensed(value: Any) -> Any:
-    """A pickler holds on to all that it has seen, which would be a copy of a model's weights."""
+    """Replaces bytes by their CRC, or the pickler's memo would hold a copy of a model's weights."""
     if type(value) is tuple:
         return tuple(map(_condensed, value))
     return zlib.crc32(value) if type(value) is bytes else value

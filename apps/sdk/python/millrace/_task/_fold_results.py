@@ -68,7 +68,7 @@ class FoldResults:
             rank = value_order(result if by is None else by(key, *self._arguments(result)))
             is_full = len(self._best) == limit
             if is_full and rank <= self._best[0][0]:
-                list(items)  # the method runs to its end, because it may count
+                list(items)  # the method runs to its end, because it may update counters
                 return
             self._arrivals += 1
             # The job may change an object after it has yielded it.

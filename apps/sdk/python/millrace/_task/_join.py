@@ -1,5 +1,5 @@
-"""Both phases of a join. The shuffle has a mark and a row for each row: apps/python/join.hpp
-routes them, so that the left rows of a key arrive first."""
+"""Both phases of a join. Each row is shuffled with a mark for its side. apps/python/join.hpp routes
+the rows so that the left rows of a key arrive first."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from .._api._columns import Columns
     from ._shuffle import Collector
 
-# A copy is a left row of a hot key in a further partition, which cannot know if it has a partner.
+# _COPY marks a hot key's left row in an extra partition, which cannot tell if the row is unmatched.
 _LEFT, _RIGHT, _COPY = range(3)
 _NAN_KEY = ()  # NaN matches NaN, as in SQL, but the shuffle has no such key
 _date_text = functools.lru_cache(maxsize=1 << 14)(_values.encode)
@@ -29,7 +29,7 @@ _DECIMAL_TEXT = _values.encode(_values.tagged("decimal", "%s"))
 
 
 def send_rows(
-    job: Any, tag: str, columns: Columns, rows: list[Any], position: Any, output: Collector
+    job: object, tag: str, columns: Columns, rows: list[Any], position: Any, output: Collector
 ) -> None:
     """Works on whole columns, which takes half the time of working on rows."""
     if (keep := getattr(job, "keep_" + tag, None)) is not None:
@@ -60,7 +60,7 @@ def _column(rows: list[Any], name: str) -> list[Any]:
 
 
 def _keys_of(rows: list[Any], names: list[str]) -> list[Any]:
-    """None for a key with a null in it."""
+    """The key of each row, or None if the key contains a null."""
     parts = [_column(rows, name) for name in names]
     parts = [[_NAN_KEY if each != each else each for each in part] for part in parts]
     return parts[0] if len(parts) == 1 else [None if None in key else key for key in zip(*parts)]
@@ -82,9 +82,9 @@ def _printable(values: list[Any]) -> Iterable[Any]:
 
 
 def results(
-    job: Any, sides: dict[str, Columns], keys: list[Any], groups: list[Any], position: Any
+    job: object, sides: dict[str, Columns], keys: list[Any], groups: list[Any], position: Any
 ) -> Iterator[Iterable[Any]]:
-    """What each call of the job gives. A call gets its own dicts, which it may change."""
+    """Yields the results of each method call. A call gets its own dicts, which it may change."""
     join, left_only, right_only = (_checked(job, n) for n in ("join", "left_only", "right_only"))
     as_left, as_right = (_row_maker(sides[side].names) for side in SIDES)
     for position[0], key, group in zip(itertools.count(), keys, groups):  # noqa: B020
@@ -105,8 +105,8 @@ def results(
                 yield left_only(as_left(left))
 
 
-def _checked(job: Any, name: str) -> Any:
-    """None if the job has no such method."""
+def _checked(job: object, name: str) -> Any:
+    """Wraps a method so that its results are checked. None if the job has no such method."""
     if (function := getattr(job, name, None)) is None:
         return None
     checked = _calls.Method(job, name, needs_pairs=False, writes_rows=True).checked

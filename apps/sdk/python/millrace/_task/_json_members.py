@@ -1,4 +1,4 @@
-"""What JSON cannot say of a value: the type behind a string, and the digits that a float drops."""
+"""Tracks what JSON loses: the original type of a string, and the digits that a float drops."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def member_path(path: str, name: str) -> str:
     return f"{path}/{name.replace('~', '~0').replace('/', '~1')}"
 
 
-def string_type(value: Any) -> str:
+def string_type(value: object) -> str:
     """The name in the receipt for a value that JSON has as a string."""
     if isinstance(value, (bytes, bytearray)):
         return "bytes"
@@ -42,7 +42,7 @@ class MemberTypes:
     """Notes for the receipt which types the strings in a task's JSON stand for.
 
     A row is examined if its names or their types are new. Nested values are examined in each row,
-    but only from the first one on that had a value which JSON lacks.
+    but only after the first value of a type that JSON lacks.
     """
 
     def __init__(self) -> None:
@@ -63,7 +63,7 @@ class MemberTypes:
             return
         self.note(row, "")
 
-    def note(self, value: Any, path: str) -> None:
+    def note(self, value: object, path: str) -> None:
         if type(value) in _PLAIN or (
             path and not self.has_converted and not isinstance(value, str)
         ):
@@ -83,12 +83,12 @@ class MemberTypes:
             self._types.setdefault(path if is_listed else TOO_MANY, set()).add(kind)
 
     def as_json(self) -> dict[str, list[str]]:
-        """Without a surrogate, which the engine's parser would refuse."""
+        """Omits paths that contain a surrogate, which the engine's parser would reject."""
         paths = sorted(path for path in self._types if path.isascii() or _is_unicode(path))
         return {path: sorted(self._types[path]) for path in paths}
 
 
-def _name_text(name: Any) -> str:
+def _name_text(name: object) -> str:
     import json
 
     return name if isinstance(name, str) else json.dumps(name)

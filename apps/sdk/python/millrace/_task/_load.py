@@ -16,7 +16,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# The name of a script that runs for the sake of its classes. Code below
+# The module name of a script that runs only to define its classes. Code below
 # `if __name__ == "__main__"` does not run then.
 SCRIPT_MODULE = "__millrace_main__"
 
@@ -92,7 +92,7 @@ def load_job() -> type[Job]:
 
 
 def restored(job: type[Job]) -> type[Job]:
-    """For a script that runs as a streaming command, and has reached Job.main()."""
+    """Restores the job's state in a script that runs as a streaming command, at Job.main()."""
     state = _open_state()
     if state is None:
         return job
@@ -115,7 +115,7 @@ def _open_state() -> State | None:
 
 
 def _forget_modules(state: State | None) -> None:
-    """Has the user's modules imported again, unless the state resets all that the job uses."""
+    """Forces a new import of the user's modules, unless the state resets all that the job uses."""
     kept = _restored if state is not None and state.header["is_complete"] else ()
     packages = state.header["packages"] if state is not None else ()
     for name, module in list(sys.modules.items()):
@@ -170,7 +170,7 @@ def normal_name(name: str) -> str:
 
 
 def _installed() -> dict[str, str]:
-    """From the names of the metadata directories; importlib.metadata takes 30 ms to import."""
+    """Reads versions from metadata directory names; importlib.metadata takes 30 ms to import."""
     found: dict[str, str] = {}
     for directory in sys.path:
         try:

@@ -1,8 +1,8 @@
 """Lets a function that loads a model at its first use do so once per process.
 
 Each attempt restores the user's variables, which empties an lru_cache and resets `_model = None`.
-A later attempt takes over an earlier call only if that equals calling again: the variables that the
-function reads have the same contents, and no task has changed the result. So a buffer is not kept.
+A later attempt reuses an earlier result only if a new call would be equivalent: the variables that
+the function reads are unchanged, and no task has modified the result. So a buffer is not reused.
 """
 
 from __future__ import annotations
@@ -19,13 +19,16 @@ from .._api._warnings import warn
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from typing import Any
+
+    from ._fingerprint import Fingerprint
 
 _CALLS_MAX = 8  # of one function; a cache with more entries holds data rather than models
 _SLOW_S = 0.1
 _SCALARS = (str, bytes, int, float, type(None), os.PathLike)
 _FUNCTIONS = (types.FunctionType, classmethod, staticmethod, type(functools.lru_cache(len)))
-# Code with one of these names or texts may give each task another result.
+# Code with one of these names or texts may give each task a different result.
 _OF_THE_TASK = "MR_(?!SIDE|PARAM|FILES)|mapred|map_input|.?[Rr]andom|.*_rng|uuid|tempf|getcwd"
 
 _loads: dict[Any, dict[str, _Load]] = {}  # by function and arguments
@@ -34,7 +37,7 @@ _loads: dict[Any, dict[str, _Load]] = {}  # by function and arguments
 class _Load:
     """A call that an attempt has made, and the variables that it has assigned."""
 
-    def __init__(self, function: Any, call: Any, is_cache: bool) -> None:
+    def __init__(self, function: object, call: Callable[[], Any], is_cache: bool) -> None:
         before, environment = _places.variables(), dict(os.environ)
         settings, directory = _process.settings(), os.getcwd()
         started = time.monotonic()
@@ -64,7 +67,7 @@ class _Load:
         self.is_kept, self.assigned = False, {}
         return result
 
-    def _record(self, inputs: Any) -> bool:
+    def _record(self, inputs: list[Any] | None) -> bool:
         """Whether the call has left its inputs unchanged, and the result shares no part of them."""
         read, made = _fingerprint(inputs), _fingerprint([self.result, self.assigned])
         if read is None or made is None:
@@ -74,7 +77,7 @@ class _Load:
         self._modules = {name: sys.modules.get(name) for name in names if name}
         return read.checksum == self._inputs and not read.mutables.keys() & made.mutables.keys()
 
-    def is_current(self, function: Any) -> bool:
+    def is_current(self, function: object) -> bool:
         return (
             self.is_kept
             # An object of a class that this attempt has defined again would use the old variables.
@@ -91,7 +94,7 @@ def keeping(function: Any, is_cache: bool = False) -> Any:
     steps = _code.steps(function.__code__)
     if any((step.name, step.argument) == ("LOAD_GLOBAL", function.__name__) for step in steps):
         return function  # a wrapper would make its recursion deeper
-    seen: set[Any] = set()
+    seen: set[str] = set()
 
     @functools.wraps(function)
     def call(*arguments: Any, **named: Any) -> Any:
@@ -111,7 +114,7 @@ def _key_of(arguments: tuple[Any, ...], named: dict[str, Any]) -> str | None:
     return repr((arguments, named)) if is_plain else None
 
 
-def _first_call(function: Any, key: str, call: Any, is_cache: bool) -> Any:
+def _first_call(function: Any, key: str, call: Callable[[], Any], is_cache: bool) -> Any:
     loads = _loads.setdefault((function.__module__, function.__qualname__, function.__code__), {})
     load = loads.get(key)
     if load is None:
@@ -155,7 +158,7 @@ def _unwrapped(value: Any) -> Any:
     return value
 
 
-def _fingerprint(values: list[Any] | None) -> Any:
+def _fingerprint(values: list[Any] | None) -> Fingerprint | None:
     """None if a part of the values hides its state, as a file or a connection does."""
     from ._fingerprint import Fingerprint
 
@@ -182,7 +185,7 @@ def begin_attempt() -> None:
 
 
 def note_forgotten(module: types.ModuleType) -> None:
-    """For a module that only tasks import. The snapshot lacks it, so each attempt starts anew."""
+    """Warns of caches in a module that only tasks import, since each attempt imports it again."""
     for name, value in vars(module).items():
         is_own = isinstance(value, _FUNCTIONS) and value.__module__ == module.__name__
         code = _code.code_of(value) if is_own else None

@@ -21,7 +21,7 @@ def ask(module: ModuleType, probe: str) -> str | None:
 
 
 def adapt(steps: list[Any], is_repeatable: bool) -> None:
-    """Runs the statements whose probes give other answers than in the program."""
+    """Runs the statements whose probes give different answers than in the submitting program."""
     steps = [
         step
         for *step, probes in steps
@@ -36,7 +36,7 @@ def adapt(steps: list[Any], is_repeatable: bool) -> None:
 
 
 def _run_all(steps: list[Any]) -> bool:
-    """Puts the program's values back if a statement fails, as for a file that only it has."""
+    """Restores the program's values if a statement fails, e.g. on a file that the worker lacks."""
     before = [(owner, n, vars(owner).get(n)) for _, owner, _, names in steps for n in names]
     try:
         for module, owner, text, names in steps:

@@ -14,15 +14,15 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
     from typing import Any
 
-# The limits of a batch. With more pairs, map() gets memory that has left the processor's cache.
+# The limits of a batch. With more pairs, map() would allocate memory evicted from the CPU cache.
 _SUMS_PAIRS, _SUMS_BYTES = 4096, 1 << 20
 _GROUPS_PAIRS, _GROUPS_BYTES = 1024, 256 << 10
 _SHORT_KEY = 256  # characters; a batch of sums has room for all of its keys at this size
 
 
 class _OfferingCollector(Collector):
-    """Offers pairs to the host in batches. Only a pair that cannot change and cannot be an error
-    may wait in a batch. From the first other pair on, the dict of the base class gets all pairs.
+    """Offers pairs to the host in batches. Only an immutable, valid pair may wait in a batch. After
+    any other pair, the collector falls back to the dict of the base class for good.
 
     Each subclass has its own _gather(), because a call for each pair would take too long.
     """
@@ -55,7 +55,7 @@ class _OfferingCollector(Collector):
         super().flush()
 
     def _add_to_dict(self, pairs: Iterable[Any]) -> None:
-        """It may call flush(), so the caller must have taken these pairs out of the batch."""
+        """This may call flush(), so the caller must have taken these pairs out of the batch."""
         assert not self._batch
         super().add(pairs)
 
@@ -76,8 +76,8 @@ class _OfferingCollector(Collector):
 
 
 class SumCollector(_OfferingCollector):
-    """For Sum, Count and Unique. The host adds plain pairs. Its sums precede the records of the
-    dict, which keeps the first of equal keys, such as 1 and True, in front."""
+    """For Sum, Count and Unique. The host sums plain pairs. Its sums are sent before the dict's
+    records, so that the first of equal keys, such as 1 and True, stays first."""
 
     _bytes_max = _SUMS_BYTES  # of long keys and values
 
@@ -90,7 +90,7 @@ class SumCollector(_OfferingCollector):
 
     def _gather(self, pairs: Iterator[Any]) -> list[Any]:
         ones, others, counts = self._ones, self._batch, self._counts
-        one = 1  # not True or 1.0. An interpreter with several such objects is only slower.
+        one = 1  # `is one` excludes True and 1.0. Without interned ints, it is only slower.
         for pair in pairs:
             if type(pair) is not tuple:
                 return [pair]

@@ -22,15 +22,15 @@ _MEMORY_BYTES = 8 << 20  # of waiting batches; more go to the task's scratch dir
 
 
 class Part:
-    """Its methods raise Misfit. `is_guessed`: the types are those that values have shown, so that
-    the first batches wait in any case."""
+    """The methods raise Misfit. `is_guessed`: the types are inferred from values, so the first
+    batches are always buffered."""
 
     def __init__(self, host: _protocol.Host, is_guessed: bool) -> None:
         self.columns: Field | None = None
         self.is_fixed = False
         self._host = host
         self._is_guessed = is_guessed
-        self._empty: Field | None = None  # an empty batch has types only for want of others
+        self._empty: Field | None = None  # an empty batch's types, used only if no rows come
         self._waiting: list[bytes] = []
         self._waiting_bytes = 0
         self._file: Any = None  # has the batches after those in _waiting
@@ -122,8 +122,8 @@ def converted(array: Array, field: Field, rule: int, path: str = "") -> Array:
 
 
 def _writable(field: Field) -> Field:
-    """Parquet has no struct without members, so empty dicts are a map. The engine makes a struct
-    of it if another part has members."""
+    """Parquet has no struct without members, so empty dicts become a map. The engine converts the
+    map to a struct if another part has members."""
     if field.format != "+s" or field.children:
         return field.with_children([_writable(child) for child in field.children])
     entry = [Field("key", "u", nullable=False), Field("value", "n")]

@@ -30,7 +30,7 @@ TO_TSV, TO_JSON_LINES, TO_ROWS, TO_SHUFFLE = range(4)
 # The count of FAILED: MR_FAIL_* of the plugin interface, and a worker that lacks something.
 FAIL_EXCEPTION, FAIL_BAD_RECORD, FAIL_FATAL, FAIL_MEMORY, FAIL_WORKER = range(5)
 
-# Positions that are no index of a record or group.
+# Positions that are not the index of a record or group.
 NOWHERE, IN_COMBINE, IN_BUFFER = -1, -2, -3  # the last: results of earlier records
 IN_BATCH = -16  # minus the index of the batch's first row
 
@@ -73,8 +73,8 @@ class Host:
         """The last `count` rows wait for their batch to fill."""
 
     def blame(self, index: int, why: str) -> bool:
-        """A row has failed: `index` counts those that are held, and then those of the request.
-        Returns whether it is left out, which it never is without `why`."""
+        """Reports a failed row. `index` counts the held rows first, and then the request's rows.
+        Returns whether the row is skipped, which requires a non-empty `why`."""
         return False
 
     def lend(self, data: memoryview) -> bytes | memoryview:

@@ -1,4 +1,4 @@
-"""Results as the rows of a table. This file needs no pyarrow, unless the job's schema is of it."""
+"""Results as the rows of a table. This file needs no pyarrow, unless the job's schema uses it."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _IMMUTABLE = frozenset(
 class RowOutput:
     """Takes dicts and tuples, or else batches of pyarrow. `schema` is that of the job."""
 
-    def __init__(self, host: _protocol.Host, schema: Any, takes_batches: bool) -> None:
+    def __init__(self, host: _protocol.Host, schema: object, takes_batches: bool) -> None:
         self.input: Field | None = None  # the columns that the job gets, if they have types
         self._host = host
         self._declared = None if schema is None else _types.declared(schema, _of_pyarrow)
@@ -73,7 +73,7 @@ class RowOutput:
             raise self._with_advice(misfit) from None
 
     def _copy(self, value: Any) -> Any:
-        """The job may change an object after it has yielded it."""
+        """Makes a deep copy, because the job may change an object after it has yielded it."""
         if isinstance(value, dict):
             copy = dict(value)
             size = 0
@@ -147,7 +147,7 @@ def _of_pyarrow(kind: Any, name: str, is_table: bool) -> Field:
 
 
 def _members(value: Any) -> dict[str, Any] | None:
-    """Of a named tuple or a dataclass."""
+    """The fields of a named tuple or a dataclass, or None for any other value."""
     if isinstance(value, tuple) and hasattr(value, "_fields"):
         return dict(zip(value._fields, value))
     if hasattr(type(value), "__dataclass_fields__"):

@@ -20,17 +20,17 @@ if TYPE_CHECKING:
 _HELD_BYTES = 64 << 20
 _KEY_BYTES = 400
 _VALUE_BYTES = 32
-_PAIRS_PER_STEP = 512  # are charged together
+_PAIRS_PER_STEP = 512  # their memory is accounted for at once
 
 _RECORD_BYTES = 64 << 10  # more values of a key become several records
 _MESSAGE_BYTES = 256 << 10
 _MESSAGE_ITEMS = 4096
 PLAIN_PARTS_MAX = 16  # longer tuples count towards the bytes of a message
-_PLAIN_BITS = 60  # python.so takes no longer integers
+_PLAIN_BITS = 60  # the widest integers that python.so accepts
 SMALL = frozenset((int, float, bool, type(None)))  # immutable, and the same after JSON
 
 
-def as_pair(item: Any, source: str) -> tuple[Any, Any]:
+def as_pair(item: object, source: str) -> tuple[Any, Any]:
     if isinstance(item, (tuple, list)) and len(item) == 2:
         return item[0], item[1]
     raise Fatal(f"{source}() must yield pairs (key, value), but yielded {_values.brief(item)}")
@@ -62,7 +62,7 @@ class Collector:
         self._room = _HELD_BYTES
         self._items: list[Any] = []  # KEY, VALUE, … of the next message; a text value is JSON
         self._message_bytes = 0
-        self.combining: Any = None  # the key of the current call of combine(), in a tuple
+        self.combining: tuple[object] | None = None  # the key of the current call of combine()
 
     def add(self, pairs: Iterable[Any]) -> None:
         rest = iter(pairs)
@@ -72,7 +72,7 @@ class Collector:
                 self.flush()
 
     def _add_some(self, pairs: Iterable[Any]) -> bool:
-        """Returns whether there was a pair. The usual one is an int for a known key."""
+        """Returns whether there was a pair. The fast path is an int value for a known key."""
         copy, small = self._copy, self._small
         plain = None if self._counts else int
         held, add_key, plain_size = self._held, self._keys.append, _keys.plain_size
@@ -213,8 +213,8 @@ class Collector:
 
 
 def _stored(key: Any) -> tuple[Any, int]:
-    """A key for later, and its size. A plain key stays as it is. Any other may change or be an
-    error, so it becomes the list of its two encodings, which python.so declines."""
+    """Returns a key that is safe to store, and its size. A plain key is unchanged. Any other may be
+    mutable or invalid, so it becomes the list of its two encodings, which python.so declines."""
     size = _keys.plain_size(key)
     if size >= 0:
         return key, size
@@ -225,7 +225,7 @@ def _stored(key: Any) -> tuple[Any, int]:
 class _Unhashable:
     """Stands for a key with a list or a bytearray in it."""
 
-    def __init__(self, key: Any) -> None:
+    def __init__(self, key: object) -> None:
         self.encoded = _keys.encode(key)
 
     def __hash__(self) -> int:
@@ -235,12 +235,12 @@ class _Unhashable:
         return isinstance(other, _Unhashable) and self.encoded[0] == other.encoded[0]
 
 
-def _as_text(value: Any) -> tuple[str, int]:
+def _as_text(value: object) -> tuple[str, int]:
     text = _values.encode(value)
     return text, 56 + len(text)
 
 
-def _as_decoded(value: Any) -> tuple[Any, int]:
+def _as_decoded(value: object) -> tuple[Any, int]:
     """What reduce() would get: tuples have become lists."""
     if type(value) is str:
         return value, value.__sizeof__()

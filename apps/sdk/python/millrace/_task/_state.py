@@ -40,7 +40,7 @@ class State(Unpickler):
         self.header: dict[str, Any] = marshal.load(self._stream)
         with open(os.path.join(directory, CODE_FILE), "rb") as file:
             self.python, self.codes, self.sources = marshal.load(file)
-        self.open_variables: list[str] = []  # the titles of those that are being unpickled
+        self.open_variables: list[str] = []  # the titles of the variables that are being unpickled
         self.imported: list[tuple[str, Any, str, Any]] = []  # title, owner, name, the task's value
         self._sets: dict[int, Any] = {}
         super().__init__(self._stream)
@@ -141,13 +141,13 @@ def assign(state: State, owner: Any, name: str, value: Any, _: object) -> None:
 
 
 def local_path(state: State, path: Any, shipped_name: str) -> Any:
-    """A path in the program's directory stands for the shipped copy, if only that is here."""
+    """Redirects a path in the program's directory to its shipped copy, if only the copy exists."""
     shipped = os.path.normpath(os.path.join(state.directory, shipped_name))
     return type(path)(shipped) if os.path.exists(shipped) and not os.path.exists(path) else path
 
 
 def remove(owner: Any, names: list[str]) -> None:
-    """The program has no such variables, but an import or an earlier attempt may have made them."""
+    """Deletes variables that the program lacks, but an import or an earlier attempt has created."""
     for name in names:
         if not isinstance(vars(owner).get(name, sys), types.ModuleType):
             delattr(owner, name)
@@ -173,11 +173,11 @@ def compare(owner: Any, name: str, title: str, expected: int) -> None:
 # ---- functions and classes
 
 
-def new_cell() -> Any:
+def new_cell() -> types.CellType:
     return types.CellType()
 
 
-def fill_cell(cell: Any, content: tuple[Any]) -> None:
+def fill_cell(cell: types.CellType, content: tuple[object]) -> None:
     cell.cell_contents = content[0]
 
 
@@ -196,7 +196,7 @@ def new_function(state: State, number: int, _: str, module: Any, closure: Any) -
     return types.FunctionType(code, vars(module), name, None, closure)
 
 
-def set_members(function: Any, state: tuple[dict[str, Any], object]) -> None:
+def set_members(function: object, state: tuple[dict[str, Any], object]) -> None:
     for name, value in state[0].items():
         setattr(function, name, value)
 
@@ -234,7 +234,7 @@ def compiled(path: str) -> types.CodeType:
     return _compiled[path]
 
 
-def bind(function: Any, owner: object) -> Any:
+def bind(function: Any, owner: object) -> types.MethodType:
     return types.MethodType(function, owner)
 
 
@@ -246,7 +246,7 @@ def finish_class(cls: Any, state: tuple[Any, ...]) -> None:
 
 
 def reset_members(cls: Any, attributes: dict[str, dict[str, Any]]) -> None:
-    """Of an Enum."""
+    """Resets the attributes of an Enum's members."""
     for name, given in attributes.items():
         variables = vars(cls[name])
         for key in [key for key in variables if not key.endswith("_")]:
@@ -255,8 +255,8 @@ def reset_members(cls: Any, attributes: dict[str, dict[str, Any]]) -> None:
 
 
 def hold(classes: list[type]) -> None:
-    """For __subclasses__(), which has only weak references: to these classes, and to those of an
-    earlier attempt until they are collected."""
+    """Keeps these classes alive and collects those of earlier attempts, so that __subclasses__(),
+    which holds only weak references, lists the right ones."""
     import gc
 
     _held[:] = classes
@@ -292,7 +292,7 @@ def set_level(logger: Any, level: tuple[int]) -> None:
 
 
 def new_exception(kind: type[BaseException], arguments: tuple[Any, ...]) -> BaseException:
-    """Its __init__() may want other arguments than those that it has kept."""
+    """Bypasses __init__(), whose parameters may differ from the exception's `args`."""
     error = kind.__new__(kind)
     error.args = arguments
     return error

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 _MESSAGE_BYTES = 256 << 10
 _FORMATS_MAX = 1000
 _FIELD_TYPES_FILE = ".field-types"  # see worker/output/part_description.h
-_TYPE_NAMES: tuple[tuple[Any, str], ...] = (
+_TYPE_NAMES: tuple[tuple[type | tuple[type, ...], str], ...] = (
     (type(None), "null"),
     (str, "text"),
     (bytes, "bytes"),
@@ -29,8 +29,8 @@ _TYPE_NAMES: tuple[tuple[Any, str], ...] = (
 )
 
 
-def _as_json(value: Any) -> Any:
-    """The forms in which the engine writes rows as JSON."""
+def _as_json(value: object) -> Any:
+    """Converts a value that JSON lacks to the form in which the engine writes it."""
     if isinstance(value, (bytes, bytearray)):
         import binascii
 
@@ -56,7 +56,7 @@ def _as_json(value: Any) -> Any:
 json_line = _values.make_encoder(_as_json, is_ascii=False)
 
 
-def _field(value: Any, as_json: Callable[[Any], str]) -> str:
+def _field(value: object, as_json: Callable[[Any], str]) -> str:
     if isinstance(value, str):
         return str.__str__(value)
     if isinstance(value, bytes):
@@ -70,7 +70,7 @@ def _field(value: Any, as_json: Callable[[Any], str]) -> str:
     return _field(_as_json(value), as_json)
 
 
-def as_row(item: Any) -> Any:
+def as_row(item: object) -> dict[Any, Any]:
     """A pair has the columns key and value. The value of a longer tuple is the rest of it."""
     if isinstance(item, dict):
         return item
@@ -93,25 +93,25 @@ def _type_name(value: Any) -> str:
 
 
 def column_name(field: int) -> str:
-    """Of a field of TSV."""
+    """The column name of the TSV field with this index."""
     return ("key", "value")[field] if field < 2 else f"value{field}"
 
 
 class TextOutput:
-    """TSV has no types, and JSON has few. So this class notes them for the engine."""
+    """Writes lines, and records their types for the engine, since TSV has none and JSON has few."""
 
     def __init__(self, host: _protocol.Host, is_json: bool, job: Job) -> None:
         self._host = host
         self._job = job
-        self._has_no_key: bool | None = None  # not known before the first key None
+        self._has_no_key: bool | None = None  # determined at the first key that is None
         self.is_json = is_json
         self._lines: list[bytes] = []
         self._bytes = 0
         self._broken = 0  # rows with a tab or a carriage return in a field; the engine warns
-        self._fields: list[set[str]] = [set()]  # the names of their types
+        self._fields: list[set[str]] = [set()]  # the type names seen in each field
         # By the types of a tuple's parts: a format for the operator %, or "" if there is none.
         self._formats: dict[tuple[type, ...], str] = {}
-        self._whole_type: type | None = None  # of the last item that was no tuple
+        self._whole_type: type | None = None  # of the last item that was not a tuple
         self._members = MemberTypes()
         self._json_line = _values.make_encoder(self._convert, is_ascii=False)
         self._json_field = json.JSONEncoder(ensure_ascii=False, default=self._convert).encode
@@ -176,13 +176,13 @@ class TextOutput:
         form = self._formats[types] = "\t".join(["%s"] * len(types)) if is_plain else ""
         return form
 
-    def _note_whole(self, item: Any) -> None:
+    def _note_whole(self, item: object) -> None:
         """Text is a line that the job has formatted itself, with any number of fields."""
         name = _type_name(item)
         self._fields[0].add({"text": "line", "bytes": "raw", "null": "json"}.get(name, name))
         self._whole_type = type(item)
 
-    def _whole_line(self, item: Any) -> str:
+    def _whole_line(self, item: object) -> str:
         line = _field(item, self._json_field)
         if isinstance(item, dict):
             self._members.note_row(item)

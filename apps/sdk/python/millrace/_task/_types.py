@@ -57,7 +57,7 @@ def declared(
     raise Fatal(f"the schema has {kind!r} for {path!r}: use {known}, [TYPE] or a dict of types")
 
 
-def _name(name: Any) -> str:
+def _name(name: object) -> str:
     if not isinstance(name, str):
         raise Fatal(f"the name of a column must be text, but is {_values.brief(name)}")
     return name
@@ -72,8 +72,8 @@ def has_open_decimal(field: Field) -> bool:
 
 
 def resolved(field: Field, found: Field | None) -> Field:
-    """A schema's `datetime` says nothing about zone and unit, so those of the values count. Its
-    `Decimal` gets more than the usual places if they have more."""
+    """Completes a declared type from `found`, the type of the values. A `datetime` takes their zone
+    and unit, and a `Decimal` takes their scale if it exceeds the default."""
     if not _is_open(field):
         children = [resolved(each, _part(found, field, each)) for each in field.children]
         return field.with_children(children) if children else field
@@ -130,8 +130,9 @@ def of_open(values: list[Any], field: Field, path: str = "") -> Field | None:
 
 
 def reduce_hints(table: Field | None) -> Field | None:
-    """The input's types that no Python value shows. Others are no hints for a reduce, whose sum
-    of a column of int8 has that name too. `table`: None in a task, which has no batch of input."""
+    """The input types that cannot be inferred from Python values. Other types would mislead: the
+    sum of an int8 column may have the column's name. `table` is None in a task, which has no input
+    batch."""
     if table is None:
         schema = json.loads(os.environ.get("MR_INPUT_SCHEMA", "{}"))
         tables = schema["tags"].values() if "tags" in schema else [schema]
@@ -194,7 +195,7 @@ def _class_names(kinds: set[type]) -> list[str]:
 
 
 def _nullable(field: Field, name: str) -> Field:
-    """A job may yield None where its input never has it. Only the keys of a map cannot be."""
+    """A job may yield None even if its input has no nulls. Only map keys stay non-nullable."""
     children = [_nullable(child, child.name) for child in field.children]
     if field.format == "+m":
         children[0].nullable = children[0].children[0].nullable = False
@@ -244,7 +245,7 @@ def _format(values: list[Any], kind: type) -> str:
 
 
 def _decimal_format(whole_digits: int, scale: int) -> str | None:
-    """The usual type if it is enough, so that the parts of an output agree."""
+    """Prefers the default type if it is wide enough, so that the parts of an output agree."""
     if whole_digits <= 20 and scale <= 18:
         return _FORMATS[decimal.Decimal]
     scale = max(scale, 0)
@@ -253,7 +254,7 @@ def _decimal_format(whole_digits: int, scale: int) -> str | None:
 
 
 def united(first: Field, second: Field, path: str = "") -> Field:
-    """A type for the values of both. Whoever converts them must still check each."""
+    """A common type for both fields. The conversion must still check that each value fits."""
     if first == second:
         return first
     if "n" in (first.format, second.format):
@@ -297,11 +298,11 @@ def _wider(first: Field, second: Field) -> str | None:
 
 
 def is_unknown(field: Field) -> bool:
-    """Whether no value has shown the type of some column yet."""
+    """Whether some column has had no value yet from which to infer its type."""
     return any(each.format in ("n", "+s") and not each.children for each in field.descendants())
 
 
 def is_narrow(field: Field) -> bool:
-    """Whether a column has a type of the input that holds less than the job's values may need."""
+    """Whether a column has taken an input type that may be too narrow for later values."""
     usual = (*_FORMATS.values(), "+s", "+l", "+m", "tsu", "tsn", "ttn", "tDn")
     return any(each.metadata or not each.format.startswith(usual) for each in field.descendants())
