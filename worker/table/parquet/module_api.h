@@ -9,7 +9,7 @@
 
 extern "C" {
 
-// Changes with every change of this file. Both sides must have the same.
+// Increment it with every change of this interface. Both sides must have the same version.
 #define MR_PARQUET_VERSION 7u
 #define MR_PARQUET_READING "mr_parquet_reading_table"
 #define MR_PARQUET_WRITING "mr_parquet_writing_table"
@@ -20,7 +20,7 @@ enum mr_parquet_cause : uint32_t {
   MR_PARQUET_INVALID,      // a schema or batch that cannot be written
   MR_PARQUET_OVER_BUDGET,  // see enough_bytes
   MR_PARQUET_NO_MEMORY,    // the system has refused memory within the budget
-  MR_PARQUET_CALLBACK,     // the host knows why
+  MR_PARQUET_CALLBACK,     // a callback has failed, and the host has its error
 };
 
 // Every function returns null, or a problem that is valid until the thread's next call.

@@ -230,7 +230,7 @@ class ModuleWriter final : public ParquetWriter {
   const MemoryShare memory_;
   const Append append_;
   void* writer_ = nullptr;
-  Status state_;  // the first error lasts
+  Status state_;  // keeps the first error
 };
 
 std::optional<mr_parquet_codec> ParquetCodecOf(wire::Compression compression) {

@@ -19,7 +19,7 @@ inline constexpr int64_t kBatchRowsMax = 4096;
 inline constexpr uint64_t kBatchBytesMax = 4u << 20;  // unless a single row is larger
 
 struct RowGroup {
-  // Inside the file. The split with this byte reads the row group, unless that is divided.
+  // An offset in the file. The split that contains it reads the row group, if it is not divided.
   uint64_t first_byte = 0;
   uint64_t first_row = 0;  // from 0
   uint64_t rows = 0;
@@ -43,7 +43,7 @@ struct MemoryShare {
 // Errors name the file, and the row group and column if there is one. kDataLoss: the file is cut or
 // damaged. kUnsupported: it is encrypted, a selected column cannot be read, or the module is not
 // installed. kNoSpace: it needs more memory than its share; the text says which --task-memory is
-// enough. An error of the ReadableFile is passed on unchanged. One thread.
+// enough. An error of the ReadableFile is passed on unchanged. Not thread-safe.
 class ParquetReader {
  public:
   // Reads the footer. `file` must outlive the reader. A file without a descriptor is taken to be in
@@ -65,14 +65,14 @@ class ParquetReader {
     return std::ranges::all_of(row_groups(), [](const RowGroup& group) { return group.rows == 0; });
   }
   virtual std::string_view created_by() const = 0;
-  // `path`: the indexes that lead through the structs of columns() to one that is not nested.
+  // `path`: the child indexes that lead through the structs of columns() to a leaf.
   virtual Result<ColumnStatistics> Statistics(size_t row_group, std::span<const size_t> path) = 0;
 
   // Lets batches have the forms of MR_JOB_COMPACT_COLUMNS, or returns false. A decimal has 64 bits
-  // if Select() then wants that. A dictionary is valid until the next Start().
+  // if Select() asks for that width. A dictionary is valid until the next Start().
   virtual bool AllowCompactColumns() { return false; }
   // Chooses the columns of the batches: those parts of columns() that `wanted` names at any depth,
-  // or all if it is null. A struct of which it names no member keeps one, which tells its nulls.
+  // or all if it is null. A struct with no selected member keeps one, from which its nulls come.
   // Call it once, before the first Start().
   virtual Status Select(const Column* wanted) = 0;
   // Instead of Select(), for a filter: all columns, and then the ids of a RangeIndex of pandas. A
@@ -86,13 +86,13 @@ class ParquetReader {
   // then cover several small row groups.
   virtual void WillReadUpTo(size_t end) = 0;
   // In a store, calls the file's AdviseWillNeed() for each request that the row groups from `first`
-  // up to that end will cause. Call it after Select(), and before the first Start(); again for each
-  // further run of row groups.
+  // up to the end given to WillReadUpTo() will cause. Call it after Select() and before the first
+  // Start(), and again for each further run of row groups.
   virtual void AnnounceFrom(size_t first) = 0;
 
   Status Start(size_t row_group) { return StartPart(row_group, 0, UINT64_MAX); }
-  // For the rows [begin, end) of a row group, counted from its first. `end` may exceed them. The
-  // pages before `begin` are not decompressed, unless the column has lists.
+  // Starts at the rows [begin, end) within a row group. `end` may exceed its row count. The pages
+  // before `begin` are not decompressed, unless the column has lists.
   virtual Status StartPart(size_t row_group, uint64_t begin, uint64_t end) = 0;
   // The next rows of that row group, valid until the next call; null at its end.
   virtual Result<const ArrowArray*> Next() = 0;

@@ -1,4 +1,4 @@
-// The columns of a file that is being read, and the arrays in which a batch has them.
+// The columns of a file that is being read, and the arrays that hold them in a batch.
 #pragma once
 
 #include <parquet/arrow/schema.h>
@@ -17,7 +17,7 @@ struct TopField {
   parquet::arrow::SchemaField field;
   int first_leaf = 0;
   std::string unsupported;        // why Arrow has no type for it
-  parquet::schema::NodePtr root;  // its parent
+  parquet::schema::NodePtr root;  // a schema root with only this column
 };
 
 struct Leaf {
@@ -39,7 +39,7 @@ struct Node {
 
   std::shared_ptr<arrow::Field> field;
   parquet::internal::LevelInfo levels;
-  Leaf* leaf = nullptr;  // itself, or the first one below it
+  Leaf* leaf = nullptr;  // this node's leaf, or the first leaf below it
   std::vector<Node*> children;
   std::vector<ArrowArray*> child_arrays;
   PoolArray<uint8_t> validity;

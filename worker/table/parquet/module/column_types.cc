@@ -58,7 +58,7 @@ std::shared_ptr<arrow::DataType> RefinedLeafType(const std::shared_ptr<arrow::Da
   if (type->id() != arrow::Type::TIMESTAMP || stored->id() != arrow::Type::TIMESTAMP) return type;
   const auto& found = static_cast<const arrow::TimestampType&>(*type);
   const auto& original = static_cast<const arrow::TimestampType&>(*stored);
-  // Only now is it known that the years of an INT96 are those that nanoseconds can count.
+  // Only the stored schema shows that the INT96 values fit the range of a nanosecond timestamp.
   if (leaf.physical_type() == parquet::Type::INT96 && original.unit() == arrow::TimeUnit::NANO)
     return arrow::timestamp(arrow::TimeUnit::NANO);
   if (found.timezone().empty() || original.timezone().empty()) return type;

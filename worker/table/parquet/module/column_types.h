@@ -13,15 +13,15 @@ namespace mr::parquet_module {
 // The key of the Arrow schema in a file's metadata.
 inline constexpr char kArrowSchemaKey[] = "ARROW:schema";
 
-// Null if the file has none, or none that can be read and has the file's number of columns.
+// The Arrow schema in the footer. Null if it is missing, unreadable, or has the wrong column count.
 std::shared_ptr<arrow::Schema> StoredArrowSchema(const parquet::FileMetaData& footer);
 // The same for any metadata, which may be null.
 std::shared_ptr<arrow::Schema> StoredArrowSchema(const arrow::KeyValueMetadata* metadata,
                                                  int columns);
 
-// The type itself, unless it is an extension type.
+// The storage type of an extension type, or else `type` itself.
 const arrow::DataType& StorageOf(const arrow::DataType& type);
-// Null unless `field` is named as one of the types of Parquet that Arrow lacks, such as INTERVAL.
+// The Parquet type that the field's extension name stands for, such as INTERVAL, or null.
 std::shared_ptr<const parquet::LogicalType> ParquetOnlyType(const arrow::Field& field);
 
 // Adds what the Parquet schema and the stored Arrow schema say about the meaning of values: text,
@@ -33,7 +33,7 @@ struct TypeRefiner {
 
   const parquet::SchemaDescriptor& schema;
   int first_leaf = 0;                    // the index that SchemaField::column_index counts from
-  std::vector<int> ordered_leaves = {};  // those of text whose dictionary defines an order
+  std::vector<int> ordered_leaves = {};  // text leaves with an ordered dictionary
 };
 
 }  // namespace mr::parquet_module

@@ -16,7 +16,7 @@ namespace mr::parquet_module {
 // How the stored values become those of a batch.
 struct Conversion {
   enum Form {
-    kNone,          // they are the same
+    kNone,          // no conversion
     kBits,          // booleans
     kNarrow,        // integers of 8 or 16 bits
     kWiden,         // decimals that are stored as integers
@@ -27,7 +27,7 @@ struct Conversion {
     kIndices,       // of text, into its dictionary
     kNulls,         // the type that has no values
   };
-  // Returns nothing if there is none.
+  // Returns nullopt if the conversion is not supported.
   static std::optional<Conversion> Between(parquet::Type::type stored, const arrow::DataType& type);
   // Leaves a top-level column compact (MR_JOB_COMPACT_COLUMNS), and returns its field in batches.
   std::shared_ptr<arrow::Field> MakeCompact(parquet::Type::type stored,
@@ -36,7 +36,7 @@ struct Conversion {
 
   Form form = kNone;
   int64_t width = 0;  // bytes of a converted value; 0 for kText and kNulls
-  // For kInt96. Without either, a value that is no whole number of microseconds is refused.
+  // For kInt96. If neither flag is set, a value with sub-microsecond digits is an error.
   bool keeps_nanoseconds = false;
   bool rounds_down = false;
   bool keeps_indices = false;  // the form is kText or kIndices, depending on the page
@@ -93,8 +93,8 @@ inline std::shared_ptr<arrow::Field> Conversion::MakeCompact(parquet::Type::type
   return field->WithType(ValueOf(arrow::Decimal64Type::Make(decimal.precision(), decimal.scale())));
 }
 
-// Both parts are signed, and the sum wraps around: that is how Spark writes the years near the end
-// of the range of microseconds.
+// Converts an INT96 timestamp. Its day and time are signed, and the sum wraps around, because that
+// is how Spark writes the years near the end of the microsecond range.
 inline int64_t TicksOf(const parquet::Int96& stored, const Conversion& conversion) {
   int64_t ticks = 0;
   std::memcpy(&ticks, &stored.value, sizeof ticks);

@@ -19,10 +19,10 @@ namespace mr::parquet_module {
 
 // Takes memory from malloc, up to a limit. Keeps a few freed blocks for the next pages, because
 // malloc would return them to the kernel, and faulting them in again costs as much as decoding
-// them. One thread.
+// them. Not thread-safe.
 class CountingPool final : public arrow::MemoryPool {
  public:
-  // This many bytes behind each block may be read and written, so that short copies need no loop.
+  // This many bytes after each block may be read and written, so that short copies need no loop.
   static constexpr int64_t kPaddingBytes = 32;
 
   // Freed blocks are kept up to `spare_bytes_max`, and only within the limit.
@@ -35,7 +35,7 @@ class CountingPool final : public arrow::MemoryPool {
   void set_reclaim(std::function<bool()> reclaim) { reclaim_ = std::move(reclaim); }
   int64_t available() const { return limit_ - used_; }
   // Why an allocation has failed since the last call: over the limit, or refused by the system.
-  // Arrow rewords such errors on their way up, so their text does not tell.
+  // Arrow rewords such errors on their way up, so their text does not show the cause.
   enum class Refusal { kNone, kLimit, kSystem };
   Refusal TakeRefusal() { return std::exchange(refusal_, Refusal::kNone); }
 
@@ -54,8 +54,8 @@ class CountingPool final : public arrow::MemoryPool {
     return Reallocate(0, size, alignment, out);
   }
 
-  // The byte before a block is its distance from what malloc has returned. Unlike the aligned
-  // allocators, realloc grows a large block without a second copy.
+  // The byte before a block holds its offset from the pointer that malloc returned. Aligning by
+  // hand allows realloc, which grows a large block without a second copy.
   arrow::Status Reallocate(int64_t old_size, int64_t size, int64_t, uint8_t** block) override {
     if (size < 0 || !Charge(size - old_size)) return Refuse(Refusal::kLimit);
     const int64_t capacity = CapacityFor(size);

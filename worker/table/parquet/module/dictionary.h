@@ -1,5 +1,5 @@
-// Reads pages that refer to a dictionary as indices. A value is then written once, in the form that
-// a batch needs, and an entry of a small dictionary is converted once for the whole chunk.
+// Reads dictionary-encoded pages as indices. Each value is then written only once, in the form that
+// a batch needs, and each entry of a small dictionary is converted once per chunk.
 #pragma once
 
 #include <parquet/column_reader.h>
@@ -36,14 +36,14 @@ class Dictionary {
     return levels;
   }
 
-  // These two are known after the first ReadIndices(). An entry has libparquet's type.
+  // size() and entries() are valid after the first ReadIndices(). Entries have libparquet's type.
   int64_t size() const { return size_; }
   template <class Entry>
   const Entry* entries() const {
     return static_cast<const Entry*>(entries_);
   }
 
-  // The entries of a column of text, where libparquet has them. `memory` holds their offsets.
+  // Exports the entries of a text column without copying their bytes. `memory` holds the offsets.
   ArrowArray* ExportText(PoolArray<uint8_t>& memory) {
     if (exported_.release != nullptr) return &exported_;
     const auto* const texts = entries<parquet::ByteArray>();
@@ -121,7 +121,7 @@ struct ShortText {
 };
 
 // Appends the texts to `bytes` at offsets[0], and their ends to `offsets`. May write a ShortText
-// behind the last one.
+// past the end of the last text.
 inline void GatherText(const ShortText* __restrict entries, Indices indices,
                        uint8_t* __restrict bytes, int32_t* __restrict offsets) {
   int64_t at = *offsets;
@@ -133,7 +133,7 @@ inline void GatherText(const ShortText* __restrict entries, Indices indices,
   }
 }
 
-// The same if all entries have `size` bytes, as flags and codes do. No copy waits for another one.
+// GatherText() for entries that all have `size` bytes, such as flags. The copies are independent.
 // If `bytes` advanced by `size`, GCC 14 would vectorise the loop with stores that need alignment.
 inline void GatherTextOfSize(const ShortText* __restrict entries, int32_t size, Indices indices,
                              uint8_t* __restrict bytes, int32_t* __restrict offsets) {

@@ -1,4 +1,4 @@
-// Numbers the distinct values of a column chunk, and encodes those numbers.
+// Builds the dictionary of a column chunk, and encodes its indices.
 #pragma once
 
 #include <algorithm>
@@ -65,7 +65,7 @@ class DictionaryBuilder {
   static constexpr size_t kShortTextBytes = 16;
   struct TextKey {
     uint64_t first;
-    uint64_t rest;  // of a short text, its last eight bytes; otherwise its hash
+    uint64_t rest;  // the last eight bytes of a short text, or the hash of a long text
     uint32_t size;
     uint32_t offset;  // in the page
   };

@@ -1,8 +1,8 @@
 // The row groups and the footer of a file that Arrow's writer fills.
 //
-// It replaces libparquet's own class for two reasons. That one cannot take other column writers.
-// And it ends a row group only by beginning the next, which takes memory for each column and may
-// stay empty.
+// FileContents replaces libparquet's class, which cannot use custom column writers, and which ends
+// a row group only by beginning the next. That takes memory for each column, and may leave an empty
+// row group.
 #pragma once
 
 #include <arrow/io/interfaces.h>
@@ -60,7 +60,7 @@ class RowGroupContents final : public parquet::RowGroupWriter::Contents {
 
 class FileContents final : public parquet::ParquetFileWriter::Contents {
  public:
-  // `layout`, `pool` and `open` must outlive it. It points `open` to each row group that it begins.
+  // `layout`, `pool` and `open` must outlive this object, which sets `open` to each new row group.
   FileContents(const FileLayout& layout, std::shared_ptr<arrow::io::OutputStream> file,
                CountingPool& pool, std::shared_ptr<parquet::WriterProperties> properties,
                parquet::RowGroupWriter*& open)

@@ -30,7 +30,7 @@ using parquet::schema::NodePtr;
 using parquet::schema::PrimitiveNode;
 
 constexpr char kPandasKey[] = "pandas";
-// pyarrow records there how it has divided the pages.
+// pyarrow records under this key how it has divided the pages.
 constexpr char kChunkingKey[] = "content_defined_chunking";
 
 // What a leaf of the Parquet schema stores.
@@ -70,8 +70,8 @@ std::shared_ptr<GroupNode> RootOf(const std::string& name,
       GroupNode::Make(name, parquet::Repetition::REQUIRED, columns));
 }
 
-// Arrow's writer has only one form for nulls, and one for a decimal in bytes. Of an annotation that
-// it does not know, its reader has kept nothing.
+// Arrow's writer supports only one physical type for nulls, and one for decimals stored as bytes.
+// An unknown annotation is dropped, because Arrow's reader has not kept its contents.
 void MakeWritable(LeafType& type) {
   if (type.logical->is_invalid()) type.logical = parquet::LogicalType::None();
   if (type.logical->is_null()) type = {type.logical, parquet::Type::INT32, -1};
@@ -129,8 +129,8 @@ bool HasIds(const nlohmann::ordered_json& range, int64_t rows) {
   return start != 0 || step != 1 || !range.at("name").is_null();
 }
 
-// A range cannot describe the ids of some rows. So it becomes a column, as with pandas' own
-// to_parquet(index=True), or is dropped. Returns the new metadata; none if it stays as it is.
+// A RangeIndex cannot describe a subset of the rows, so it becomes a column, as with pandas'
+// to_parquet(index=True), or is dropped. Returns the new metadata, or nullopt if it is unchanged.
 std::optional<std::string> ReplaceRanges(const std::string& text,
                                          const parquet::FileMetaData& source,
                                          std::vector<RangeIndex>& indexes) try {

@@ -26,8 +26,8 @@ struct RangeIndex {
 struct FileLayout {
   // For the batches of a job.
   static FileLayout Of(std::shared_ptr<arrow::Schema> batches);
-  // For some rows of a file, whose columns have the types `fields` in its batches. The batches must
-  // also have a column for each of `indexes`, at their end.
+  // For a copy of some rows of `source`, whose columns are read as `fields`. The batches must end
+  // with an extra column for each of the layout's `indexes`.
   static FileLayout OfCopy(const parquet::FileMetaData& source, arrow::FieldVector fields);
   // Adds a last column.
   void Append(const std::shared_ptr<arrow::Field>& field);
@@ -42,12 +42,12 @@ struct FileLayout {
   std::shared_ptr<const arrow::KeyValueMetadata> metadata;
   std::vector<RangeIndex> indexes = {};
   // The leaves whose dictionary defines the order of their values, as for an ordered categorical of
-  // pandas. Each has an array without rows, with whose dictionary every row group begins; or null,
-  // if the batches bring the dictionary.
+  // pandas. Each maps to an empty array whose dictionary seeds every row group, or to null if the
+  // batches carry the dictionary.
   std::map<int, std::shared_ptr<arrow::Array>> ordered_leaves = {};
 };
 
-// For FileLayout::ordered_leaves. `pages` are those of a chunk of text. Null without a dictionary.
+// Reads a text chunk's dictionary for FileLayout::ordered_leaves. Null if the chunk has none.
 std::shared_ptr<arrow::Array> ReadDictionary(PageSource& pages);
 
 }  // namespace mr::parquet_module

@@ -23,7 +23,7 @@ class HeldPages : public parquet::ColumnWriter {
   const parquet::ColumnDescriptor* descr() const final { return target_.metadata.descr(); }
   const parquet::WriterProperties* properties() final { return &target_.properties; }
 
-  // The module measures a writer by its pool, and gives chunks no metadata.
+  // The module measures a writer's memory through its pool, and gives chunks no metadata.
   int64_t total_compressed_bytes() const final { return 0; }
   int64_t total_bytes_written() const final { return 0; }
   int64_t total_compressed_bytes_written() const final { return 0; }
@@ -130,7 +130,7 @@ class FlatWriter final : public HeldPages {
     return count;
   }
 
-  // Also notes the levels. Returns the number of values that remain.
+  // Records the definition levels, and removes the nulls from `values`. Returns how many remain.
   int64_t DropNulls(const int16_t* definitions, int64_t count, T* values) {
     std::copy_n(definitions, count, levels_.Reserve(page_rows_ + count + 8) + page_rows_);
     int64_t present = 0;
@@ -153,8 +153,8 @@ class FlatWriter final : public HeldPages {
     page_values_ += count;
   }
 
-  // Of n values from N equally frequent ones, about n * n / (2 * N) repeat an earlier one. So a
-  // sample shows if the dictionary would need more than twice its limit.
+  // Among n samples of N equally frequent values, about n * n / (2 * N) are repeats. So the number
+  // of repeats predicts whether the dictionary would need more than twice its limit.
   bool DictionaryPays() {
     const int64_t bytes = builder_->page().size();
     const int64_t limit = properties()->dictionary_pagesize_limit();
@@ -197,7 +197,7 @@ class FlatWriter final : public HeldPages {
   const bool is_nullable_;
   const int64_t page_bytes_max_;
   int64_t rows_ = 0;
-  int64_t values_ = 0;  // that are not null
+  int64_t values_ = 0;  // non-null values
   ValueBounds<T> bounds_;
   std::unique_ptr<DictionaryBuilder<T>> builder_;  // null while pages are plain
 

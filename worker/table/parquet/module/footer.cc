@@ -14,7 +14,7 @@ namespace {
         "the file is encrypted, and Parquet encryption is not supported; decrypt it first");
 }
 
-// Arrow's functions are recursive.
+// The depth is limited because Arrow's functions are recursive.
 constexpr int32_t kSchemaDepthMax = 100;
 
 [[noreturn]] void ThrowTooDeep() {
@@ -23,7 +23,7 @@ constexpr int32_t kSchemaDepthMax = 100;
             " levels, of which a list or a map takes two; write it with flatter columns");
 }
 
-// `bytes` is an upper limit for the decoded footer. The rest is for ordinary pages.
+// `bytes` bounds the decoded footer. The suggested budget adds room for ordinary pages.
 [[noreturn]] void ThrowFooterTooLarge(int64_t bytes) {
   throw Problem{MR_PARQUET_OVER_BUDGET, "the reader cannot hold the footer",
                 static_cast<uint64_t>(2 * bytes + (32 << 20))};
@@ -77,7 +77,7 @@ Footer Footer::Read(FileBytes& file, int64_t size, CountingPool& pool) {
     }
   };
   if (const std::string why = decode(kSchemaDepthMax); footer.metadata == nullptr) {
-    // Arrow's exception has no code. Damage gives the same one whatever the limit is.
+    // Arrow's exception has no error code, but for damage its text does not depend on the limit.
     if (decode(kSchemaDepthMax + 1) != why) ThrowTooDeep();
     Throw(MR_PARQUET_DAMAGED, "its footer is unreadable: " + why);
   }
@@ -91,7 +91,7 @@ Footer Footer::Read(FileBytes& file, int64_t size, CountingPool& pool) {
 }
 
 // The offsets of row groups in the footer are optional, and wrong in the files of several
-// writers. Those of pages have to be right.
+// writers. Page offsets have to be right, so they are used instead.
 std::vector<mr_parquet_row_group> Footer::ListRowGroups() const {
   std::vector<mr_parquet_row_group> row_groups;
   int64_t last_first_byte = 3;

@@ -16,7 +16,7 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little);
 
-// Values that are converted pass through a buffer of this many, which stays in the CPU's cache.
+// The capacity of the buffer for values that need conversion. It fits in the CPU's cache.
 constexpr int64_t kConvertedValuesMax = 1024;
 // Each value with a shared prefix may be as long as its page.
 constexpr int64_t kPrefixedValuesMax = 16;
@@ -53,7 +53,7 @@ auto ReadFunctionOf(parquet::Type::type stored) {
 
 bool IsSet(const uint8_t* bitmap, int64_t i) { return (bitmap[i / 8] >> (i % 8) & 1) != 0; }
 
-// Nulls become zeros. Reads one value behind the last, in the pool's padding.
+// Nulls become zeros. Reads one value past the end, in the pool's padding.
 template <class T>
 void SpreadValues(const void* dense, const uint8_t* validity, int64_t length, void* to) {
   const T* from = static_cast<const T*>(dense);
@@ -161,7 +161,7 @@ int64_t LeafReader::Prepare(int64_t rows_max) {
     const int64_t room = (piece_bytes_ - staged_bytes()) / level_bytes_;
     if (room <= 0 && complete_rows() > 0) break;
     if (conversion_.keeps_indices && !FollowEncoding()) break;
-    // The end of a list shows only in the level behind it.
+    // The end of a list shows only in the following level.
     Decode(info_.rep_level > 0
                ? std::clamp<int64_t>(piece_bytes_ / level_bytes_, 1, kConvertedValuesMax)
                : std::clamp<int64_t>(room, 1, rows_max - staged_.rows));
@@ -364,7 +364,7 @@ void LeafReader::LookUpNumbers(Indices indices, void* to) const {
 void LeafReader::LookUpText(Indices indices) {
   const int64_t count = std::ssize(indices);
   if (entries_ == Entries::kConverted) {
-    // Such a text is smaller than its view, so it is copied without being measured first.
+    // A ShortText is no larger than a view, so it is copied without being measured first.
     int32_t* const offsets = offsets_.Reserve(copied_ + count + 1) + copied_;
     uint8_t* const bytes = ReserveText(text_bytes_ + count * longest_entry_bytes_);
     const auto* const texts = reinterpret_cast<const ShortText*>(converted_.data());
@@ -546,7 +546,7 @@ int64_t LeafReader::MemoryFor(const PageSurvey& pages, int64_t row_bytes) const 
 int64_t LeafReader::MeasureLargestRow() {
   int64_t largest = 0;
   for (int64_t row = 0; levels_left_ > 0;) {
-    // One level stays staged, because Decode() would take a list that continues for damage.
+    // One level stays staged, because Decode() would report a continued list as corruption.
     const int64_t first = std::min<int64_t>(staged_.levels, 1);
     staged_ = {0, first, 0};
     copied_ = text_bytes_ = 0;

@@ -1,7 +1,7 @@
 // Reads one leaf column of a row group in pieces of whole rows and bounded size.
 //
 // libparquet decodes the pages. Arrow's own reader takes a number of rows and cannot stop earlier,
-// and 4,096 references to a long dictionary entry may be gigabytes. This one looks at the lengths
+// and 4,096 references to a long dictionary entry may be gigabytes. LeafReader checks the lengths
 // of values before it copies them.
 #pragma once
 
@@ -25,7 +25,7 @@ class LeafReader {
  public:
   LeafReader(Conversion conversion, parquet::internal::LevelInfo levels, CountingPool& pool);
 
-  // An estimate, by which the leaves divide the bytes of a batch.
+  // An estimate, used to divide a batch's byte budget among the leaves.
   double BytesPerRow(const Chunk& chunk, int64_t rows) const;
   bool has_fixed_size() const { return !is_text() && info_.rep_level == 0; }
 
@@ -39,7 +39,7 @@ class LeafReader {
 
   // Drops the last piece, and returns how many rows the next one can have: from 1 to `rows_max`.
   int64_t Prepare(int64_t rows_max);
-  // Makes the piece from this many of those rows.
+  // Makes the next piece from the first `rows` of the prepared rows.
   void Take(int64_t rows);
   bool at_end() const { return levels_left_ == 0 && staged_.levels == taken_.levels; }
 
@@ -60,7 +60,7 @@ class LeafReader {
 
  private:
   struct Extent {
-    int64_t rows = 0;  // that begin here
+    int64_t rows = 0;  // the rows that begin in this extent
     int64_t levels = 0;
     int64_t values = 0;
   };
@@ -108,7 +108,7 @@ class LeafReader {
   int32_t longest_entry_bytes_ = 0;
   bool has_entries_of_one_size_ = false;
 
-  // What is decoded. The piece is its front part. Values are dense: nulls have no place.
+  // staged_ is all decoded data, and taken_ the prefix that is the piece. Nulls have no value slot.
   Extent staged_;
   Extent taken_;
   PoolArray<int16_t> definitions_;

@@ -27,7 +27,7 @@ void FileBytes::Announce(std::vector<ByteRange> ranges) {
 }
 
 std::vector<ByteRange> FileBytes::ReadsFor(std::vector<ByteRange> ranges) const {
-  // All columns advance at the same pace, so a window is needed by its relative position.
+  // All columns advance at the same pace, so windows are needed in order of relative position.
   std::multimap<double, ByteRange> by_position;
   for (const Span& span : SpansOf(std::move(ranges))) {
     const auto [begin, end] = span.range;
@@ -253,7 +253,7 @@ std::unique_ptr<parquet::PageReader> OpenPages(const Chunk& chunk,
 
 constexpr char kPageTooLarge[] = "a page claims more bytes than the footer gives the whole column";
 
-// The next page, with a number of values that is possible. Subtracts them from `levels_left`.
+// Returns the next page. Checks its value count, and subtracts the count from `levels_left`.
 std::shared_ptr<parquet::Page> NextCountedPage(parquet::PageReader& pages, int64_t& levels_left) {
   std::shared_ptr<parquet::Page> page = pages.NextPage();
   if (!page) ThrowDamaged("the pages have fewer values than the footer says");
@@ -278,7 +278,7 @@ PageSource::PageSource(const Chunk& chunk, FileBytes& file, CountingPool& pool,
       stream_(std::make_shared<ChunkStream>(chunk.range, file, pool, read_ahead_bytes)),
       levels_left_(chunk.levels) {}
 
-// Arrow asks this between the header and the body of each data page.
+// Arrow calls this between the header and the body of each data page.
 bool PageSource::SkipsPage(int64_t levels) {
   const bool skips = levels_to_skip_ > 0 && levels <= levels_to_skip_;
   stream_->SkipPageBodies(skips && seeks_);
@@ -341,14 +341,14 @@ std::shared_ptr<parquet::Page> PageSource::NextPage() {
     if (chunk_.codec == parquet::Compression::SNAPPY) DecompressSnappy(*page, announced_bytes);
     if (page->type() == parquet::PageType::DICTIONARY_PAGE) {
       CheckedEntries(*page, page->size());
-      // Otherwise, their buffers would keep the dictionary's size.
+      // Frees the buffers, which would otherwise stay as large as the dictionary.
       pages_ = nullptr;
       decompressed_ = nullptr;
       return page;
     }
     const auto& data = static_cast<const parquet::DataPage&>(*page);
     encoding_ = data.encoding();
-    if (data.num_values() > 0) return page;  // Arrow takes an empty page for the end
+    if (data.num_values() > 0) return page;  // Arrow treats an empty page as the end
   }
   return nullptr;
 }

@@ -1,4 +1,4 @@
-// From the bytes of a file to the decompressed pages of its column chunks.
+// Reads the column chunks of a file as decompressed pages.
 #pragma once
 
 #include <parquet/column_reader.h>
@@ -20,14 +20,14 @@ struct ByteRange {
   int64_t end = 0;
 };
 
-// Reads the file. In a store, it fetches the announced ranges in few requests, into buffers that it
-// gives up when pages need the memory.
+// Reads the file. From a remote store, it fetches the announced ranges in few requests, into
+// buffers that it frees when pages need the memory.
 class FileBytes {
  public:
   FileBytes(const mr_parquet_source& source, CountingPool& pool);
 
   int64_t read_ahead_bytes() const { return budget_; }
-  // Each of `ranges` will be read from front to back, and nothing else.
+  // Declares that only `ranges` will be read, each sequentially.
   void Announce(std::vector<ByteRange> ranges);
   // The requests that these ranges would cause, if they are read side by side.
   std::vector<ByteRange> ReadsFor(std::vector<ByteRange> ranges) const;
@@ -65,7 +65,7 @@ struct Chunk {
   int64_t levels = 0;  // values, nulls and empty lists
   int64_t uncompressed_bytes = 0;
   parquet::Compression::type codec = parquet::Compression::UNCOMPRESSED;
-  bool always_compressed = false;  // a writer whose flag in the page headers is wrong
+  bool always_compressed = false;  // ignore the page headers' flag, which this writer got wrong
 };
 
 // The offset of a chunk's first page.

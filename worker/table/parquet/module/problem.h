@@ -1,4 +1,4 @@
-// Errors inside the module are exceptions, as in libparquet. They end at its boundary.
+// Errors inside the module are exceptions, as in libparquet. They are caught at its boundary.
 #pragma once
 
 #include <arrow/result.h>
@@ -40,7 +40,7 @@ T ValueOf(arrow::Result<T> result) {
   return std::move(result).MoveValueUnsafe();
 }
 
-// The exception that is being handled. Those of Arrow get the cause `usual`.
+// Converts the exception that is being handled. Arrow's exceptions get the cause `usual`.
 inline Problem CurrentProblem(mr_parquet_cause usual) {
   try {
     throw;

@@ -32,7 +32,7 @@ namespace {
 
 using parquet::arrow::SchemaField;
 
-// The module asks for it while the host's settings for Arrow's allocators are in force.
+// Initialised at load time, while the host's environment variables for Arrow are in effect.
 [[maybe_unused]] const arrow::MemoryPool* const kDefaultPool = arrow::default_memory_pool();
 [[maybe_unused]] const arrow::RuntimeInfo kRuntime = arrow::GetRuntimeInfo();  // likewise
 
@@ -86,7 +86,7 @@ class Reader {
     }
     root_.array.n_buffers = 1;
     for (Leaf& leaf : leaves_) order_.push_back(&leaf);
-    // Those that may end a batch early come first, so that the others decode no more than needed.
+    // Leaves that may end a batch early come first, so that the others decode no more than needed.
     std::partition(order_.begin(), order_.end(),
                    [](const Leaf* leaf) { return !leaf->reader.has_fixed_size(); });
     if (for_copy) PrepareCopy(fields);
@@ -121,7 +121,7 @@ class Reader {
       file_.Announce(JoinRowGroups(announced_end_, end));
     }
 
-    // A quarter of a batch is divided equally, in case that the estimates are wrong.
+    // A quarter of a batch is divided equally, in case the estimates are wrong.
     const auto memory = static_cast<int64_t>(source_.memory_bytes);
     const double batch_bytes = std::min<double>(source_.batch_bytes_max, memory / 8.0);
     const auto count = static_cast<int64_t>(leaves_.size());
@@ -212,7 +212,7 @@ class Reader {
     }
   }
 
-  // Arrow converts each column by itself, so that one without a type leaves the others readable.
+  // Arrow converts each column separately, so that an unsupported one leaves the others readable.
   void ListFields() {
     const parquet::SchemaDescriptor& schema = *footer_.metadata->schema();
     parquet::ArrowReaderProperties properties;
@@ -386,8 +386,8 @@ class Reader {
     for (Node* child : node.children) Assemble(*child, is_struct ? length : offsets[length]);
   }
 
-  // Finds out from the page headers how much memory is enough, or that they are damaged. It begins
-  // with the row group that has failed, and covers the others as far as that takes a few seconds.
+  // Works out from the page headers how much memory is enough, or that they are damaged. It begins
+  // with the row group that has failed, and surveys as many others as it can in a few seconds.
   Problem ExplainShortage() {
     constexpr int64_t kEffortBytesMax = int64_t{1} << 30;
     const int64_t header_effort_bytes = source_.in_store ? 1 << 20 : 16 << 10;
@@ -482,7 +482,7 @@ class Reader {
   int announced_end_ = 0;
   int64_t batch_rows_max_ = source_.batch_rows_max;
   int64_t rows_left_ = 0;
-  int64_t rows_behind_ = 0;  // of the row group, which are not to be read
+  int64_t rows_behind_ = 0;  // the row group's rows after the requested range
   // What is being read, for errors.
   int row_group_ = -1;
   Leaf* leaf_ = nullptr;

@@ -18,13 +18,13 @@ namespace mr::parquet_module {
 
 class Snappy {
  public:
-  // The decompressed size that `stream` states, or nothing if no stream of its length has as much.
+  // The decompressed size that `stream` states, or nothing if that is impossible for its length.
   static std::optional<size_t> SizeOf(std::span<const uint8_t> stream) {
     return Snappy(stream, {}).ReadSize();
   }
 
   // Returns false unless `stream` is valid and fills `output` exactly. It never reads or writes
-  // outside of the two. kHasNumbers affects only the speed.
+  // outside the two spans. kHasNumbers affects only the speed.
   template <bool kHasNumbers = false>
   [[gnu::flatten]] static bool Decompress(std::span<const uint8_t> stream,
                                           std::span<uint8_t> output) {

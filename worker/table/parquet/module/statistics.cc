@@ -28,7 +28,7 @@ bool HasOrderOfType(const parquet::FileMetaData& footer, const parquet::ColumnDe
          (!is_bytes && column.sort_order() == parquet::SortOrder::SIGNED);
 }
 
-// Gives a bound the bytes that it would have in a batch. Returns false if it has no such form.
+// Converts a bound to its representation in a batch. Returns false if that is impossible.
 bool ConvertBound(const Conversion& conversion, std::string& bound) {
   const auto width = static_cast<size_t>(conversion.width);
   if (conversion.form == Conversion::kText) return true;
@@ -61,7 +61,7 @@ mr_parquet_statistics TrustedStatistics(const parquet::FileMetaData& footer, int
     if (!HasOrderOfType(footer, column, conversion->form)) return {};
     lowest = statistics->EncodeMin();
     highest = statistics->EncodeMax();
-    // A truncated maximum should have been rounded up. This does not rely on that.
+    // A truncated maximum should have been rounded up, but the writer is not trusted to do so.
     if (statistics->is_max_value_exact() == false) {
       if (type.id() != arrow::Type::STRING) return {};
       highest += '\xff';

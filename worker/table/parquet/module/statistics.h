@@ -8,7 +8,7 @@
 
 namespace mr::parquet_module {
 
-// `type`: that of the leaf in a batch. Unreadable statistics count as none.
+// `type`: the leaf's type in a batch. Unreadable statistics count as none.
 mr_parquet_statistics TrustedStatistics(const parquet::FileMetaData& footer, int row_group,
                                         int leaf, const arrow::DataType& type);
 

@@ -56,7 +56,7 @@ bool HasLongOffsets(arrow::Type::type id) {
   return arrow::is_large_binary_like(id) || id == arrow::Type::LARGE_LIST;
 }
 bool IsBytes(arrow::Type::type id) { return arrow::is_base_binary_like(id); }
-// Of those with offsets.
+// Only list types that have offsets.
 bool IsList(arrow::Type::type id) { return arrow::is_var_length_list(id); }
 bool HasOnlyChildren(arrow::Type::type id) {
   return id == arrow::Type::STRUCT || id == arrow::Type::FIXED_SIZE_LIST;
@@ -167,8 +167,8 @@ Mutex writers_mutex;
 std::vector<Writer*> writers;
 
 // By default, glibc returns the buffers of each row group to the kernel, which then has to clear
-// pages for the next. These are the limits to which it would raise itself after freeing a block of
-// 32 MiB. A small budget has no room for so much free memory.
+// pages for the next. The thresholds below are those that glibc would choose itself after freeing a
+// block of 32 MiB. A small budget has no room for so much free memory.
 void KeepFreedBuffers(int64_t budget_bytes) {
   constexpr int kKeptBytes = 64 << 20;
   if (budget_bytes / 2 < kKeptBytes) return;
@@ -176,9 +176,9 @@ void KeepFreedBuffers(int64_t budget_bytes) {
   ::mallopt(M_TRIM_THRESHOLD, kKeptBytes);
 }
 
-// The pool of a writer refuses nothing, because Arrow cannot continue after a refusal. Instead,
-// rows are written in slices, and before each one, row groups end until half of the budget is free:
-// a buffer may double during a slice.
+// A writer's pool has no limit, because Arrow cannot continue after a failed allocation. Instead,
+// rows are written in slices. Before each slice, row groups are closed until half of the budget is
+// free, because a buffer may double during a slice.
 class Writer {
  public:
   explicit Writer(const mr_parquet_sink& sink)
@@ -239,7 +239,7 @@ class Writer {
     file_ = nullptr;
   }
 
-  // Takes the exception that is being handled as the end of this writer.
+  // Records the exception that is being handled as this writer's permanent failure.
   const Problem& Fail() {
     Problem problem = CurrentProblem(MR_PARQUET_INVALID);
     if (pool_.TakeRefusal() != CountingPool::Refusal::kNone) problem.cause = MR_PARQUET_NO_MEMORY;
@@ -380,7 +380,7 @@ class Writer {
       try {
         largest->EndRowGroup();
       } catch (...) {
-        largest->Fail();  // which its next call reports
+        largest->Fail();  // that writer's next call reports the failure
       }
     }
   }
