@@ -45,7 +45,7 @@ struct CsvTarget {
   ColumnBuilder* out;
   reading::CsvColumn rules;
   CsvConverter convert;
-  const CsvSpelling* spelling;  // that of `rules`
+  const CsvSpelling* spelling;  // the spelling that `rules` refers to
 };
 
 [[gnu::noinline, gnu::cold]] void RefuseCsvField(const CsvTarget& target, CsvChunk& chunk,
@@ -60,7 +60,7 @@ struct CsvTarget {
   target.out->AppendNull();
 }
 
-// For any field, in any spelling.
+// The slow path, which handles any field in any spelling.
 [[gnu::noinline]] void AppendCsvField(const CsvTarget& target, ValueAppender append,
                                       CsvChunk& chunk, size_t row, std::string_view field) {
   using enum reading::CsvColumn::Field;
@@ -156,7 +156,7 @@ class CsvColumns final : public TextColumns {
   }
 
  private:
-  // Stops after a row whose fields do not outlive the splitting of the next one.
+  // Stops after a row whose fields would be invalidated by splitting the next row.
   void SplitRows(std::span<const mr_bytes> lines) {
     chunk_.lines = lines.data();
     chunk_.rows = 0;
@@ -203,7 +203,7 @@ class CsvColumns final : public TextColumns {
   size_t required_fields_ = 0;
   CsvSpelling spelling_;
   std::vector<CsvTarget> present_;
-  std::vector<size_t> fields_;  // for each of them, its field in a row
+  std::vector<size_t> fields_;  // for each of present_, its field's index in a row
   std::vector<size_t> absent_;
   CsvChunk chunk_;
 };

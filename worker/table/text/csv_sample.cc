@@ -24,7 +24,7 @@ constexpr std::initializer_list<FieldKind> kNumberKinds = {
 constexpr std::initializer_list<FieldKind> kTimeKinds = {FieldKind::kZonedTime,
                                                          FieldKind::kLocalTime, FieldKind::kDate};
 
-// Nothing in the fields tells the versions 3.10 and 3.11 from prices.
+// Only a column's name can distinguish versions such as 3.10 and 3.11 from prices.
 bool NamesNumbering(std::string_view column) {
   const std::string name = names::Folded(column);
   return std::ranges::any_of(std::array{"version", "release", "section", "code"},
@@ -180,8 +180,8 @@ CsvVerdict CsvColumnSample::JudgeText(const Context& context) const {
     if (codes > 0 && Count({kReal}) == 0 && !is_stray) return {"u"};
     const FieldKind odd = FirstOf({kCode, kZeroLed, kWord, kMeasure, kDecorated, kMarker, kBool,
                                    kOtherDate, kDate, kLocalTime, kZonedTime});
-    // A word that occurs once in a file is a unit, a title or a slip. Others may be names, as X and
-    // Y are among chromosomes.
+    // A word that occurs once per file is a unit, a title or a typo. More frequent words may be
+    // valid values, as X and Y are among chromosomes.
     const bool is_strong = codes == 0 && (words <= context.files || Count({kReal}) > 0);
     return doubt(is_strong ? kStrong : kSlight, odd,
                  numbers > 0 ? but("a number", FirstOf(kNumberKinds)) : "is not a plain number");

@@ -1,4 +1,4 @@
-// Infers the type of a CSV column from its fields in a sample, and says if the fields leave doubt.
+// Infers the type of a CSV column from its fields in a sample, and reports any ambiguity.
 #pragma once
 
 #include <array>
@@ -53,8 +53,8 @@ class CsvColumnSample {
     PlaceText place = [](SamplePlace) { return std::string(); };
   };
   CsvVerdict Judge(const Context& context) const;
-  // The format for those fields that are dates or times. It has a zone if one of them has, or if
-  // there are none.
+  // The timestamp format for the fields that are dates or times. It has a zone if any such field
+  // has one, or if there are no such fields.
   std::string TimestampFormat() const;
 
  private:
@@ -77,7 +77,7 @@ class CsvColumnSample {
                  SamplePlace place);
   uint64_t Count(Kinds kinds) const;
   bool HasOnly(Kinds kinds) const { return Count(kinds) == total_; }
-  FieldKind FirstOf(Kinds kinds) const;  // of which there are fields
+  FieldKind FirstOf(Kinds kinds) const;  // the first of `kinds` that occurs in the sample
   const Example& ExampleOf(FieldKind kind) const { return examples_[static_cast<size_t>(kind)]; }
   static std::string Subject(const Context& context, const Example& example);
   CsvVerdict JudgeReals(const Context& context) const;
@@ -85,14 +85,14 @@ class CsvColumnSample {
 
   bool has_null_ = false;
   uint64_t total_ = 0;
-  uint64_t fields_before_code_ = 0;  // the first of FieldKind::kCode; 0 if there is none
+  uint64_t fields_before_code_ = 0;  // before the first FieldKind::kCode; 0 if there is none
   std::array<uint64_t, kFieldKinds> counts_{};
   std::array<Example, kFieldKinds> examples_;
   Example inexact_;    // an integer that a double would change
   Example nano_time_;  // a time with nanoseconds
-  Example far_time_;   // one beyond the years that nanoseconds can count
+  Example far_time_;   // a time outside the range of nanosecond timestamps
   Fractions fractions_;
-  std::map<std::string, Fractions, std::less<>> by_whole_part_;  // of the first few
+  std::map<std::string, Fractions, std::less<>> by_whole_part_;  // up to kWholePartsMax
   bool may_be_thousands_ = true;                                 // each number is like 12 or 1.200
 };
 

@@ -27,7 +27,7 @@ bool HasOpenFormat(const Column& column) {
          std::ranges::any_of(column.children, HasOpenFormat);
 }
 
-// Replaces the open formats in `declared`. `found` is what the files have there, if anything.
+// Resolves the wildcard formats in `declared` from `found`, the files' column, which may be null.
 void SettleFormats(Column& declared, const Column* found) {
   if (declared.format == ColumnRequest::kAnyTimestampFormat) {
     const bool is_local =
@@ -50,7 +50,7 @@ void SettleFormats(Column& declared, const Column* found) {
   }
 }
 
-// `names`: of the children that count; empty for all.
+// Whether `column` has a type that JSON lacks. `names` selects the children; empty means all.
 bool HasTypeBeyondJson(const Column& column, const std::vector<std::string>& names = {}) {
   using enum Kind;
   if (std::ranges::count(std::array{kBool, kInt, kUint, kFloat, kText, kNull}, column.kind) > 0)
@@ -64,7 +64,7 @@ bool HasTypeBeyondJson(const Column& column, const std::vector<std::string>& nam
          });
 }
 
-// Empty if there is none.
+// The quoted path of the first column with values of mixed types, or empty.
 std::string PathOfMixedColumn(const Column& column, const std::string& path) {
   if (column.format == "mixed") return StrCat("'", path, "'");
   for (size_t i = 0; i < column.children.size(); ++i) {
@@ -89,19 +89,19 @@ bool MayBeTitle(const Column& head, std::span<const mr_bytes> lines) {
          });
 }
 
-// What the files show of one column.
+// What the sample has shown about one column.
 struct SeenColumn {
   std::string name;
   const Column* declared = nullptr;
   bool is_named = false;        // by the job
-  std::optional<Column> typed;  // in all files but those of CSV
+  std::optional<Column> typed;  // the common type in all files except CSV
   std::string typed_path;       // of the first such file
   bool is_in_json = false;
   bool is_recorded = false;  // in JSON lines whose receipt has its type
   std::unique_ptr<CsvColumnSample> fields;
   size_t first_csv = 0;  // the first CSV file with this column
   size_t csv_files = 0;
-  size_t files = 0;  // besides JSON lines without recorded types
+  size_t files = 0;  // the files with this column, except JSON lines without recorded types
 };
 
 class SchemaDecision {
@@ -158,7 +158,7 @@ class SchemaDecision {
     return columns_.back();
   }
 
-  // With all columns, the declared ones keep the places that they have in the files.
+  // If the job takes all columns, the declared ones keep their positions in the files.
   std::vector<size_t> Order() const {
     std::vector<size_t> order = takes_all_ ? order_in_files_ : std::vector<size_t>();
     const std::set<size_t> placed(order.begin(), order.end());
@@ -175,7 +175,7 @@ class SchemaDecision {
            });
   }
 
-  // If a file has such a column too, the names of directories are read in its type.
+  // Adds the partition columns. If a file also has such a column, the file's type is used.
   Status AddPartitions() {
     MR_ASSIGN_OR_RETURN(const auto paths, Locate(sample_.partitions, FirstPath(), false));
     for (size_t i = 0; i < paths.size(); ++i) {
@@ -283,7 +283,7 @@ class SchemaDecision {
     for (size_t i = 0; i < paths.size(); ++i) {
       if (!paths[i].empty() || columns_[i].files > 0 || !MustBeInFiles(columns_[i])) continue;
       const Column all = InferColumns(lines, nullptr);
-      if (all.children.empty()) break;  // a task says why the lines are no rows
+      if (all.children.empty()) break;  // a task says why the lines are not valid rows
       MR_RETURN_IF_ERROR(PickNamedColumns(all, {&names_[i], 1}, json_path_));
     }
     return {};
@@ -316,7 +316,7 @@ class SchemaDecision {
     return {};
   }
 
-  // If the job does not read the label, its task warns of the row.
+  // Warns of a totals row whose label the job reads. For an unread label, the task warns instead.
   void WarnOfTotals(size_t index, const std::vector<CsvColumnSample*>& fields) {
     const SampledFile& file = sample_.files[index];
     CsvRow row;
@@ -411,13 +411,13 @@ class SchemaDecision {
   const ColumnRequest& request_;
   const InputSample& sample_;
   const bool takes_all_;
-  const bool uses_recorded_;  // all files of JSON lines have such columns
+  const bool uses_recorded_;  // all JSON lines files have column types in a receipt
   bool is_everything_ = false;
   std::deque<SeenColumn> columns_;
   std::vector<std::string> names_;      // of columns_
   std::vector<size_t> order_in_files_;  // indexes of columns_
   std::set<size_t> placed_;             // in order_in_files_
-  size_t other_files_ = 0;              // that are not JSON lines
+  size_t other_files_ = 0;              // files, except JSON lines without recorded types
   std::string json_path_;               // of the first file of JSON lines
   Column json_times_;                   // the columns of JSON lines, if their strings are times
   DecidedSchema result_;

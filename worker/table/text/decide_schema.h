@@ -32,10 +32,10 @@ struct InputSample {
 
 struct DecidedSchema {
   InputSchema schema;
-  Column declared = Column::Of("", "+s", false);  // those of its columns that have no guess
+  Column declared = Column::Of("", "+s", false);  // the schema's columns with declared types
   std::vector<std::string> warnings;
   bool has_unseen = false;   // a column has no values in the sample, but may have some
-  bool has_guesses = false;  // a type is that of sampled text, not of a file that has types
+  bool has_guesses = false;  // some type was inferred from sampled text
 };
 
 // Whether DecideInputSchema() looks at the sample.

@@ -22,7 +22,7 @@ bool ReadTicks(std::string_view seconds, int64_t ticks_per_second, __int128_t& t
   return reading::ReadDecimal(seconds, 20, scale, ticks) == reading::Fit::kFits;
 }
 
-// `moment` is that of `text`, which may have more digits.
+// `moment` was parsed from `text`, which may have digits beyond microseconds.
 std::optional<int64_t> TicksOfMoment(const reading::Moment& moment, std::string_view text,
                                      int64_t ticks_per_second) {
   const int64_t scaled = moment.micros * ticks_per_second;
@@ -68,7 +68,7 @@ bool AppendUuidText(std::string_view text, ColumnBuilder& out) {
   return bytes.has_value();
 }
 
-// P1M2DT3.5S
+// Parses an ISO 8601 duration such as P1M2DT3.5S.
 bool AppendIntervalText(std::string_view text, ColumnBuilder& out) {
   std::array<uint32_t, 3> parts{};
   reading::Cursor in(text);

@@ -1,4 +1,4 @@
-// What a field of CSV looks like, and whether the type that was inferred for its column keeps it.
+// Classifies a CSV field, and checks that its column's inferred type preserves it.
 #pragma once
 
 #include <cstdint>
@@ -67,12 +67,12 @@ std::optional<FieldKind> KindOfNanoTime(std::string_view text);
 // Whether `text` is a number of FieldKind::kTooPrecise. Fast if it has at most 17 digits.
 bool IsTooPrecise(std::string_view text);
 
-// Whether a column with this inferred type, which is not text, may convert the field with this
-// StandardText(), if it can read it at all.
+// Whether converting a field to the column's inferred type, which is not text, loses nothing.
+// `standard` is the field's StandardText(). The conversion itself may still fail.
 bool KeepsField(const Column& column, const ColumnGuess& guess, std::string_view standard);
 
-// A field of a column of bools, numbers or times as a value of JSON, with the digits that it has.
-// Empty if a string shows it as it is. The result may point into `scratch`.
+// Converts a field of a bool, number or time column to JSON, and keeps its digits. Empty if the
+// field should be written unchanged as a string. The result may point into `scratch`.
 std::string_view JsonOfField(Kind kind, std::string_view field, const CsvSpelling& spelling,
                              std::string& scratch);
 

@@ -67,8 +67,8 @@ struct SampledColumn {
   bool has_nan = false;  // without quotes in JSON: a float, or Python's missing value
   std::string example;   // its first value
   size_t objects = 0;
-  size_t parents = 0;      // the objects that have this member
-  size_t last_parent = 0;  // the number of the last one, from 1
+  size_t parents = 0;      // the number of objects that have this member
+  size_t last_parent = 0;  // the ordinal of the last such object, from 1
   std::vector<SampledColumn> members;
   std::map<std::string, size_t, std::less<>> places;  // in `members`
   std::vector<SampledColumn> item;                    // none or one
@@ -181,7 +181,7 @@ class JsonSampler {
     }
   }
 
-  // That of an earlier row, unless this row has both.
+  // The spelling of `name` in an earlier row, unless this row has both spellings.
   std::string_view UsualSpelling(std::string_view name, mr::detail::JsonMembers& members) {
     if (table_.places.contains(name)) return name;
     const std::string& first = spellings_.emplace(names::Folded(name), name).first->second;
@@ -309,7 +309,7 @@ class SampleMatcher {
     return Column::Of(declared.name, "+s", true, std::move(members));
   }
 
-  // What is wrong with a value of the first column that does not match, if that says more.
+  // Why a value of the first mismatched column is invalid. Empty if its type explains the mismatch.
   std::string note() const { return note_.value_or(""); }
 
  private:
@@ -384,7 +384,7 @@ Column InferCsvColumns(std::span<const mr_bytes> lines, const CsvLayout& layout)
   return table;
 }
 
-// Returns the first field of the column if its type can read none of them.
+// Returns the first field of the column if its type can read none of its fields.
 std::optional<std::string> FindUnreadableField(const Column& column, size_t field,
                                                std::span<const mr_bytes> lines,
                                                const CsvLayout& layout, CsvRow& row) {

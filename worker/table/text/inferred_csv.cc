@@ -1,5 +1,5 @@
-// Reads CSV with a job's InputSchema. Takes the columns with inferred types as text, and converts a
-// field only if that keeps it.
+// Reads CSV with a job's InputSchema. Columns with inferred types are read as text first, and a
+// field is converted only if that loses nothing.
 #include <algorithm>
 #include <mr/csv_row.hpp>
 #include <utility>
@@ -144,7 +144,7 @@ class InferredCsv final : public TextColumns {
   Column table_;  // of fields_
   std::vector<GuessedColumn> guessed_;
   CsvSpelling spelling_;
-  CsvSpelling number_spelling_;  // with which 20260131 is no date
+  CsvSpelling number_spelling_;  // has no date format, so that 20260131 stays a number
   std::string scratch_;
   ArrowArray batch_{};
   std::vector<ArrowArray*> children_;

@@ -59,7 +59,7 @@ JsonForm JsonFormFor(const Column& column) {
   }
 }
 
-// For a column that is a double only by a guess.
+// For a column whose type double was inferred rather than declared.
 bool AppendUnroundedDouble(const Column& column, std::string_view text, ColumnBuilder& out) {
   return !IsTooPrecise(text) &&
          AppendReadValue<double, text_internal::ReadDouble>(column, text, out);
@@ -71,7 +71,7 @@ bool AppendDoubleOrWarn(const Column& column, std::string_view text, ColumnBuild
   return AppendReadValue<double, text_internal::ReadDouble>(column, text, out);
 }
 
-// Equal for similar names. It shows cheaply that an object has no other spelling of a name.
+// A hash that is equal for similar names. It cheaply rules out other spellings of a name.
 uint8_t SignatureOfName(std::string_view name) {
   name = names::Bare(name);
   if (name.empty()) return 0;
@@ -118,9 +118,9 @@ struct JsonTarget {
   ColumnBuilder* out;
   JsonForm form;
   uint8_t signature;
-  bool is_indirect = false;  // a column of the table whose name need not be that of a member
-  bool takes_all = false;    // an object must have no other members
-  const std::string* inferred_as = nullptr;   // if the type is a guess: the table's column
+  bool is_indirect = false;                   // a top-level column whose name has a dot or kNameEnd
+  bool takes_all = false;                     // an object must have no other members
+  const std::string* inferred_as = nullptr;   // if inferred: the top-level column's name
   ValueAppender append = nullptr;             // null for nested columns
   const PartitionColumn* fallback = nullptr;  // for a row without this member
   size_t entry = 0;  // in the current object, if the parent has `names` or takes_all
@@ -175,12 +175,12 @@ class JsonColumns final : public TextColumns {
   }
 
  private:
-  // A row that is read by the layout earns one unit of credit.
+  // Credit limits the time spent learning layouts. Each row that matches the layout earns one unit.
   static constexpr int kCreditMax = 32;
   static constexpr int kCostOfLearning = 2;
   static constexpr int kRowsWithoutLayout = 256;  // when the credit is used up
 
-  // Appends nothing unless it succeeds. The members still have the entries of the example.
+  // Appends nothing unless it succeeds. Each member's `entry` is still that of the example row.
   [[gnu::always_inline]] bool ReadByLayout(std::string_view line) {
     if (!layout_.Split(line)) return false;
     for (const JsonTarget& member : root_.children) {
@@ -249,7 +249,7 @@ class JsonColumns final : public TextColumns {
     return true;
   }
 
-  // For a member that `object` lacks by its exact name.
+  // Finds a member by a path or a similar name, after its exact name was not found in `object`.
   [[gnu::noinline]] size_t FindElsewhere(const JsonTarget& target, const JsonTarget& member,
                                          const JsonDocument::Children& object,
                                          std::optional<std::bitset<256>>& signatures) {
@@ -266,7 +266,7 @@ class JsonColumns final : public TextColumns {
     return signatures->test(member.signature) ? members.Similar(name) : JsonDocument::kNone;
   }
 
-  // A member that is null is as good as none.
+  // A member that is null counts as absent.
   [[gnu::noinline]] bool HasNoOtherMembers(const JsonTarget& target,
                                            const JsonDocument::Children& object) {
     const auto is_in_object = [&object](const JsonTarget& member) {
@@ -406,7 +406,7 @@ class JsonColumns final : public TextColumns {
   bool has_layout_ = false;
   int credit_ = kCreditMax;
   std::string why_;
-  bool is_misfit_ = false;  // why_ is about a guess
+  bool is_misfit_ = false;  // why_ reports a value that contradicts an inferred type
 };
 
 }  // namespace

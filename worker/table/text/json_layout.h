@@ -32,7 +32,7 @@ class JsonLayout {
   }
 
   // Returns false if the line has another layout, an escape, or a rare form of a number. It reads
-  // up to 16 bytes past the line, so a value may seem to end there. The next gap then does not fit.
+  // up to 16 bytes past the line. A value that seems to end there fails the next length check.
   [[gnu::always_inline]] bool Split(std::string_view line) {
     const char* at = line.data();
     const char* const end = at + line.size();
@@ -63,7 +63,7 @@ class JsonLayout {
     std::memcpy(&bytes, at, sizeof bytes);
     return bytes;
   }
-  // Makes a bit of each byte of a comparison's result.
+  // Packs a vector comparison's result into one bit per byte.
   [[gnu::always_inline]] static uint64_t Bits(auto matches) {
     return mr::detail::EqualBits16(reinterpret_cast<const char*>(&matches), '\xff');
   }
@@ -76,7 +76,7 @@ class JsonLayout {
            gap == std::string_view(at, gap.size());
   }
 
-  // These two return null unless the value has a plain form.
+  // StringEnd() and WordEnd() return null unless the value has a plain form.
   [[gnu::always_inline]] static const char* StringEnd(const char* at, const char* end) {
     for (; at < end; at += kVectorBytes) {
       const uint64_t stops = Bits((Load(at) == '"') | (Load(at) == '\\'));

@@ -11,7 +11,7 @@
 namespace mr::table {
 namespace {
 
-// Each row names its members, so each decides for itself whether a directory gives a column.
+// JSON rows may differ in their members, so the fallback to a partition value is decided per row.
 class JsonSelection final : public LineSelection {
  public:
   JsonSelection(std::span<const where::Condition> conditions,

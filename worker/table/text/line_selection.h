@@ -13,7 +13,7 @@
 
 namespace mr::table {
 
-// One thread.
+// Not thread-safe.
 class LineSelection {
  public:
   // `csv` is null for JSON lines. Returns null if all rows pass. Errors: those of FileConditions

@@ -13,7 +13,7 @@
 
 namespace mr::table {
 
-// The value of a directory in a declared type. It is converted as a field of CSV is. One thread.
+// A partition value, converted to a declared type like a CSV field. Not thread-safe.
 class PartitionColumn {
  public:
   // Errors: kInvalidArgument if no text can be read as `declared`.
@@ -42,7 +42,7 @@ struct GivenColumn {
   size_t index = 0;  // among all columns of the batches
   std::unique_ptr<PartitionColumn> values;
 };
-// Inserts the columns, whose indexes ascend. `children` holds the new list of the batch.
+// Inserts `given`, sorted by index, into `batch`. `children` stores the batch's new child list.
 void InsertGivenColumns(std::span<const GivenColumn> given, ArrowArray& batch,
                         std::vector<ArrowArray*>& children);
 

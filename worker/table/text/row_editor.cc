@@ -43,7 +43,7 @@ class KeptRowEditor final : public RowEditor {
     file_.head = head_;
   }
 
-  // Finds the targets in the file's schema, and adds the others to a copy of it.
+  // Finds the targets in the file's schema, and adds the missing ones to a copy of it.
   Status BeginBatches() {
     MR_ASSIGN_OR_RETURN(columns_, ImportSchema(*file_.schema));
     schema_ = *file_.schema;
@@ -103,7 +103,7 @@ class KeptRowEditor final : public RowEditor {
                 StrCat("the filter cannot set the column '", Printable(target.name), "': ", why));
   }
 
-  // It is checked only when a value is set, because a file without rows may have any columns.
+  // Called only when a value is set, because a file without rows may have any columns.
   Status CheckReplaceable(const editing::Target& target, const ColumnPath& path) const {
     if (std::ranges::count(paths_, path) > 1)
       return RefuseColumn(target, "it sets the same one by another name");

@@ -14,7 +14,7 @@
 namespace mr::table {
 
 // For one input file. Errors: kInvalidArgument if a value or a column does not fit the file, or if
-// the plugin has broken a rule of the ABI. One thread.
+// the plugin has broken a rule of the ABI. Not thread-safe.
 class RowEditor {
  public:
   // `targets`: mr_job_def.set_schema, with the names of ChosenColumns(). The schema of
@@ -24,7 +24,7 @@ class RowEditor {
 
   // The input file with the added columns.
   virtual const SourceFile& file() const = 0;
-  virtual uint64_t replaced() const = 0;  // U+FFFD for bytes that were not UTF-8
+  virtual uint64_t replaced() const = 0;  // the number of U+FFFD written for invalid UTF-8
 
   // Forgets the values of the previous call of map().
   virtual void EnterRows(size_t count) = 0;

@@ -24,7 +24,7 @@ struct CsvLayout {
   CsvSpelling spelling = {};
 };
 
-// One thread.
+// Parses lines into Arrow batches. Not thread-safe.
 class TextColumns {
  public:
   // `declared` has passed CheckDeclarable(). Its names find the members of each row by the rule of
@@ -46,12 +46,12 @@ class TextColumns {
   virtual void SetDefault(size_t /*column*/, const PartitionColumn& /*value*/) {}
 
   // `lines` are records of a RecordReader, without a CSV file's head. Returns a row for each, valid
-  // until the next call. Sets `bad` to the rows whose values have no meaning, in ascending order.
+  // until the next call. Sets `bad` to the bad rows, which hold placeholders, in ascending order.
   // As a RecordReader ensures, the 16 bytes after each line must be readable.
   virtual const ArrowArray& Parse(std::span<const mr_bytes> lines, std::vector<BadRow>& bad) = 0;
 
-  // The first row that disproves a guess. It is no bad row, because leaving it out would let the
-  // guess decide the result.
+  // The first row that contradicts an inferred type. It must not be skipped like a bad row, because
+  // the inference would then decide the result.
   const std::optional<BadRow>& misfit() const { return misfit_; }
   // Whether the last parsed row looks like the totals of a spreadsheet.
   virtual bool MayEndWithTotals() const { return false; }
@@ -68,13 +68,14 @@ Result<Column> ColumnsOfCsvHead(const CsvLayout& layout, std::string_view path);
 // Kind::kNull, and one with several kinds of JSON values is Kind::kOther.
 Column InferColumns(std::span<const mr_bytes> lines, const CsvLayout* csv);
 
-// The same for the columns of JSON lines that `names` find, and perhaps for all others. A name that
-// finds nothing has no column.
+// How InferJsonColumns() treats strings that look like times.
 enum class TimeStrings : uint8_t {
   kAreText,
-  kAreTimes,   // if all strings of the column are
+  kAreTimes,   // if all strings of the column are times
   kMakeTimes,  // even among other values, and with nanoseconds: the job has declared a timestamp
 };
+// InferColumns() for the JSON members that `names` select, and with `adds_others` for all others
+// too. A name that matches nothing gets no column.
 Column InferJsonColumns(std::span<const mr_bytes> lines, std::span<const std::string> names,
                         bool adds_others, TimeStrings strings);
 

@@ -74,7 +74,7 @@ struct ShortNumber {
   bool is_negative = false;
 };
 
-// `word` is from LoadDigits(), and may have a point. The place of the point costs no branch.
+// `word` is from LoadDigits(), and may have a point. No branch depends on the point's position.
 [[gnu::always_inline]] inline bool ReadPointedWord(uint64_t word, ShortNumber& number) {
   using mr::detail::kEveryByte;
   const uint64_t others = ((word + kEveryByte * (0x80 - 10)) | word) & kEveryByte * 0x80;
@@ -109,7 +109,7 @@ struct ShortNumber {
   return true;
 }
 
-// These keep the rare cases out of the loops over values.
+// These out-of-line functions keep the rare cases out of the loops over values.
 template <class T>
 [[gnu::noinline, gnu::flatten]] bool ReadLongNumber(std::string_view text, T& value) {
   if constexpr (std::is_floating_point_v<T>) {
@@ -122,7 +122,7 @@ bool ReadRoundedDouble(std::string_view text, double& value);
 bool ReadLongDecimal(const Column& column, std::string_view text, __int128_t& value);
 bool ReadLongDate(std::string_view text, int32_t& days);
 
-// All that a column of the type takes.
+// The following functions accept every spelling that a column of their type accepts.
 template <class T>
 [[gnu::always_inline]] inline bool ReadInteger(std::string_view text, T& value) {
   return mr::detail::ReadShortInteger(text, value) || ReadLongNumber(text, value);
@@ -173,7 +173,7 @@ bool ReadIntegerText(std::string_view text, T& value) {
   return mr::detail::ReadShortInteger(text, value) || ParseWhole(text, value);
 }
 
-// Refuses a plus, and an integer that would become another one, such as 9007199254740993.
+// Refuses a plus, and an integer that a double would round, such as 9007199254740993.
 inline bool ReadDoubleText(std::string_view text, double& value) {
   return !text.starts_with('+') && text_internal::ReadDouble(text, value);
 }
