@@ -1,4 +1,4 @@
-// Keeps rows beyond the batch that they are in.
+// Copies rows so that they outlive their batch.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,7 @@ class ArrayCopy {
   ArrayCopy(const ArrayCopy&) = delete;
 
   const ArrowArray& array() const { return array_; }
-  size_t bytes() const { return bytes_; }  // of all its memory, roughly
+  size_t bytes() const { return bytes_; }  // approximate total memory
 
  private:
   static std::string CopyBits(const void* from, const ArraySlice& slice) {

@@ -21,7 +21,7 @@ using Int128 = __int128;
 inline bool IsTextOrBinary(Kind kind) { return kind == Kind::kText || kind == Kind::kBinary; }
 inline bool IsListOrMap(Kind kind) { return kind == Kind::kList || kind == Kind::kMap; }
 
-// Of a kind that a job can declare.
+// The number of Arrow buffers, for a kind that a job can declare.
 inline int64_t BufferCount(Kind kind) {
   return kind == Kind::kStruct ? 1 : IsTextOrBinary(kind) ? 3 : 2;
 }
@@ -29,7 +29,7 @@ inline int64_t BufferCount(const Column& column) {
   return column.kind == Kind::kNull ? 0 : column.list_size >= 0 ? 1 : BufferCount(column.kind);
 }
 
-// For arrays that own nothing. Arrow takes an array without this function for a released one.
+// The release callback for arrays that own nothing. Arrow treats an array without one as released.
 inline void ReleaseBorrowedArray(ArrowArray* array) { array->release = nullptr; }
 
 // Buffers need not be aligned.
@@ -159,7 +159,7 @@ struct ArraySlice {
     return position;
   }
 
-  // The row that has the value at `position`; -1 if that is below a null, and so has no meaning.
+  // The row that contains the value at `position`, or -1 if an enclosing list or struct is null.
   int64_t RowAt(int64_t position) const {
     const int64_t index = position - array.offset;
     if (parent == nullptr) return index;
@@ -185,7 +185,7 @@ struct ArraySlice {
 // A copy of an array's struct, in which buffers and children can be replaced. It keeps the
 // positions, so the buffers that stay need no copy.
 struct BorrowedArray {
-  // Shows the array up to the end of `slice`, with the first `kept_buffers` of its buffers. It has
+  // Views the array up to the end of `slice`, with the first `kept_buffers` of its buffers. It has
   // nulls only if `type` is nullable. The caller sets the other buffers, and the children.
   void Reset(const ArraySlice& slice, const Column& type, int64_t kept_buffers) {
     const ArrowArray& source = slice.array;

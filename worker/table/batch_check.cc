@@ -72,7 +72,7 @@ std::string_view ArrayLayoutFault(const Column& column, const ArrowArray* array,
   return {};
 }
 
-// All of them, because a writer may read those of values that no row refers to.
+// Checks all offsets, because a writer may also read those that no row refers to.
 template <class Offset>
 bool OffsetsAscend(const ArrowArray& array) {
   Offset previous = 0;
@@ -85,7 +85,7 @@ bool OffsetsAscend(const ArrowArray& array) {
   return ascend;
 }
 
-// The values lie next to each other, so they are checked as one text. Then each of them is UTF-8
+// The values are contiguous, so they are validated as one string. Each value is then valid UTF-8
 // unless it begins inside a character.
 template <class Offset>
 bool AllValuesAreUtf8(const ArraySlice& slice) {
@@ -105,7 +105,7 @@ bool IsValueOfRow(const ArraySlice& slice, int64_t position) {
   return !IsNullAt(slice.array, position) && slice.RowAt(position) >= 0;
 }
 
-// Of the unscaled value of a decimal.
+// Counts the digits of the unscaled value of a decimal.
 int64_t CountDigits(const ArraySlice& slice, int64_t position) {
   const std::string text = JsonValueText(slice.column, slice.array, position);
   return std::ranges::count_if(text.substr(text.find_first_of("123456789")),
@@ -156,7 +156,7 @@ class TableBatchChecker final : public BatchChecker {
     if (!column.nullable || slice.parent == nullptr) {
       for (int64_t at = slice.NextNull(slice.begin); at < slice.end; at = slice.NextNull(at + 1))
         if (slice.RowAt(at) >= 0) return checked.Refuse("null, but it is not declared as optional");
-      // Arrow's writer refuses the nulls of such a column even if they are below a null.
+      // Arrow's writer refuses the nulls of such a column even if their parent is null.
       is_changed_ |= ValidityOf(slice.array) != nullptr;
     }
     if (column.kind == Kind::kDecimal) return CheckDigits(checked, slice);

@@ -8,7 +8,7 @@
 
 namespace mr::table {
 
-// One thread.
+// Not thread-safe.
 class BatchChecker {
  public:
   // `table` has passed CheckDeclarable().

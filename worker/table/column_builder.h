@@ -12,14 +12,14 @@
 
 namespace mr::table {
 
-// Bytes that grow without being initialised. They are aligned for any value, and never null.
+// A growable buffer of uninitialised bytes. It is aligned for any value, and data() is never null.
 class ColumnBuffer {
  public:
   ColumnBuffer() { Grow(0); }
 
   char* data() const { return data_.get(); }
   size_t size() const { return size_; }
-  // Space for `bytes` after the end, valid until the buffer grows. set_size() makes them count.
+  // Space for `bytes` after the end, valid until the buffer grows. set_size() commits them.
   char* Reserve(size_t bytes) {
     if (bytes > capacity_ - size_) Grow(bytes);
     return data_.get() + size_;
@@ -46,7 +46,7 @@ class ColumnBuffer {
 };
 
 // Each call below must suit the column's kind. Offsets have 32 bits, so the caller keeps the text
-// of a batch below 2 GiB. One thread.
+// of a batch below 2 GiB. Not thread-safe.
 //
 //   ColumnBuilder rows(table);             // struct<id: int64, tags: list<text>>
 //   rows.child(0).Append<int64_t>(7);
@@ -56,7 +56,7 @@ class ColumnBuffer {
 class ColumnBuilder {
  public:
   // `column` is a table that has passed CheckDeclarable(), or a part of one, and has no dictionary.
-  // It is not kept.
+  // The builder keeps no reference to it.
   explicit ColumnBuilder(const Column& column);
 
   int64_t length() const { return length_; }             // of complete values
@@ -84,14 +84,14 @@ class ColumnBuilder {
     if (kind_ != Kind::kFixed) offsets_.Append(static_cast<int32_t>(values_.size()));
     ++length_;
   }
-  // kList, kMap: the value is what child(0) has got since the last one. A map's child is a struct.
+  // kList, kMap: ends a list of the items newly appended to child(0). A map's child is a struct.
   void EndList() {
     offsets_.Append(static_cast<int32_t>(children_[0].length_));
     ++length_;
   }
   // kStruct: after each child has got one value.
   void EndStruct() { ++length_; }
-  // Any kind. `column` is the one that the constructor has got, and the type of `array`.
+  // Any kind. `column` is the constructor's argument, and the type of `array`.
   void AppendCopy(const Column& column, const ArrowArray& array, int64_t position);
 
   // Keeps the first `length` <= length() values. Also drops an unfinished value, at any depth.
@@ -111,7 +111,7 @@ class ColumnBuilder {
   int64_t length_ = 0;
   ColumnBuffer values_;
   ColumnBuffer offsets_;
-  std::vector<int64_t> nulls_;  // their indices, so that other values need no work for validity
+  std::vector<int64_t> nulls_;  // indices of the nulls, so other values need no validity work
   std::vector<ColumnBuilder> children_;
 
   // For View().

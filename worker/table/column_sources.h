@@ -12,9 +12,9 @@
 
 namespace mr::table {
 
-// A job may read one column of a file twice, but the names of its columns must differ. So a name
-// may end with this character and any text, which do not count. If nothing precedes it, no file
-// has the column.
+// A job may read one column of a file twice, but its own column names must be unique. So a name may
+// have a suffix that begins with this character, which matching ignores. A name that is only a
+// suffix matches no column.
 inline constexpr char kNameEnd = '\x01';
 inline std::string_view SoughtName(std::string_view name) {
   return name.substr(0, name.find(kNameEnd));
@@ -23,13 +23,13 @@ inline std::string_view SoughtName(std::string_view name) {
 // The indexes of the children that lead to a column. Empty if there is no such column.
 using ColumnPath = std::vector<size_t>;
 const Column& ColumnAtPath(const Column& table, const ColumnPath& path);
-// That column as one of a table, with this name. It is nullable if a struct around it is.
+// The column at `path` as a top-level column named `name`. Nullable if an enclosing struct is.
 Column ExtractColumn(const Column& table, const ColumnPath& path, std::string name);
 
 std::vector<std::string> NamesOfChildren(const Column& parent);
 
 // The path in `found` for each name. `file` is for messages. Errors: kInvalidArgument if two
-// columns could have a name.
+// columns match one name.
 Result<std::vector<ColumnPath>> LocateColumns(const Column& found,
                                               std::span<const std::string> names,
                                               std::string_view file);
@@ -51,7 +51,7 @@ struct ColumnSources {
 Result<ColumnSources> FindSources(const Column& declared, const Column& found,
                                   std::string_view file);
 
-// Makes batches of chosen columns and members of other batches. Copies no values. One thread.
+// Projects batches onto chosen columns and struct members, without copying values. Not thread-safe.
 class ColumnProjection {
  public:
   explicit ColumnProjection(std::vector<ColumnPath> paths);

@@ -28,7 +28,7 @@ struct ConversionStep {
 
   std::unique_ptr<ColumnBuilder> nulls;   // if the file has no values for it
   std::unique_ptr<ColumnBuilder> digits;  // if the file has integers or UUIDs for this text
-  std::unique_ptr<ColumnBuilder> items;   // if the file's lists have offsets, and these have none
+  std::unique_ptr<ColumnBuilder> items;   // if variable-size lists are read as fixed-size
   ArrowArray placed_items{};
   ColumnBuffer buffer;
   BorrowedArray result;
@@ -106,7 +106,7 @@ class ConversionPlanner {
  public:
   explicit ConversionPlanner(std::string_view file) : file_(file) {}
 
-  // `step` has its declared column and its path.
+  // The caller has set step.declared and step.path.
   Status Plan(ConversionStep& step, const Column& found, bool is_map_entry = false) {
     const Column& declared = *step.declared;
     step.found = &found;
@@ -262,7 +262,7 @@ class PlannedConverter final : public BatchConverter {
     return offsets;
   }
 
-  // A list of a fixed size has its items even if it is null. They are copied only in that case.
+  // A fixed-size list has item slots even if it is null. Copies the items only if they must move.
   void PlaceItems(ConversionStep& step, const ArraySlice& slice) {
     const int64_t size = step.declared->list_size;
     const auto first_item = [&](int64_t at) { return OffsetAt(slice.column, slice.array, at); };

@@ -25,15 +25,15 @@ tl::unexpected<Error> RefuseMissingColumn(const Column& found, std::string_view 
 // times without a zone. They do not name the file, so equal ones can be merged.
 std::vector<std::string> ConversionWarnings(const Column& declared, const Column& found);
 
-// `found`, but a column that `declared` reads as plain bytes or numbers has that type, and not
-// UUID, INTERVAL, ENUM or duration. Its JSON then has a form that the job can read.
+// Returns `found` with the plain storage type for each UUID, INTERVAL, ENUM or duration column that
+// `declared` reads as bytes or numbers. Its JSON then has a form that the job can read.
 Column AsReadBy(const Column& declared, Column found);
 
 // The types in which a job without a declaration gets the columns `found`: their own, but text for
 // a column of nulls. Errors: kInvalidArgument if a column fails CheckDeclarable().
 Result<Column> DeclarableFor(const Column& found, std::string_view path);
 
-// Copies only the columns whose types differ. One thread.
+// Copies only the columns whose types differ. Not thread-safe.
 class BatchConverter {
  public:
   // `found` may have more columns than `declared`, and another order. Errors: see MatchColumns().
@@ -42,7 +42,7 @@ class BatchConverter {
   virtual ~BatchConverter() = default;
 
   // Returns all rows of `batch` in the declared types, valid until the next call and as long as
-  // `batch`. Sets `bad` to the rows whose values have no meaning, in ascending order.
+  // `batch`. Sets `bad` to the rows that could not be converted, in ascending order.
   virtual const ArrowArray& Convert(const ArrowArray& batch, std::vector<BadRow>& bad) = 0;
 };
 

@@ -1,4 +1,4 @@
-// Doubts about the input that readers find only in a task. They do not change its result.
+// Warnings about the input that only a running task can detect. They do not change its result.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,5 @@
-// Finds the columns that a job declares for an input or a side file. The job's table may be that of
-// an earlier ABI, which is shorter.
+// Finds the columns that a job declares for an input or a side file. The job's mr_job_def may be
+// from an earlier ABI, and so be shorter.
 #pragma once
 
 #include <cstddef>

@@ -28,7 +28,7 @@ char* PutLiteral(char* to, std::string_view text) {
 
 char* PutUnsigned(char* to, uint64_t value) { return std::to_chars(to, to + 20, value).ptr; }
 
-// Writes the sign, and returns the rest.
+// Writes the sign, and returns the magnitude.
 uint64_t PutSign(char*& to, int64_t value) {
   if (value >= 0) return value;
   *to++ = '-';
@@ -163,7 +163,7 @@ char* PutEscape(char* to, char c) {
   return to + 1;
 }
 
-// What stands before each member of a struct, at any depth: `,"name":`. The first has no comma.
+// The text before each member of a struct, at any depth: `,"name":`. The first has no comma.
 struct JsonKeys {
   std::string key;
   std::vector<JsonKeys> children;

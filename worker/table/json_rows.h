@@ -17,7 +17,7 @@ Status CheckWritableAsJson(const Column& table);
 uint64_t AppendJsonRows(const Column& table, const ArrowArray& batch, int64_t begin, int64_t end,
                         std::string& text);
 
-// Appends a JSON string. Returns the same number.
+// Appends a JSON string. Returns the number of U+FFFD replacements.
 uint64_t AppendJsonText(std::string_view bytes, std::string& text);
 
 // Writes the value at `position` (arrays.h), which is not null, nor text, bytes, a dictionary or

@@ -26,7 +26,7 @@ std::optional<RoundedKey> KeyOfNumber(std::string_view text, int scale) {
   const reading::Fit fit = reading::ReadDecimal(text, reading::kDecimalDigitsMax, scale, digits);
   if (fit == reading::Fit::kFits) return RoundedKey{digits};
   if (fit == reading::Fit::kMalformed) return std::nullopt;
-  // Otherwise, `digits` has those before the first one that does not fit.
+  // Unless the number is too large, `digits` holds its magnitude truncated to the scale.
   if (fit == reading::Fit::kTooLarge) digits = LargestDecimal(reading::kDecimalDigitsMax) + 1;
   return RoundedKey{text.starts_with('-') ? -digits - 1 : digits, false};
 }
@@ -50,7 +50,7 @@ std::optional<RoundedKey> KeyOfLiteral(const where::Literal& literal, const Colu
     }
     case Kind::kFloat: {
       if (literal.reading.form != where::Reading::kNumber) return std::nullopt;
-      // Otherwise, no float would equal the 0.1 that it was written from.
+      // Rounds the literal to float, or 0.1 would not equal a float that was written as 0.1.
       double number = literal.reading.number;
       if (column.width < 8 && std::fabs(number) <= std::numeric_limits<float>::max())
         number = static_cast<float>(number);
@@ -126,8 +126,7 @@ Result<ColumnCondition> ColumnCondition::Create(const where::Condition& conditio
         condition, StrCat("the column has the type ", Printable(TypeText(result.column_)), " in ",
                           file, ", which cannot be compared with '", Printable(literal.text), "'"));
   }
-  // RangeMayHold() needs a value for an order. Only an equality leaves out one that no row can
-  // have.
+  // RangeMayHold() needs a value for an ordering. AddValue() drops values only for = and !=.
   DCHECK(!condition.orders() || !result.bytes_.empty() || !result.keys_.empty());
   std::ranges::sort(result.bytes_);
   std::sort(result.keys_.begin(), result.keys_.end());
@@ -143,7 +142,7 @@ bool ColumnCondition::AddValue(const where::Literal& literal) {
   }
   const std::optional<RoundedKey> rounded = KeyOfLiteral(literal, column_);
   if (!rounded) return false;
-  // No integer equals 2.5. It is less than 2.5 if it is at most 2, and otherwise greater.
+  // For an integer x, x = 2.5 is false, x < 2.5 means x <= 2, and x > 2.5 means x > 2.
   if (!rounded->is_exact) {
     if (comparison_ == Comparison::kEqual || comparison_ == Comparison::kNotEqual) return true;
     comparison_ =

@@ -15,7 +15,7 @@
 
 namespace mr::table {
 
-// The conditions that are left for the rows of a file, after its directories have had their turn.
+// The conditions that remain to be tested on a file's rows, after those on partition values.
 struct FileConditions {
   // Only the names in `found` matter. Errors: those of LocateColumns() and where::Holds().
   static Result<FileConditions> Of(std::span<const where::Condition> all,
@@ -24,11 +24,11 @@ struct FileConditions {
 
   bool excludes_file = false;
   std::vector<where::Condition> conditions;
-  std::vector<ColumnPath> paths;  // in `found`, for each of them
+  std::vector<ColumnPath> paths;  // in `found`, for each condition
 };
 
-// A condition with its values in the type of its column. A row is tested as the range from its
-// value to its value, so statistics cannot rule out a row that would pass.
+// A condition with its values converted to the column's type. A row is tested as a range of one
+// value, by the same code as statistics, so statistics cannot rule out a row that would pass.
 class ColumnCondition {
  public:
   // `path`: of the column in `found`. Errors: kInvalidArgument if a value does not suit its type.
@@ -53,7 +53,7 @@ class ColumnCondition {
   std::vector<Int128> keys_;
 };
 
-// One thread.
+// Filters the batches of one file. Not thread-safe.
 class RowSelection {
  public:
   // Null if all rows of the file pass. Errors: those of FileConditions and ColumnCondition.
@@ -63,7 +63,7 @@ class RowSelection {
 
   bool excludes_file() const { return excludes_file_; }
   std::span<const ColumnCondition> conditions() const { return conditions_; }
-  // `wanted`, and all of each column of the file that a condition needs.
+  // Returns `wanted` plus each top-level column that a condition tests, with all of its members.
   Column WithTestedColumns(Column wanted) const;
 
   // `stored`: the columns of the batches, among them those of WithTestedColumns().

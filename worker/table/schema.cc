@@ -10,7 +10,7 @@
 namespace mr::table {
 namespace {
 
-// Everything that handles columns is recursive, so their depth is limited where they come in.
+// Everything that handles columns is recursive, so their depth is limited on import.
 constexpr int kSchemaDepthMax = 100;
 constexpr std::string_view kDictionaryPrefix = "dictionary:";
 constexpr std::string_view kOrderedSuffix = ":ordered";
@@ -288,7 +288,7 @@ std::optional<std::string> BytesOfUuid(std::string_view text) {
   return bytes;
 }
 
-// The metadata of an ArrowSchema is the number of pairs, and then each key and value behind its
+// The metadata of an ArrowSchema is the number of pairs, and then each key and value after its
 // size. All numbers have 32 bits.
 std::string_view MetadataOf(const ArrowSchema& schema, std::string_view wanted) {
   const char* metadata = schema.metadata;
@@ -361,7 +361,7 @@ struct ExportedSchema::Node {
     schema.name = name.c_str();
     schema.n_children = static_cast<int64_t>(child_schemas.size());
     schema.children = child_schemas.data();
-    // Arrow takes a schema without this function for one that has been released.
+    // Arrow treats a schema without a release callback as released.
     schema.release = [](ArrowSchema* released) { released->release = nullptr; };
   }
 

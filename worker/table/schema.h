@@ -44,9 +44,8 @@ inline constexpr std::string_view kUtcTimeExtension = "parquet.utc_time";
 
 // A column, or a part of one. A whole table is a Column of Kind::kStruct without a name.
 struct Column {
-  // Derives the other members from `format`, a format of the Arrow C Data Interface. That has no
-  // format for dictionaries, so they have "dictionary:" before that of their indices, and may have
-  // ":ordered" behind it.
+  // Derives the other members from `format`, a format of the Arrow C Data Interface. Arrow has no
+  // format for dictionaries, so they use "dictionary:INDEX_FORMAT", with an optional ":ordered".
   static Column Of(std::string name, std::string format, bool nullable,
                    std::vector<Column> children = {});
   const Column* Find(std::string_view child) const;  // null if there is none
@@ -60,8 +59,8 @@ struct Column {
   uint32_t width = 0;  // bytes of a value, if all have the same size and are not bits
   int precision = 0;   // kDecimal
   int scale = 0;
-  int32_t list_size = -1;         // kList without offsets: the items of every list
-  bool has_long_offsets = false;  // kText, kBinary, kList: they have 64 bits
+  int32_t list_size = -1;         // fixed-size kList: the number of items in each list
+  bool has_long_offsets = false;  // kText, kBinary, kList: offsets have 64 bits
   bool takes_integers = false;    // a declared kText also reads integers and UUIDs, as their text
   bool rounds_integers = false;   // see rounded_integers.h
   // The name and the parameters of an extension type of Arrow, whose storage has `format`.
@@ -72,7 +71,7 @@ struct Column {
 inline bool IsInteger(const Column& column) {
   return column.kind == Kind::kInt || column.kind == Kind::kUint;
 }
-// Of a kTimestamp. Without a zone, its values are those of a local clock, and no instants.
+// For a kTimestamp. Without a zone, its values are local times rather than instants.
 inline bool HasTimeZone(const Column& column) { return column.format.size() > 4; }
 // Of a kTimestamp, a kTime or a kDuration.
 inline int64_t TicksPerSecond(const Column& column) {
@@ -80,7 +79,7 @@ inline int64_t TicksPerSecond(const Column& column) {
   return unit == 's' ? 1 : unit == 'm' ? 1000 : unit == 'u' ? 1'000'000 : 1'000'000'000;
 }
 
-// The value that a column of kUuidExtension has for 32 hexadecimal digits, with any hyphens.
+// Parses 32 hexadecimal digits, with any hyphens, into the 16 bytes of a UUID.
 std::optional<std::string> BytesOfUuid(std::string_view text);
 
 // Empty if the column's metadata lacks this key.

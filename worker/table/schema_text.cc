@@ -91,7 +91,7 @@ std::string UnitedDecimalFormat(const Column& a, const Column& b, bool is_inferr
   return is_wide && precision <= 76 ? StrCat("d:", precision, ",", scale, ",256") : "";
 }
 
-// The format is "tsU:ZONE". A time without a zone is not a point in time, so it unites with none.
+// The format is "tsU:ZONE". A local time is not an instant, so it cannot unite with a zoned time.
 std::string UnitedTimestampFormat(const Column& a, const Column& b) {
   if (HasTimeZone(a) != HasTimeZone(b)) return "";
   const std::string& finer = TicksPerSecond(a) < TicksPerSecond(b) ? b.format : a.format;

@@ -22,14 +22,14 @@ Result<Column> SchemaFromText(std::string_view text);
 
 // The narrowest type for the values of both `first` and `second`, which are tables or columns. The
 // members of a struct are paired by their exact names and keep the order of `first`; a member that
-// one side lacks is nullable. Two results hold only most values, so whoever converts must check
+// one side lacks is nullable. Two results cannot hold every value, so the conversion must check
 // each: double for a 64-bit integer and a float, and the finer unit of two times.
 // Errors: kInvalidArgument, such as "column 'zip' is int64 in FIRST_NAME, but text in SECOND_NAME".
 Result<Column> UniteSchemas(const Column& first, std::string_view first_name, const Column& second,
                             std::string_view second_name);
-// The same for types that tasks have chosen for the values that they happened to have. Further
-// results then hold only most values: uint64 for it and a signed integer, the larger scale of two
-// decimals, and a struct for it and a map that IsOfEmptyDicts().
+// UniteSchemas() for types that tasks have inferred from their own values. It has more results that
+// need such a check: uint64 for uint64 and a signed integer, the larger scale of two decimals, and
+// a struct for a struct and a map that IsOfEmptyDicts().
 Result<Column> UniteInferredSchemas(const Column& first, std::string_view first_name,
                                     const Column& second, std::string_view second_name);
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/base/terminal_text.h"
 
@@ -26,8 +27,7 @@ constexpr std::string_view kCppKeywords =
     " return short signed sizeof static static_assert static_cast struct switch template this"
     " thread_local throw true try typedef typeid typename typeof union unsigned using virtual void"
     " volatile wchar_t while xor xor_eq ";
-// The types of members, and those macros of the compiler and the C library that data may be named
-// like.
+// The type names of members, and the compiler and C library macros that a column name may match.
 constexpr std::string_view kCppTakenNames =
     " int8_t int16_t int32_t int64_t uint8_t uint16_t uint32_t uint64_t errno i386 linux unix"
     " kColumnNames math_errhandling"
@@ -107,7 +107,7 @@ std::string PascalCaseOf(std::string_view name) {
   return text;
 }
 
-// Of a column without children.
+// The C++ type for a column without children, or empty if it has none.
 std::string ScalarMemberType(const Column& found) {
   if (found.kind == Kind::kDuration) return "int64_t";  // its ticks
   const Column column = Column::Of("", DeclarableFormat(found), false);
@@ -144,7 +144,7 @@ class StructPrinter {
 
   const std::string& text() const { return text_; }
 
-  // Empty if there is none. A struct in it is named after `name`.
+  // The C++ type for `column`, or empty if it has none. A struct in it is named after `name`.
   std::string Type(const Column& column, const std::string& name) {
     if (column.kind == Kind::kStruct) return prints_ ? Struct(column, name, false) : "a struct";
     if (column.kind == Kind::kList) {
@@ -212,9 +212,9 @@ class StructPrinter {
     return is_optional ? StrCat("std::optional<", type, ">") : type;
   }
 
-  // `items` is not empty.
   static std::string ListLines(std::string_view start, const std::vector<std::string>& items,
                                std::string_view end) {
+    DCHECK(!items.empty());
     std::string lines, line = StrCat(start, items[0]);
     for (size_t i = 1; i < items.size(); ++i) {
       if (line.size() + items[i].size() + 2 + end.size() <= 100)

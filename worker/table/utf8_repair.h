@@ -1,4 +1,4 @@
-// Makes UTF-8 of any bytes, in the same way as the SDK's JSON output.
+// Converts arbitrary bytes to valid UTF-8, in the same way as the SDK's JSON output.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 namespace mr::table {
 
 // Appends `bytes` to `text`, and returns the number of U+FFFD that it wrote. As Unicode recommends,
-// each stands for the longest beginning of a character, or else for one byte.
+// each replaces the longest valid prefix of a character, or else one byte.
 inline uint64_t AppendRepairedUtf8(std::string_view bytes, std::string& text) {
   const auto begins_character = [&bytes](size_t size) {
     char completed[4] = {'\x80', '\x80', '\x80', '\x80'};

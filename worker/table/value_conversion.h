@@ -1,5 +1,5 @@
-// How the values of a column with a width get another type, and which of them cannot. Only
-// convert.cc includes this file.
+// Converts the values of fixed-width columns to another type, and finds the values that do not fit.
+// Only convert.cc includes this file.
 #pragma once
 
 #include <algorithm>
@@ -29,13 +29,13 @@ using ExactCast = bool (*)(const Column& found, const ArrowArray& array, int64_t
 
 // The common conversions are loops without branches. The others have only `exact`.
 struct ValueConversion {
-  CastLoop cast = nullptr;    // null without `exact`: the bytes stay as they are
+  CastLoop cast = nullptr;    // if this and `exact` are null, the bytes stay as they are
   RangeLoop check = nullptr;  // null: every value fits
   Int128 min = 0, max = 0;    // of the file's values
   ExactCast exact = nullptr;  // with `check`: only for the values outside the range
 };
 
-// mr::Timestamp is released with the promise to read any timestamp: it takes local times for UTC,
+// Released versions promise that mr::Timestamp reads any timestamp: it treats local times as UTC,
 // and rounds nanoseconds down. ConversionWarnings() tells the user.
 inline bool ReadsAnyTimestamp(const Column& declared) {
   return declared.format.starts_with("tsu:") && HasTimeZone(declared);
@@ -230,7 +230,7 @@ inline ValueConversion DecimalConversion(const Column& declared, const Column& f
   return {.exact = RescaleExactly};
 }
 
-// The types match.
+// Requires that TypesMatch() in convert.cc accepts the two columns.
 inline ValueConversion ConversionOf(const Column& declared, const Column& found) {
   switch (found.kind) {
     case Kind::kInt:

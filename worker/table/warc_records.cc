@@ -40,7 +40,7 @@ std::string_view TakeLine(std::string_view& text) {
 
 bool IsEmptyLine(std::string_view line) { return line == "\r\n" || line == "\n"; }
 
-// A field of a WARC or HTTP head. Of repeated ones, the first counts, unless it is a list.
+// A field of a WARC or HTTP head. If it is repeated, the first value wins, unless it is a list.
 struct Field {
   std::string_view name;
   bool is_list = false;
@@ -314,7 +314,7 @@ class WarcRecords final : public WarcParser {
                   options_.remedy);
   }
 
-  // WARC 1.0 puts angle brackets around it, which most programs leave out.
+  // WARC 1.0 puts angle brackets around the URL, which most programs leave out.
   std::string_view Url() const {
     const std::string_view url = warc_[kUrl].value;
     return url.starts_with('<') && url.ends_with('>') ? url.substr(1, url.size() - 2) : url;
@@ -362,7 +362,7 @@ class WarcRecords final : public WarcParser {
     return true;
   }
 
-  // Sets why_bad_ if that is impossible.
+  // Removes the body's content and transfer encodings. Sets why_bad_ on failure.
   std::string_view Decode(std::string_view body) {
     if (!http_[kContentEncoding].is_present && !http_[kTransferEncoding].is_present) return body;
     const std::string list =

@@ -15,7 +15,7 @@ namespace mr::table {
 // type, url, date, id, content_type, status, body, text
 const Column& WarcColumns();
 
-// Memory: about four times Options::body_bytes_max, whatever the archive claims. One thread.
+// Memory: about four times Options::body_bytes_max, whatever the archive claims. Not thread-safe.
 class WarcParser {
  public:
   struct Options {
@@ -23,7 +23,7 @@ class WarcParser {
     bool is_compressed = false;
     // A record is a bad row if a wanted body or text is larger, before or after decoding.
     uint64_t body_bytes_max = 0;
-    std::string remedy;  // for such a record
+    std::string remedy;  // advice appended to the message about such a record
     bool wants_body = true;
     bool wants_text = true;
     bool fills_url = false;   // a warcinfo record gets an empty url instead of null
@@ -39,14 +39,14 @@ class WarcParser {
   virtual const Column& columns() const = 0;
   // Returns the next rows, at most `rows_max`, valid until the next call; null at the end. Only the
   // last one can be bad; then it is appended to `bad`. The rows before an error are returned first.
-  // Errors: those of Read; kDataLoss, with the byte, if the archive is truncated or malformed.
+  // Errors: those of Read; kDataLoss, with the offset, if the archive is truncated or malformed.
   virtual Result<const ArrowArray*> Next(int64_t rows_max, std::vector<BadRow>& bad) = 0;
-  // The number of the record, from 0, with which those rows begin. They have no gaps.
+  // The index of the first record of the last Next(). Its rows are consecutive records.
   virtual uint64_t first_record() const = 0;
 };
 
 // Whether the archive has records besides warcinfo, but no text in the first `records_max` ones.
-// False if it is damaged there.
+// False if those records are damaged.
 bool WarcLacksText(WarcParser::Read read, uint64_t records_max);
 
 }  // namespace mr::table
