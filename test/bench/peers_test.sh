@@ -130,11 +130,13 @@ case_large_rows() {
   local rows=(wide churn segment_cost slow_disk store_plan store_small store_commit even_parts big_sort largest_job) row
   expect 0 large_bench --runs 1 --set tasks=40 --json large.json shuffle "${rows[@]}"
   ! grep -q 'no MinIO' out.txt || skip 'there is no MinIO'
-  # The page without its figures, and without the table of the peers.
-  sed '/<!-- bench: peers -->/,/<!-- end -->/d; /<!-- bench:/,/<!-- end -->/{/^|/d}' "$source_dir/docs/design/scale.md" >page.md
+  # The page without its figures, and without the tables of the other rows.
+  sed -E '/<!-- bench: (.*_peers|store_parquet) -->/,/<!-- end -->/d; /<!-- bench:/,/<!-- end -->/{/^[|]/d}' "$source_dir/docs/design/scale.md" >page.md
   expect 0 large_python "$source_dir/test/bench/large/page.py" page.md large.json
-  for row in "${rows[@]}"; do grep -qE "^\| .$row. \| [^|]+ \| [0-9]" page.md || fail "the page has no figure of $row"; done
-  grep -q 'CPU time, 40 x 40 tasks, TLS | .* | 5 x 5 tasks |' page.md || fail "--set has had no effect: $(grep wide page.md)"
+  for row in "${rows[@]}"; do
+    grep -A4 "bench: $row -->" page.md | grep -qE '^\| [^|]+ \| [0-9]' || fail "the page has no figure of $row"
+  done
+  grep -q 'CPU time, 40 x 40 tasks, TLS | .* | 5 x 5 tasks: ' page.md || fail "--set has had no effect: $(grep TLS page.md)"
 }
 
 case_large_settings() {
@@ -149,10 +151,10 @@ case_large_failed_row() {
   expect 1 large_bench --set limit_s=0.5 --json large.json churn slow_disk
   grep -q 'has not ended within 0.5 s; its maps ran' err.txt || fail "$(cat err.txt)"
   grep -qx 'bench: these rows have failed: churn' err.txt || fail "$(cat err.txt)"
-  printf '<!-- bench: %s -->\nold\n<!-- end -->\n' large steps >page.md
+  printf '<!-- bench: %s -->\nold\n<!-- end -->\n' slow_disk steps >page.md
   expect 1 large_python "$source_dir/test/bench/large/page.py" page.md large.json
   grep -q "the table 'steps' is unchanged: .* store_small" err.txt || fail "$(cat err.txt)"
-  [[ $(grep -c '^| .slow_disk' page.md) == 1 && $(grep -cx old page.md) == 1 ]] || fail "$(cat page.md)"
+  [[ $(grep -c '^| .* readers, ' page.md) == 1 && $(grep -cx old page.md) == 1 ]] || fail "$(cat page.md)"
 }
 
 case_large_checks_and_calculation() {
@@ -179,6 +181,12 @@ table = page.block({}, "steps")
 assert "| listing | inputs × 1.00 ms | **100 s, 12.5 %** | 100 s, 0.5 % |" in table, table
 assert "| coordinator: reduces | reduces × 5.00 ms | 50.0 s, 6.2 % |" in table, table
 assert "| commit | reduces × 1.00 ms | 10.0 s, 1.2 % |" in table, table
+
+lines = [{"work": work, "unit": "s", "ours": 1, "peer_name": name, "peer": 2, "ratio": 0.5}
+         for work, name in [("a", "Peer"), ("b", "Peer (failed)"), ("b", "Other")]]
+table = page.block({"wide_peers": lines}, "wide_peers")
+assert table.splitlines()[2:] == ["| a | 1.00 s | 2.00 s (0.50) |  |",
+                                  "| b | 1.00 s | 2.00 s (0.50), *failed* | 2.00 s (0.50) |"], table
 PYTHON
 }
 

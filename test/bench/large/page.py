@@ -1,7 +1,8 @@
 """Writes the tables of docs/design/scale.md: page.py PAGE RESULTS…
 
 RESULTS are files of `scripts/bench --json`. A row in a later file replaces that in an earlier one.
-In PAGE, the text between `<!-- bench: NAME -->` and `<!-- end -->` is replaced.
+In PAGE, the text between `<!-- bench: NAME -->` and `<!-- end -->` is replaced. NAME is a row of
+scripts/bench, or a table of the calculation: `steps` or `tasks`.
 """
 
 import json
@@ -97,7 +98,7 @@ def serial_steps(results: Results, sort: Sort) -> list[tuple[str, str, float]]:
     sources_mb = cost_for_all_maps(results, "assignment")
     main = cost(results, "wide", "workers' main")
     merged = cost(results, "segment_cost", "of which merging")
-    segment = cost(results, "segment_cost", "CPU time,")
+    segment = cost(results, "segment_cost", "CPU time per segment")
     copied = cost(results, "segment_cost", "CPU time to merge")
     encrypted = cost(results, "shuffle", "the same, encrypted") / SHUFFLE_ROW_GB
     committed = cost(results, "store_commit", "commit, per part")
@@ -140,7 +141,7 @@ def serial_steps(results: Results, sort: Sort) -> list[tuple[str, str, float]]:
 
 def task_step(results: Results, sort: Sort) -> tuple[str, str, float]:
     per_gb = cost(results, "big_sort", "CPU time per GB")
-    segment = cost(results, "segment_cost", "CPU time,")
+    segment = cost(results, "segment_cost", "CPU time per segment")
     formula = f"(its GB × {show(per_gb)} + its segments × {show(segment)}) / {CORES} cores"
     return "a machine's tasks", formula, (sort.gb * per_gb + sort.segments * segment) / CORES
 
@@ -170,21 +171,34 @@ def step_table(columns: list[list[tuple[str, str, float]]], bound: float) -> str
     return markdown(["step", "cost", *(sort.title for sort in SORTS)], lines)
 
 
-def measured_table(results: Results, rows: list[str], other: str) -> str:
-    lines = []
-    if not rows:
-        raise MissingFigure("the results have none of its rows")
-    for line in (line for row in rows for line in results[row]):
-        lines.append([f"`{line['name']}`", line["work"], show(line["ours"], line["unit"])])
+def measured_table(lines: list[Line]) -> str:
+    """Shows the figures of one row, and their baselines if there are any."""
+    heading = ["measure", "result"]
+    if any("peer" in line for line in lines):
+        heading += ["compared with", "ratio"]
+    table = []
+    for line in lines:
+        cells = [line["work"], show(line["ours"], line["unit"])]
         if "peer" in line:
-            lines[-1] += [
-                line["peer_name"],
-                show(line["peer"], line["unit"]),
-                show(line["ratio"], ""),
-            ]
-        else:
-            lines[-1] += ["", "", ""]
-    return markdown(["row", "work", "Millrace", other, "its figure", "ratio"], lines)
+            baseline = show(line["peer"], line["unit"])
+            cells += [f"{line['peer_name']}: {baseline}", show(line["ratio"], "")]
+        table.append(cells + [""] * (len(heading) - len(cells)))
+    return markdown(heading, table)
+
+
+def peer_table(lines: list[Line]) -> str:
+    """Shows the figures of one row, with a column for each engine."""
+    ours = {line["work"]: show(line["ours"], line["unit"]) for line in lines}
+    peers: dict[str, dict[str, str]] = {}
+    for line in lines:
+        # The name of a peer without a result ends with the reason: "Dask (not ended)".
+        name, _, reason = line["peer_name"].removesuffix(")").partition(" (")
+        cell = f"{show(line['peer'], line['unit'])} ({show(line['ratio'], '')})"
+        peers.setdefault(name, {})[line["work"]] = f"{cell}, *{reason}*" if reason else cell
+    return markdown(
+        ["measure", "Millrace", *peers],
+        ([work, ours[work], *(peer.get(work, "") for peer in peers.values())] for work in ours),
+    )
 
 
 def block(results: Results, name: str) -> str:
@@ -192,10 +206,9 @@ def block(results: Results, name: str) -> str:
         return step_table([serial_steps(results, sort) for sort in SORTS], BOUND)
     if name == "tasks":
         return step_table([[task_step(results, sort)] for sort in SORTS], 1)
-    if name == "peers":
-        return measured_table(results, [row for row in results if row.endswith("_peers")], "peer")
-    rows = [row for row in results if not row.endswith("_peers") and row != "shuffle"]
-    return measured_table(results, rows, "compared with")
+    if name not in results:
+        raise MissingFigure(f"the results lack it; run scripts/bench --json FILE {name}")
+    return peer_table(results[name]) if name.endswith("_peers") else measured_table(results[name])
 
 
 def rewrite(page: str, results: Results) -> tuple[str, list[str]]:

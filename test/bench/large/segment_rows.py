@@ -16,7 +16,7 @@ def segment_bench(bench: Bench, *arguments: Word) -> Any:
 def segment_cost(bench: Bench) -> None:
     outputs, reduces = bench.settings.segment_outputs, bench.settings.segment_reduces
     cost = segment_bench(bench, "cost", outputs, reduces)
-    figure(f"CPU time, {outputs} outputs of {reduces}", "s", cost["cpu_us"] / 1e6)
+    figure(f"CPU time per segment, {outputs} maps x {reduces} reduces", "s", cost["cpu_us"] / 1e6)
     figure("of which merging", "s", cost["merge_cpu_us"] / 1e6)
     figure("CPU time to merge 1 GB", "s", cost["merge_cpu_s_per_gb"])
     figure("overhead in reads and messages", "B", cost["overhead_bytes"])
