@@ -45,7 +45,7 @@ case ${program#docs/guide/} in
     ;;
   reduces.md/Checksums_job.cpp) job Checksums books/ ;;
   reduces.md/Traffic_job.cpp) job Traffic visits.csv ;;
-  rows.md/Cheapest_job.cpp) job Cheapest prices.csv -r 1 ;;
+  rows.md/prices.cpp) job Cheapest prices.csv -r 1 ;;
   *.md/LinesByAuthor_job.cpp) job LinesByAuthor pushes.jsonl ;;
   tables.md/traffic.cpp) job Traffic visits.csv ;;
   tables.md/Large_job.cpp) job Large visits.csv ;;
@@ -97,6 +97,8 @@ case ${program#docs/guide/} in
     python3 "$file"
     ;;
   python.md/hosts.py) python3 hosts.py | without_index | sort ;;
+  python.md/sitemap.py) script sitemap ;;
+  python.md/lengths.py) script lengths ;;
   python.md/Long_job.py)
     prepend 'import millrace'
     append 'millrace.make(Long(least=5), "crawl/", "long", local=True)'

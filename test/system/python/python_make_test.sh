@@ -384,6 +384,12 @@ case_guide() {
   guide_block python.md hosts.py
   expect 0 "$python" hosts.py
   says 'a\.example +9$' out.txt
+  guide_block python.md sitemap.py
+  expect 0 "$python" sitemap.py
+  says "'host': 'a.example', 'urls': \['https://a.example/', 'https://a.example/'\]" out.txt
+  guide_block python.md lengths.py
+  expect 0 "$python" lengths.py
+  says "'url': 'https://b.example/', 'length': 14" out.txt
   guide_block python.md pipeline.py
   expect 0 "$python" pipeline.py
   same out.txt <(echo "[{'url': 'https://b.example/', 'text': 'milk and honey', 'words': 2}]")

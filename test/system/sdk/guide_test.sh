@@ -70,6 +70,23 @@ case_pipeline() {
   [[ ! -e wrong ]] || fail 'a stage has started'
 }
 
+case_named_inputs() {
+  mkdir -p books logs/2026/01
+  echo tea | tee notes.txt books/one.txt logs/unmatched.txt | gzip >logs/2026/01/app.gz
+  guide_block reading.md inputs.sh
+  PATH=$bin:$PATH expect 0 bash -e inputs.sh
+  same <(sorted_parts words) <(printf 'tea\t3\n')
+}
+
+case_spreadsheet() {
+  ! grep -q 'MR_SANITIZE:STRING=.' "$build_dir/CMakeCache.txt" || skip 'the plugin would need the sanitizer too'
+  guide_block rows.md prices.cpp
+  guide_block rows.md export.sh
+  c++ -std=c++20 -shared -fPIC -I"$source_dir/apps/sdk/include" -I"$build_dir/sdk" prices.cpp -o prices.so
+  PATH=$bin:$PATH expect 0 bash -e export.sh
+  same <(sorted_parts january) <(printf 'tea\t1.5\n')
+}
+
 case_declared_side_files() {
   local shops=$plugins/shops.so
   printf 'product,shop,price\ntea,A,2.5\ntea,B,2\nmilk,A,1\ntea,C,3\n' >table.csv

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows the two first-job tutorials as a reader does, and compares the output that they show.
+# Follows the tutorials and the sizing guide as a reader does, and compares the output that they show.
 # packages/readme_test.sh runs the steps that need a checkout: the installation and the crash test.
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
@@ -67,6 +67,11 @@ case_python() {
   command -v python3 >/dev/null || skip 'python3 is not installed'
   [[ -e $tools/python-jobs/versions && -d $tools/python/pyarrow ]] || skip 'scripts/setup --tests installs the Python packages'
   PYTHONPATH=$source_dir/apps/sdk/python:$tools/python-jobs:$tools/python follow first-job-python.md 1
+}
+
+case_sizing() {
+  ln -s "$data" data
+  follow sizing.md
 }
 
 run_cases
