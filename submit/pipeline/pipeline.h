@@ -1,5 +1,5 @@
 // A pipeline as a graph of stages. These are plain values: pipeline_file.h reads them from a file,
-// and `run --then` fills them in itself.
+// and ConnectChain() builds them for `run --then`.
 #pragma once
 
 #include <cstddef>

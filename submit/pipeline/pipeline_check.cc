@@ -18,6 +18,7 @@
 #include "common/json/json.h"
 #include "submit/errors/error_codes.h"
 #include "submit/pipeline/references.h"
+#include "submit/request/chain.h"
 #include "submit/request/csv_options.h"
 #include "submit/request/job_inputs.h"
 #include "submit/request/table_job.h"
@@ -228,9 +229,11 @@ class StageConnector {
           source.stage == reader
               ? "the output of its previous round"
               : StrCat("the output of stage ", stages_[source.stage].name, " (", writer.name, ")");
-      return RefuseAt(origin, stages_[reader].name,
-                      StrCat(jobs_[reader].name, " cannot read ", what, ", which ", why),
-                      kCodeTable);
+      const std::string &stage = stages_[reader].name, &job = jobs_[reader].name;
+      // The stages of a chain have no origin.
+      const std::string who = origin.empty() ? StrCat("stage ", stage, " (", job, ")")
+                                             : StrCat("stage ", stage, ": ", job);
+      return RefuseAt(origin, "", StrCat(who, " cannot read ", what, ", which ", why), kCodeTable);
     }
     return {};
   }
@@ -350,6 +353,25 @@ Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline) 
                Printable(name), "=… out.", SuggestName(Nearest(name, names))));
   }
   return {};
+}
+
+Result<std::vector<Stage>> ConnectChain(std::span<const PluginJob> jobs, const RunOptions& whole) {
+  CHECK_EQ(jobs.size(), whole.then.size() + 1);
+  std::vector<Stage> stages(jobs.size());
+  for (uint32_t i = 0; i < stages.size(); ++i) {
+    Stage& stage = stages[i];
+    stage.name = StrCat(i + 1);
+    stage.job.options = StageRunOptions(whole, i + 1);
+    if (!InheritsOutputFormat(jobs, i, whole.output_format))
+      stage.job.options.output_format.clear();
+    if (i == 0) continue;
+    stage.after = {i - 1};
+    stage.job.inputs.push_back({.output = OutputReference{i - 1}});
+    if (const Status tags = CheckInputTags(jobs[i], {""}); !tags)
+      return Fail(InContext(StrCat("stage ", stage.name), tags.error()));
+    MR_RETURN_IF_ERROR(StageConnector(jobs, stages).Connect(i));
+  }
+  return stages;
 }
 
 std::string FailedTasksWarning(std::span<const Stage> stages, const Stage& stage) {

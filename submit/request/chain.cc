@@ -3,13 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
-#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/options/job_options.h"
 #include "common/wire/chain_output.h"
-#include "submit/errors/error_codes.h"
-#include "submit/request/csv_options.h"
 #include "submit/request/table_job.h"
 #include "submit/request/work_places.h"
 
@@ -101,6 +98,7 @@ RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage) {
     options.inputs.clear();
     options.stdin_is_input = false;
     options.input_format_given = false;
+    options.input_compression.reset();
     if (options.combiner == "on") options.combiner = "auto";
     config = WithoutFirstStageOptions(std::move(config));
   }
@@ -116,45 +114,13 @@ RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage) {
   return options;
 }
 
-Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stages) {
-  CHECK_EQ(jobs.size(), stages.size());
-  // A filter passes on the format and the columns that it gets. So what counts for a stage is the
-  // nearest one before it, and the nearest one after it, that is no filter.
-  std::optional<size_t> writer;
-  for (size_t i = 0; i < jobs.size(); ++i) {
-    const PluginJob& job = jobs[i];
-    RunOptions& options = stages[i];
-    if (const Status tags = i > 0 ? CheckInputTags(job, {""}) : Status(); !tags)
-      return Fail(InContext(StrCat("stage ", i + 1), tags.error()));
-    if (writer) {
-      const auto params = CheckParams(job, options.params);
-      const std::string why = WhyColumnsDiffer(jobs[*writer].output_columns,
-                                               params ? ChosenColumnsOf(job, "", *params) : "");
-      if (!why.empty()) {
-        return Refuse(kCodeTable, ErrorCode::kInvalidArgument,
-                      StrCat("stage ", i + 1, " (", job.name, ") cannot read the output of stage ",
-                             *writer + 1, " (", jobs[*writer].name, "), which ", why));
-      }
-    } else {
-      PassOnCsvOptions(stages.front().config, job, options.config);
-    }
-    const std::span<const PluginJob> later = jobs.subspan(i + 1);
-    const auto reader = std::ranges::find(later, false, &PluginJob::keeps_rows);
-    options.next_stage_reads_text = reader != later.end() && ReadsText(*reader);
-    // --output-format is for the result. Other stages follow it as far as they can.
-    std::string& format = options.output_format;
-    if (job.keeps_rows) {
-      if (!later.empty() || writer) format.clear();
-      continue;
-    }
-    writer = i;
-    if (reader == later.end()) continue;
-    if (WritesRows(job))
-      format = options.next_stage_reads_text || format == "jsonl" ? "jsonl" : "";
-    else if (format == "parquet" || format == "csv")
-      format.clear();
-  }
-  return {};
+bool InheritsOutputFormat(std::span<const PluginJob> jobs, size_t index, std::string_view format) {
+  // A filter writes the format that it reads, so the last other job decides the result's format.
+  // If there is no such job, the last filter gets the option, and refuses it.
+  if (jobs[index].keeps_rows)
+    return index + 1 == jobs.size() && std::ranges::all_of(jobs, &PluginJob::keeps_rows);
+  if (std::ranges::all_of(jobs.subspan(index + 1), &PluginJob::keeps_rows)) return true;
+  return WritesRows(jobs[index]) ? format == "jsonl" : format != "parquet" && format != "csv";
 }
 
 }  // namespace mr::submit

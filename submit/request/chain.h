@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/result.h"
@@ -29,9 +30,8 @@ std::string StageDirectory(const std::string& home, uint32_t stage);
 // whole.then.size() + 1.
 RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage);
 
-// Gives each stage an output format that its job can write and the next job can read. `stages` are
-// those of StageRunOptions(), and `jobs` are their jobs. Errors: kInvalidArgument if a stage reads
-// columns that the stage before it does not write.
-Status ConnectStages(std::span<const PluginJob> jobs, std::span<RunOptions> stages);
+// Whether --output-format `format` applies to jobs[index]. The option describes the chain's result,
+// and an earlier stage inherits it only if the format suits that stage's job.
+bool InheritsOutputFormat(std::span<const PluginJob> jobs, size_t index, std::string_view format);
 
 }  // namespace mr::submit

@@ -13,6 +13,7 @@
 #include "common/output/contents.h"
 #include "common/output/names.h"
 #include "submit/errors/error_codes.h"
+#include "submit/pipeline/pipeline_check.h"
 #include "submit/request/chain.h"
 #include "submit/request/output_hold.h"
 #include "submit/request/shell_text.h"
@@ -42,16 +43,16 @@ void TellStage(const RunSite& site, const RunOptions& options) {
 // one has published.
 class ChainOutputs final : public StageOutputs {
  public:
-  ChainOutputs(const RunSite& site, const RunOptions& whole, std::vector<RunOptions> stages,
+  ChainOutputs(const RunSite& site, const RunOptions& whole, std::vector<Stage> stages,
                std::span<const RunnableStage> graph, Time begin)
       : site_(site), whole_(whole), stages_(std::move(stages)), graph_(graph), begin_(begin) {}
 
   // For --skip-damaged-files. Call it before the first stage.
   Step<DamagedFiles> CheckInputs(RunSite& site) {
-    Result<JobInputs> inputs = InputsOf(0, stages_.front());
+    Result<JobInputs> inputs = InputsOf(0, stages_.front().job.options);
     if (!inputs) return StopBefore(site.in, inputs.error());
     Step<DamagedFiles> damaged = LeaveOutDamagedFiles(site, whole_, *inputs);
-    if (damaged) stages_.back().config.damaged_files = ListDamagedFiles(*damaged);
+    if (damaged) stages_.back().job.options.config.damaged_files = ListDamagedFiles(*damaged);
     sound_inputs_ = std::move(*inputs);
     return damaged;
   }
@@ -62,8 +63,8 @@ class ChainOutputs final : public StageOutputs {
   }
 
   Result<PlannedJob> PlanJob(size_t stage, uint32_t) override {
-    RunOptions options = stages_[stage];
-    const std::string input = stage == 0 ? "" : stages_[stage - 1].config.output_dir;
+    RunOptions options = stages_[stage].job.options;
+    const std::string input = stage == 0 ? "" : stages_[stage - 1].job.options.config.output_dir;
     if (stage > 0) MR_RETURN_IF_ERROR(CheckBeforeLaterStage(options.config, input));
     if (whole_.wait_timeout_ms) {
       const auto gone = ToMs(std::chrono::steady_clock::now() - begin_);
@@ -117,38 +118,37 @@ class ChainOutputs final : public StageOutputs {
 
   const RunSite& site_;
   const RunOptions& whole_;
-  std::vector<RunOptions> stages_;
+  std::vector<Stage> stages_;
   const std::span<const RunnableStage> graph_;
   std::optional<JobInputs> sound_inputs_;
   const Time begin_;
   JobId before_;  // the job of the previous stage
 };
 
-// Returns the options of all stages, and sets `graph`. Before anything runs, it checks that every
+// Returns the stages, and sets `graph`. Before anything runs, it checks that every
 // stage has a plugin that accepts its parameters and options, and can read what the previous one
 // writes.
-Step<std::vector<RunOptions>> PlanStages(const RunSite& site, const RunOptions& whole,
-                                         std::vector<RunnableStage>& graph) {
-  const size_t count = whole.then.size() + 1;
-  std::vector<RunOptions> stages(count);
+Step<std::vector<Stage>> PlanStages(const RunSite& site, const RunOptions& whole,
+                                    std::vector<RunnableStage>& graph) {
+  const auto count = static_cast<uint32_t>(whole.then.size() + 1);
   std::vector<PluginJob> jobs(count);
   graph.resize(count);
-  for (size_t i = count; i-- > 0;) {
-    stages[i] = StageRunOptions(whole, static_cast<uint32_t>(i + 1));
-    Step<CheckedPlugin> plugin = CheckPlugin(site, stages[i]);
+  for (uint32_t i = count; i-- > 0;) {
+    Step<CheckedPlugin> plugin = CheckPlugin(site, StageRunOptions(whole, i + 1));
     if (!plugin) return tl::unexpected(plugin.error());
     graph[i].job = jobs[i] = plugin->job;
     graph[i].plugin = std::make_shared<const CheckedPlugin>(std::move(*plugin));
-    if (i > 0) graph[i].node.after = {i - 1};
   }
-  if (const Status connected = ConnectStages(jobs, stages); !connected)
-    return StopBefore(site.in, connected.error());
+  Result<std::vector<Stage>> stages = ConnectChain(jobs, whole);
+  if (!stages) return StopBefore(site.in, stages.error());
   for (size_t i = 1; i < count; ++i) {
-    const Result<wire::JobSpec> spec = BuildSpec(stages[i], jobs[i], "", "", {}, {});
+    const Stage& stage = (*stages)[i];
+    graph[i].node.after = stage.after;
+    const Result<wire::JobSpec> spec = BuildSpec(stage.job.options, jobs[i], "", "", {}, {});
     const Status valid = spec ? CheckHasParquet(spec->config) : Status(Fail(spec.error()));
     if (!valid) return StopBefore(site.in, InContext(StrCat("stage ", i + 1), valid.error()));
   }
-  return stages;
+  return std::move(*stages);
 }
 
 void RemoveStages(const RunSite& site, const RunOptions& whole) {
@@ -221,7 +221,7 @@ int RunChain(RunSite& site, const RunOptions& whole) {
   const Time begin = std::chrono::steady_clock::now();
   const bool makes_output = !site.in.env.Exists(whole.config.output_dir);
   std::vector<RunnableStage> graph;
-  Step<std::vector<RunOptions>> planned = PlanStages(site, whole, graph);
+  Step<std::vector<Stage>> planned = PlanStages(site, whole, graph);
   if (!planned) return planned.error();
   ChainOutputs outputs(site, whole, std::move(*planned), graph, begin);
   const Step<DamagedFiles> damaged =

@@ -392,13 +392,10 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   // step that may change the splits.
   const KeptPlan kept = inputs.is_forced ? KeptPlan() : FindKeptPlan(env, config);
   FollowKeptPlan(kept, config);
-  // The previous stage wrote uncompressed data, even if it looks compressed.
-  const InputCompression compression =
-      config.stage > 1 ? InputCompression(wire::Compression::kNone) : options.input_compression;
   RefusedInput refused;
   std::vector<std::string> warnings;
   const auto judge = [&](const InputProgress& progress) {
-    return JudgeInputs(env, compression, *spec, &refused, &warnings, progress);
+    return JudgeInputs(env, options.input_compression, *spec, &refused, &warnings, progress);
   };
   const size_t files = spec->inputs.size();
   if (const Status read = WithProgress(site.in.console, "checking the inputs", files, judge);

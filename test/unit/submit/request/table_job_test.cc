@@ -12,7 +12,7 @@
 #include "common/options/job_options.h"
 #include "submit/commands/commands.h"
 #include "submit/errors/error_codes.h"
-#include "submit/request/chain.h"
+#include "submit/pipeline/pipeline_check.h"
 #include "submit/request/csv_splits.h"
 #include "submit/request/inputs/input_marks.h"
 #include "submit/views/job_toml.h"
@@ -69,13 +69,11 @@ class TableJobs : public testing::Test {
   static std::string Formats(const std::vector<PluginJob>& jobs, std::string options) {
     for (size_t i = 1; i < jobs.size(); ++i) options += " --then p.so";
     const RunOptions whole = OptionsOf("run p.so /a -o /out" + options).value();
-    std::vector<RunOptions> stages;
-    for (uint32_t i = 1; i <= jobs.size(); ++i) stages.push_back(StageRunOptions(whole, i));
-    if (const Status connected = ConnectStages(jobs, stages); !connected)
-      return ShownText(connected.error());
+    const Result<std::vector<Stage>> stages = ConnectChain(jobs, whole);
+    if (!stages) return ShownText(stages.error());
     std::vector<std::string> formats;
     for (size_t i = 0; i < jobs.size(); ++i) {
-      const Result<wire::JobSpec> spec = SpecFrom(jobs[i], stages[i]);
+      const Result<wire::JobSpec> spec = SpecFrom(jobs[i], (*stages)[i].job.options);
       if (!spec) return ShownText(spec.error());
       const auto texts = TextsOf(JobOptionNamed("output-format"), spec->config);
       formats.push_back(texts.empty() ? "own" : texts.front());
