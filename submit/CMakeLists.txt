@@ -90,7 +90,7 @@ mr_room(mr_submit_pipeline
     pipeline/file_marks.cc pipeline/freshness.cc pipeline/named_files.cc
     pipeline/next_step.cc pipeline/pipeline_check.cc pipeline/pipeline_file.cc pipeline/recipe.cc
     pipeline/recipe_outputs.cc pipeline/references.cc pipeline/removal.cc pipeline/shell_words.cc
-    pipeline/stage_options.cc pipeline/stage_reader.cc pipeline/stage_sources.cc pipeline/stored_output.cc
+    pipeline/stage_reader.cc pipeline/stage_sources.cc pipeline/stored_output.cc
   DEPS mr_submit_request mr_common_json)
 
 # Runs the jobs of `mrsubmit run` and `mrsubmit make`.

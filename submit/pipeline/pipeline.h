@@ -43,7 +43,7 @@ struct CounterParam {
   std::string counter = {};  // as `mrsubmit counters` names it; see CounterNameIn()
 };
 
-// A job whose references do not have their values yet. OptionsOfStage() fills them in.
+// A job whose references do not have their values yet. StageSources::Resolve() fills them in.
 struct StageJob {
   RunOptions options = {};  // without inputs, without the output, and without the members below
   std::vector<StageInput> inputs = {};
@@ -77,6 +77,11 @@ struct Stage {
   // For messages: where each key is, also as "params.NAME" and "file.NAME". For a parameter whose
   // value is from [params], "value.NAME" is that line, or "-P OTHER_NAME".
   std::map<std::string, std::string> origins = {};
+
+  // `round` counts from 1, and is ignored for a stage without `repeat`.
+  const StageJob& JobOfRound(uint32_t round) const {
+    return repeat && round > 1 ? repeat->later : job;
+  }
 };
 
 struct Pipeline {

@@ -352,7 +352,7 @@ Result<PlannedJob> RecipeOutputs::PlanRound(size_t stage, uint32_t round) {
   } else {
     record.counts.clear();
   }
-  const StageJob& job = JobOfRound(described, round);
+  const StageJob& job = described.JobOfRound(round);
   MR_ASSIGN_OR_RETURN(ResolvedJob resolved, sources_.Resolve(job));
   planned.options = resolved.options;
   planned.inputs.files = InputFilesOf(resolved.inputs);

@@ -220,26 +220,54 @@ std::vector<RecipeFile> StageSources::Parts(const OutputReference& output,
                                : PartsOf(OutputOf(output.stage), output.named, tag);
 }
 
-ReferencedFiles StageSources::AsSideFile(const OutputReference& output) const {
-  ReferencedFiles files;
-  for (RecipeFile& part : Parts(output, "")) files.parts.push_back(std::move(part.file.path));
-  const std::vector<Batch>& batches = results_.at(output.stage).batches;
-  if (batches.empty()) return files;
-  files.as_side_file = batches.front().output.directory;
+Status StageSources::AddSideFile(const StageSideFile& side, wire::JobConfig& config) const {
+  const std::vector<Batch>& batches = results_.at(side.output.stage).batches;
+  if (!side.is_table || batches.empty()) {
+    const std::vector<RecipeFile> parts = Parts(side.output, "");
+    if (parts.empty() && !side.required) return {};
+    if (parts.size() != 1) {
+      return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                    StrCat(side.origin, ": the side file ", side.name,
+                           " must be one file, but the output that it refers to has ",
+                           Counted(parts.size(), "file"),
+                           ". Let a stage with reducers = 1 write it as its main output"));
+    }
+    config.side_files[side.name] = parts.front().file.path;
+    return {};
+  }
+  std::string& path = config.side_files[side.name] = batches.front().output.directory;
   if (batches.size() > 1) {
     // Naming each batch leaves out whatever else is in the stage's directory.
     std::vector<std::string> ids;
     ids.reserve(batches.size());
     for (const Batch& batch : batches) ids.push_back(batch.id);
-    files.as_side_file =
-        JoinPath(ParentPath(files.as_side_file), StrCat("batch-{", Join(ids, ","), "}"));
+    path = JoinPath(ParentPath(path), StrCat("batch-{", Join(ids, ","), "}"));
   }
-  if (!output.named.empty()) files.as_side_file = JoinPath(files.as_side_file, output.named + "-*");
-  return files;
+  if (!side.output.named.empty()) path = JoinPath(path, side.output.named + "-*");
+  if (path.size() <= kSideTablePathBytesMax) return {};
+  return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                StrCat(side.origin, ": the side table ", side.name, " consists of ",
+                       FormatCount(batches.size()),
+                       " batches, which is too many to name. Let a stage that is not "
+                       "incremental collect them, and refer to that stage"));
+}
+
+// The sum over all batches, as text; "0" if the counter was never incremented.
+std::string StageSources::CounterValueOf(const CounterParam& param) {
+  StoredCounters sums;
+  for (const Batch& batch : results_.at(param.stage).batches) {
+    for (const auto& [name, value] : batch.output.receipt.counters) {
+      // Unsigned, because the sum may wrap around.
+      sums[name] =
+          static_cast<int64_t>(static_cast<uint64_t>(sums[name]) + static_cast<uint64_t>(value));
+    }
+  }
+  CheckCounter(param.stage, param.counter, sums);
+  return CounterText(ValueOfCounter(sums, CounterNameIn(param.counter, sums)));
 }
 
 Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
-  ResolvedJob resolved;
+  ResolvedJob resolved{job.options};
   SkippedInputs skipped;
   bool has_lost_input = false;
   for (size_t at = 0; at < job.inputs.size();) {
@@ -260,39 +288,15 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
   }
   // A job without any input left would succeed with an empty output.
   if (has_lost_input && resolved.inputs.empty()) return RefuseOnlyDamagedFiles(damaged_);
-  const ReferenceValues values{
-      [this](const OutputReference& output) -> Result<ReferencedFiles> {
-        return AsSideFile(output);
-      },
-      [this](size_t stage, const std::string& counter) -> Result<std::string> {
-        StoredCounters sums;
-        for (const Batch& batch : results_.at(stage).batches) {
-          for (const auto& [name, value] : batch.output.receipt.counters) {
-            // Unsigned, because the sum may wrap around.
-            sums[name] = static_cast<int64_t>(static_cast<uint64_t>(sums[name]) +
-                                              static_cast<uint64_t>(value));
-          }
-        }
-        CheckCounter(stage, counter, sums);
-        return CounterText(ValueOfCounter(sums, CounterNameIn(counter, sums)));
-      }};
-  MR_ASSIGN_OR_RETURN(resolved.options,
-                      OptionsOfStage({job.options, {}, job.side_files, job.counters}, values));
   wire::JobConfig& config = resolved.options.config;
+  for (const StageSideFile& side : job.side_files) MR_RETURN_IF_ERROR(AddSideFile(side, config));
+  for (const CounterParam& param : job.counters)
+    resolved.options.params.push_back(StrCat(param.name, "=", CounterValueOf(param)));
   if (const std::string text = TellSkippedInputs(skipped); !text.empty())
     config.labels[kSkippedInputsLabel] = text;
   // For all batches together, so that they agree.
   if (job.needs_partition_types)
     DecidePartitionTypes(env_, InputFilesOf(resolved.inputs), skipped, config);
-  for (const StageSideFile& side : job.side_files) {
-    const auto path = config.side_files.find(side.name);
-    if (path == config.side_files.end() || path->second.size() <= kSideTablePathBytesMax) continue;
-    return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
-                  StrCat(side.origin, ": the side table ", side.name, " consists of ",
-                         FormatCount(results_.at(side.output.stage).batches.size()),
-                         " batches, which is too many to name. Let a stage that is not "
-                         "incremental collect them, and refer to that stage"));
-  }
   return resolved;
 }
 

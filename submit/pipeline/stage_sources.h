@@ -16,7 +16,6 @@
 #include "submit/pipeline/counter_names.h"
 #include "submit/pipeline/damaged_files.h"
 #include "submit/pipeline/pipeline.h"
-#include "submit/pipeline/stage_options.h"
 #include "submit/pipeline/stored_output.h"
 #include "submit/request/input_selection.h"
 
@@ -50,7 +49,8 @@ class StageSources {
   // Warns once if the stage has never counted this counter.
   void CheckCounter(size_t stage, const std::string& reference, const StoredCounters& counters);
 
-  // Errors: those of ExpandInputs(), SelectInputs(), FindFilesWithoutRows() and OptionsOfStage().
+  // Errors: those of ExpandInputs(), SelectInputs() and FindFilesWithoutRows(); kInvalidArgument
+  // if a side file must be one file and is not. The caller adds the output and the labels.
   Result<ResolvedJob> Resolve(const StageJob& job);
   // Lists the files that the job names itself. Each list is made once, so all stages and rounds
   // with equal conditions get the same files, and a job fails if one of them has changed since.
@@ -85,7 +85,8 @@ class StageSources {
                      SkippedInputs& skipped) const;
   Status AddListed(Listing& listing, RowReading reading, std::vector<RecipeFile>& inputs);
   std::vector<RecipeFile> Parts(const OutputReference& output, const std::string& tag) const;
-  ReferencedFiles AsSideFile(const OutputReference& output) const;
+  Status AddSideFile(const StageSideFile& side, wire::JobConfig& config) const;
+  std::string CounterValueOf(const CounterParam& param);
 
   Env& env_;
   const std::string output_dir_;

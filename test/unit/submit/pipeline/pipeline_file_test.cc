@@ -19,7 +19,7 @@
 #include "submit/errors/exit_codes.h"
 #include "submit/pipeline/pipeline_check.h"
 #include "submit/pipeline/references.h"
-#include "submit/pipeline/stage_options.h"
+#include "submit/pipeline/stage_sources.h"
 #include "test/unit/submit/temporary_tree.h"
 
 namespace mr::submit {
@@ -98,34 +98,36 @@ class PipelineFileTest : public ::testing::Test {
     return text;
   }
 
-  // The inputs, side files and parameters of a stage, if every output has `parts` parts.
+  // The inputs, side files and parameters of a stage, if every output has `parts` parts. The
+  // counter graph.pages of each stage is 100 plus its index.
   std::string Resolved(const std::string& text, size_t index, uint32_t round = 1, int parts = 1) {
     const Result<Pipeline> pipeline = Read(text);
     if (!pipeline) return Short(ShownText(pipeline.error()));
-    ReferenceValues values;
-    values.files = [&](const OutputReference& output) -> Result<ReferencedFiles> {
-      ReferencedFiles files{{},
-                            StrCat("<", pipeline->stages[output.stage].name, output.named, ">")};
-      for (int i = 0; i < parts; ++i) files.parts.push_back(StrCat(files.as_side_file, i));
-      return files;
-    };
-    values.counter = [&](size_t stage, const std::string& counter) -> Result<std::string> {
-      return StrCat("<", pipeline->stages[stage].name, " ", counter, ">");
-    };
-    const auto options = OptionsOfStage(JobOfRound(pipeline->stages.at(index), round), values);
-    if (!options) return Short(ShownText(options.error()));
+    StageSources sources(PosixEnv(), tree_.Path("out"), {},
+                         std::vector<std::string>(pipeline->stages.size()), [](const auto&) {});
+    for (size_t i = 0; i < pipeline->stages.size(); ++i) {
+      StoredOutput output{pipeline->stages[i].name, StoredOutput::State::kWhole};
+      output.receipt.counters["graph.pages"] = 100 + static_cast<int64_t>(i);
+      for (int part = 0; part < parts; ++part) {
+        for (const char* name : {"/part-r-0000", "/ids-r-0000"})
+          output.files.emplace_back().file.path = StrCat(output.directory, name, part);
+      }
+      sources.SetResult(i, std::move(output));
+    }
+    const auto job = sources.Resolve(pipeline->stages.at(index).JobOfRound(round));
+    if (!job) return Short(ShownText(job.error()));
     std::vector<std::string> words;
-    for (const InputPattern& input : options->inputs)
-      words.push_back(StrCat(input.tag, input.tag.empty() ? "" : ":", input.text));
-    for (const auto& [name, path] : options->config.side_files)
+    for (const wire::InputFile& input : InputFilesOf(job->inputs))
+      words.push_back(StrCat(input.tag, input.tag.empty() ? "" : ":", input.path));
+    for (const auto& [name, path] : job->options.config.side_files)
       words.push_back(StrCat("-f ", name, "=", path));
-    for (const std::string& param : options->params) words.push_back(StrCat("-P ", param));
+    for (const std::string& param : job->options.params) words.push_back(StrCat("-P ", param));
     return Short(Join(words, " "));
   }
 
   RunOptions OptionsOf(const std::string& text, size_t index, uint32_t round = 1) {
     const Result<Pipeline> pipeline = Read(text);
-    if (pipeline) return JobOfRound(pipeline->stages.at(index), round).options;
+    if (pipeline) return pipeline->stages.at(index).JobOfRound(round).options;
     ADD_FAILURE() << pipeline.error().text;
     return {};
   }
@@ -179,9 +181,9 @@ TEST_F(PipelineRowsTest, Loop_ReadsItsPreviousRoundFromTheSecondOn) {
                 "params = { damping = '@params.damping', pages = '@a#graph.pages' }\n"
                 "repeat = { replaces = 'a', until-zero = 'moved', at-most = 7 }");
   EXPECT_EQ(Resolved(text, 0), "in");
-  EXPECT_EQ(Resolved(text, 1, 1, 2), "<a>0 <a>1 -P damping=0.85 -P pages=<a graph.pages>");
+  EXPECT_EQ(Resolved(text, 1, 1, 2), "a/part-r-00000 a/part-r-00001 -P damping=0.85 -P pages=100");
   Give("param", {"damping=0.9"});
-  EXPECT_EQ(Resolved(text, 1, 2), "<ranks>0 -P damping=0.9 -P pages=<ranks graph.pages>");
+  EXPECT_EQ(Resolved(text, 1, 2), "ranks/part-r-00000 -P damping=0.9 -P pages=101");
   const Stage stage = Read(text).value().stages.back();
   EXPECT_EQ(stage.after, std::vector<size_t>{0});
   EXPECT_EQ(stage.repeat.value_or(StageRepeat()).until_zero, "moved");
@@ -192,7 +194,7 @@ TEST_F(PipelineRowsTest, Loop_ReadsItsPreviousRoundFromTheSecondOn) {
 TEST_F(PipelineFileTest, LoopOverTheInput_SkipsTheHeaderOnlyOnce) {
   const std::string text = first_ + "skip-header = 1\nrepeat = { replaces = 'input', at-most = 3 }";
   EXPECT_EQ(Resolved(text, 0, 1), "in");
-  EXPECT_EQ(Resolved(text, 0, 2), "<a>0");
+  EXPECT_EQ(Resolved(text, 0, 2), "a/part-r-00000");
   EXPECT_EQ(OptionsOf(text, 0, 1).config.skip_header, 1u);
   EXPECT_EQ(OptionsOf(text, 0, 2).config.skip_header, 0u);
 }
@@ -235,7 +237,7 @@ TEST_F(PipelineFileTest, Paths_AreRelativeToTheFileUnlessTheCommandGivesThem) {
   const std::string text =
       "[params]\nstop = 'data.txt'\n[stage.a]\nplugin = 'own.so:Side'\n"
       "input = ['data.txt', 't=*.txt', 'day=1']\nfile = ['stop=@params.stop']";
-  EXPECT_EQ(Resolved(text, 0), "dir/data.txt t:dir/*.txt dir/day=1 -f stop=dir/data.txt");
+  EXPECT_EQ(Resolved(text, 0), "dir/data.txt t:dir/data.txt dir/day=1/x -f stop=dir/data.txt");
   EXPECT_EQ(Short(OptionsOf(text, 0).plugin), "dir/own.so:Side");
   EXPECT_EQ(Resolved(StageToml("a", "Needy", "'data.txt'", "param-file = 'k.toml'"), 0),
             "dir/data.txt -P k=3");
@@ -269,7 +271,7 @@ TEST_F(PipelineFileTest, Options_OfTheStageAreStrongerThanThoseOfTheCommand) {
 TEST_F(PipelineRowsTest, SideFiles_AreOneFileUnlessTheyAreTables) {
   const std::string text = ids_ + StageToml("w", "Lines", "'@input'") +
                            StageToml("b", "Side", "'@input'", "file = ['ids=@a', 'stop=@w']");
-  EXPECT_EQ(Resolved(text, 2), "in -f ids=<a> -f stop=<w>0");
+  EXPECT_EQ(Resolved(text, 2), "in -f ids=a -f stop=w/part-r-00000");
   EXPECT_FALSE(OptionsOf(text, 0).reducers);
   EXPECT_EQ(OptionsOf(text, 1).reducers.value_or(0), 1u);
   EXPECT_THAT(Resolved(text, 2, 1, 2), ::testing::HasSubstr(":10: the side file stop must be one"));
@@ -374,7 +376,7 @@ TEST_F(PipelineRowsTest, ColumnsThatDiffer_AreRefusedWithTheLine) {
       ids_ + StageToml("f", "Filter", "'@a'") + StageToml("c", "Join", "'left=@f', 'right=@f'"), 9,
       "stage a (Ids), which has no column 'text'");
   EXPECT_EQ(Resolved(two + StageToml("c", "Join", "'left=@a', 'right=@t', 'left=@t/ids'"), 2),
-            "left:<a>0 right:<t>0 left:<tids>0");
+            "left:a/part-r-00000 right:t/part-r-00000 left:t/ids-r-00000");
 }
 
 TEST_F(PipelineRowsTest, ReaderOfLines_GetsTextFromAWriterOfRows) {
