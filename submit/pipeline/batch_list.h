@@ -4,8 +4,8 @@
 //   PATH <tab> TAG <tab> COPY <tab> VERSION      for each file, in the order of the job's inputs
 //
 // In PATH, TAG and VERSION, '%' and control characters are written as %XX. ID is the first 16
-// digits of the SHA-256 of the whole text. So damage shows, a list never changes, and two clients
-// that write the same name write the same bytes.
+// digits of the SHA-256 of the whole text. So corruption is detected, a list never changes, and two
+// clients that write the same name write the same bytes.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ inline constexpr std::string_view kBatchListMark = "millrace batch list ";  // i
 struct BatchEntry {
   std::string path;
   std::string tag;
-  uint64_t copy = 0;    // how often the stage's inputs have this path and tag before it
+  uint64_t copy = 0;    // the number of earlier inputs of the stage with this path and tag
   std::string version;  // see VersionOf()
   friend bool operator==(const BatchEntry&, const BatchEntry&) = default;
 };
@@ -37,7 +37,7 @@ std::string BatchIdOf(std::string_view text);
 Status ParseBatchList(std::string_view text, std::string_view id,
                       const std::function<void(const BatchEntry&)>& take);
 
-// ID for the name "batch-ID" + `suffix`; empty for any other.
+// Extracts ID from "batch-ID" + `suffix`. Returns "" for any other name.
 std::string_view BatchIdIn(std::string_view name, std::string_view suffix = {});
 
 }  // namespace mr::submit

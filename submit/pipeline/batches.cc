@@ -22,9 +22,9 @@ namespace {
 struct KnownBatch {
   std::string id;
   std::vector<size_t> positions;  // of the files that are still inputs, ascending
-  std::vector<size_t> changed;    // some of these
+  std::vector<size_t> changed;    // the positions of the files that have changed
   std::vector<std::string> removed;
-  bool is_intact = false;  // its files give the same list again
+  bool is_intact = false;  // no file was changed, removed or reordered
 };
 
 class BatchPlanner {
@@ -91,7 +91,7 @@ class BatchPlanner {
     }
     MR_RETURN_IF_ERROR(RunInParallel(known_.size(), RequestThreads(env_, directory_, known_.size()),
                                      [&](size_t i, size_t) { return ReadList(known_[i]); }));
-    // Every client prefers the same ones.
+    // A deterministic order, so that all clients prefer the same lists.
     std::ranges::stable_sort(known_, std::greater<>(),
                              [](const KnownBatch& known) { return known.positions.size(); });
     return {};
@@ -126,7 +126,7 @@ class BatchPlanner {
     return {};
   }
 
-  // `id`: of its stored list; empty if it has none.
+  // `id` names the batch's stored list, and is empty if there is none.
   Batch MakeBatch(std::vector<size_t> positions, const std::string& id) const {
     Batch batch;
     batch.id = id;
@@ -183,7 +183,7 @@ class BatchPlanner {
     return {};
   }
 
-  // What is left of each other list stays together.
+  // The unassigned files of each remaining list form one batch.
   void AddSuccessors() {
     const auto is_free = [&](size_t position) { return !taken_[position]; };
     for (const KnownBatch& known : known_) {
@@ -214,7 +214,8 @@ class BatchPlanner {
     return {};
   }
 
-  // The batches before `kept` have their lists, and those from `succeeded` on are new.
+  // Sets the plan's reason and file counts. Batches before index `kept` have stored lists, and
+  // batches from index `succeeded` on hold new files.
   void Explain(size_t kept, size_t succeeded) {
     std::vector<size_t> added, unfinished;
     std::string other;

@@ -54,14 +54,14 @@ struct BatchPlan {
 // Called only if there are new files, because the default needs the size of the cluster.
 using BatchBytes = std::function<Result<uint64_t>()>;
 
-// Writes nothing. `directory`: the stage's. `recipe`: the stage's, with all of its inputs. For
-// --force, set its always_runs. Errors: those of Env and `batch_bytes`; kUnsupported if a newer
-// version wrote a list.
+// Writes nothing. Takes the stage's directory, and its recipe with all inputs. For --force, set
+// recipe.always_runs. Errors: those of Env and `batch_bytes`; kUnsupported if a newer version wrote
+// a list.
 Result<BatchPlan> PlanBatches(Env& env, const std::string& directory, Recipe recipe,
                               const BatchBytes& batch_bytes);
 
-// Stores the batch's list, unless it is there. Call it before the batch's job is submitted, and for
-// a batch that does not run: it may have lost its list.
+// Stores the batch's list, unless it exists. Call it before the batch's job is submitted, and for a
+// batch that does not run: it may have lost its list.
 Status WriteBatchList(Env& env, const Batch& batch);
 
 // PartsOf() for all batches, whose outputs must be whole. `per_file`: the job writes a part for

@@ -1,7 +1,7 @@
 // Resolves a pipeline's references to counters. Pure.
 //
-// A declared counter (mr::Counter) is listed even if it is 0. One that count() creates is missing
-// until it is counted, so a missing name need not be a mistake.
+// A declared counter (mr::Counter) is listed even if it is 0. A counter that count() creates is
+// missing until its first increment, so a missing name need not be a mistake.
 #pragma once
 
 #include <string>
@@ -11,12 +11,12 @@
 
 namespace mr::submit {
 
-// The name without a '?' at its end, which says that the counter may never be counted.
-// The '?' stays if it belongs to the name of one of `counters`.
+// Strips a trailing '?', which marks the counter as optional. The '?' stays if it is part of a name
+// in `counters`.
 std::string CounterNameIn(const std::string& reference, const StoredCounters& counters = {});
 
-// `reference`: after the '#', or the value of until-zero. Returns a warning, or nothing if the
-// value is certain.
+// `reference` is the text after '#', or the value of until-zero. Returns a warning, or "" if the
+// counter exists or is optional.
 std::string MissingCounterWarning(std::string_view stage, const std::string& reference,
                                   const StoredCounters& counters);
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kDamagedListedMax = 5000;
 
-// Makes room for a new first stage. Returns whether the job reads files that no stage writes.
+// Shifts stage indexes for a new first stage. Returns whether the job reads external files.
 bool RenumberReferences(StageJob& job) {
   bool reads_files = false;
   for (StageInput& input : job.inputs) {

@@ -1,6 +1,6 @@
 // --skip-damaged-files. A job of the bundled plugin `check` first reads all input files to their
-// end. Every later job then gets only the sound ones, so none has to take back what it has read,
-// and all agree. In a pipeline, the check is an incremental stage.
+// end. Every later job then gets only the intact files, so all jobs see the same data and none has
+// to discard records. In a pipeline, the check is an incremental stage.
 #pragma once
 
 #include <map>
@@ -14,16 +14,15 @@
 
 namespace mr::submit {
 
-// The reason for each path. It is the error of one of the engine's readers, which all begin with
-// the path.
+// Maps the path of each damaged file to the reader's error, which begins with that path.
 using DamagedFiles = std::map<std::string, std::string>;
 
 inline constexpr char kCheckPlugin[] = "check.so";
 inline constexpr char kCheckStage[] = "_check";  // no stage of a file can have this name
 
-// For a job that Millrace adds by itself: only those of `options` that say how a job is run.
+// The options of an internal job: the subset of `options` that controls how a job is run.
 RunOptions OptionsOfAddedJob(const RunOptions& options);
-// The same for the check of the inputs of a job, without the plugin and the output.
+// The options of the check job. The caller sets the plugin and the output.
 RunOptions OptionsOfCheck(const RunOptions& options);
 
 // Whether a stage asks for the check. It then applies to all of them.
@@ -34,8 +33,8 @@ void AddCheckStage(const std::string& plugin, Pipeline& pipeline);
 // Adds the files that a part of the check's output lists.
 Status ReadDamagedFiles(Env& env, const std::string& part, DamagedFiles& damaged);
 
-// For JobConfig::damaged_files. It travels to every worker, so a last entry counts those beyond
-// the first 5,000.
+// For JobConfig::damaged_files. The list is sent to every worker, so it names at most 5,000 files,
+// and a final entry counts the rest.
 std::vector<std::string> ListDamagedFiles(const DamagedFiles& damaged);
 // For the summary: several lines. Empty if there are no such files.
 std::string TellDamagedFiles(const DamagedFiles& damaged, std::string_view line_break = "\n  ");

@@ -31,7 +31,7 @@ DigestsByName ParseShortDigests(std::string_view text) {
   return digests;
 }
 
-// The names that only one of them has, or that have different values.
+// The names that only one of the maps has, or that have different values.
 std::vector<std::string> DifferingNames(const DigestsByName& first, const DigestsByName& second) {
   std::set<std::string> names;
   for (const auto& [one, other] : {std::pair(&first, &second), std::pair(&second, &first)}) {
@@ -64,8 +64,8 @@ std::string WhyParamsDiffer(const Receipt& receipt, const Recipe& recipe) {
   return reasons.empty() ? "a parameter changed" : Join(reasons, "; ");
 }
 
-// A receipt does not list the job's inputs. But files that are younger than the job are suspects,
-// and if the others give the earlier digest, they are exactly the new ones.
+// A receipt does not list the job's inputs. Files that are newer than the job are the likely cause.
+// If the remaining files give the stored digest, the newer files were all added.
 std::string WhyInputsDiffer(const Receipt& receipt, const DigestsByName& earlier,
                             const Recipe& recipe) {
   const std::optional<int64_t> submitted_ms = ParseUtc(receipt.submitted_at);
@@ -107,7 +107,7 @@ std::string WhyRecipesDiffer(const StoredOutput& output, const Recipe& recipe) {
   return reasons.empty() ? "the recipe changed" : Join(reasons, "; ");
 }
 
-// For a whole output. Empty if it is up to date.
+// `output` must be in state kWhole. Returns "" if it is up to date.
 std::string WhyOutputIsStale(const StoredOutput& output, const Recipe& recipe) {
   const Receipt& receipt = output.receipt;
   if (output.Label(kRecipeLabel) != recipe.sha256) return WhyRecipesDiffer(output, recipe);

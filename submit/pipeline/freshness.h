@@ -26,8 +26,8 @@ struct Freshness {
 // Reads small files whose marks have changed (file_marks.h), and no others.
 Freshness JudgeFreshness(const StoredOutput& output, const Recipe& recipe);
 
-// For a job or an output with the recipe's sha256 and these labels: the change that sizes and times
-// do not show. Empty if there is none. `submitted_at`: as in a receipt, or empty.
+// Describes a file change that sizes and mtimes miss, or returns "". `labels` belong to a job or an
+// output with the recipe's sha256. `submitted_at`: as in a receipt, or empty.
 std::string WhyFilesDiffer(const Labels& labels, const std::string& submitted_at,
                            const Recipe& recipe);
 

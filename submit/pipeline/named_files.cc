@@ -48,7 +48,7 @@ bool IsCodeFile(std::string_view path, const FileStat& stat) {
   return stat.is_regular && ((stat.mode & 0111) != 0 || HasCodeSuffix(path));
 }
 
-// Such a program is watched, but not what it loads.
+// A system program is watched, but the files that it loads are not.
 bool IsSystemProgram(std::string_view path) {
   return path.starts_with("/bin/") || path.starts_with("/usr/bin/");
 }
@@ -76,8 +76,8 @@ std::string PathOfLoader() {
   return path;
 }
 
-// Asks the dynamic loader, which runs none of the file's code for this. The stages of a pipeline
-// ask about the same files. Empty for a file that is not linked dynamically.
+// Asks the dynamic loader, which runs none of the file's code for this. Caches the answer, because
+// stages often share files. Empty for a file that is not linked dynamically.
 const std::vector<std::string>& SharedLibrariesOf(const std::string& path,
                                                   const std::string& search_path) {
   static std::map<std::pair<std::string, std::string>, std::vector<std::string>> known;
@@ -159,14 +159,14 @@ class NamedFileFinder {
     return !name.empty() && std::ranges::all_of(name, IsNameCharacter);
   }
 
-  // Workers are taken to have the environment of this command, as those of --local do.
+  // Assumes that workers have this command's environment, which is true with --local.
   std::string ValueOf(const std::string& name) const {
     if (const auto given = variables_.find(name); given != variables_.end()) return given->second;
     const char* const value = std::getenv(name.c_str());
     return value == nullptr ? "" : value;
   }
 
-  // With the values of ~, $NAME and ${NAME}, as far as they are known.
+  // Expands ~, $NAME and ${NAME}. Unknown variables are left as they are.
   std::string Expanded(std::string_view word) const {
     std::string text = word.starts_with("~/") ? StrCat("$HOME", word.substr(1)) : std::string(word);
     for (size_t at = text.find('$'); at != text.npos; at = text.find('$', at + 1)) {
@@ -193,7 +193,7 @@ class NamedFileFinder {
     }
     const std::string path = Expanded(word);
     if (AddPath(path) || AddProgram(path)) return true;
-    // Perhaps only the workers have it.
+    // The file may exist only on the workers.
     const bool is_rooted = path.starts_with('/') || path.starts_with('$');
     if (is_rooted && HasCodeSuffix(path)) unwatched_.insert(path);
     return false;
@@ -227,7 +227,7 @@ class NamedFileFinder {
     if (path.starts_with("/proc/") || path.starts_with("/sys/")) return false;
     const FileStat stat = env_.Stat(path).value_or(FileStat());
     if (stat.is_regular) {
-      // An empty file is a signal or a lock. It counts as soon as it has any content.
+      // An empty file is a signal or a lock. It is watched as soon as it has any content.
       if (stat.size_bytes == 0)
         unwatched_.insert(path);
       else if (Watch(path) && IsCodeFile(path, stat))
@@ -236,13 +236,13 @@ class NamedFileFinder {
     }
     // A bare word such as "text" is more often a column than the directory of that name.
     if (!stat.is_directory || text.find('/') == text.npos) return false;
-    // Its other files may be inputs, or what the job writes.
+    // Watch only code: the directory's other files may be the job's inputs or outputs.
     unwatched_.insert(path);
     AddCodeBelow(path);
     return true;
   }
 
-  // False if the file is known already.
+  // Returns whether the file was newly added to the watched files.
   bool Watch(const std::string& path) {
     const Result<FileStat> stat = env_.Stat(path);
     if (!stat) return false;
@@ -251,8 +251,8 @@ class NamedFileFinder {
     return false;
   }
 
-  // Watches all of it or nothing: a part would depend on which other files there are. Returns the
-  // files that were not known yet.
+  // Watches the code files below `root`, or none if the tree is too large, because a subset would
+  // depend on unrelated files. Returns the newly added files.
   std::vector<std::string> AddCodeBelow(const std::string& root) {
     std::vector<std::string> directories = {root}, code;
     for (size_t next = 0, entries = 0; next < directories.size(); ++next) {
@@ -282,7 +282,7 @@ class NamedFileFinder {
     AddLoadedBy(path, {ParentPath(path), ParentPath(RealPath(path))});
   }
 
-  // `homes`: the directories in which it may find other code.
+  // `homes`: the directories in which the program at `path` may find other code.
   void AddLoadedBy(const std::string& path, const std::set<std::string>& homes) {
     if (IsSystemProgram(path)) return;
     std::string text(kScriptBytesMax, '\0');
@@ -305,7 +305,8 @@ class NamedFileFinder {
     }
   }
 
-  // As in "source $here/lib.sh" and "import helpers.text".
+  // Watches the code in `directory` that `word` names: "source $here/lib.sh", "import
+  // helpers.text".
   void AddNeighbour(const std::string& directory, std::string_view word, bool is_imported) {
     const auto [listed, is_new] = neighbours_.try_emplace(directory);
     if (is_new) listed->second = NamesIn(directory);
@@ -344,7 +345,7 @@ class NamedFileFinder {
   std::set<std::string> packages_;  // directories that AddNeighbour() has searched
 };
 
-// Bundled plugins need only the runtime, so no process has to find that out.
+// Bundled plugins need only the runtime, so the dynamic loader need not be asked.
 bool IsBundledPlugin(const std::string& path) {
   const std::string directory = AbsolutePath(ParentPath(path)).value_or("");
   return std::ranges::any_of(

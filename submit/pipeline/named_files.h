@@ -20,7 +20,7 @@ namespace mr::submit {
 void AddNamedFiles(Env& env, const RunOptions& options, const PluginJob& job,
                    const std::string& plugin_path, Recipe& recipe);
 
-// What the user must know when an output with this recipe is called up to date; empty if nothing.
+// The note on unwatched files that is printed when an output is reused, or "".
 std::string TellUnwatched(const Recipe& recipe);
 
 }  // namespace mr::submit

@@ -35,7 +35,7 @@ std::optional<StageAction> StepOfBatches(size_t index, const StageProgress& stag
   return StageAction{ActionKind::kComplete, index};
 }
 
-// The highest current round that the loop may have, or 0.
+// The highest up-to-date round that does not exceed rounds_max, or 0.
 uint32_t NewestRoundOf(const StageNode& node, const StageProgress& stage) {
   uint32_t newest = 0;
   for (const auto& [number, unit] : stage.units) {
@@ -52,8 +52,8 @@ std::optional<StageAction> StepOfLoop(size_t index, const StageNode& node,
   const uint32_t newest = NewestRoundOf(node, stage);
   const bool converged = newest > 0 && stage.units.at(newest).converged;
   const bool is_over = converged || newest == node.rounds_max;
-  // All that does not lead to the newest round goes before another one starts. So the rounds that
-  // exist are always of one run of the loop, wherever this command is killed.
+  // Obsolete rounds and rounds above the newest are removed before another round starts. So the
+  // stored rounds always belong to one run of the loop, even if this command is killed.
   const std::optional<uint32_t> foreign =
       FirstUnitWith(stage, [&](uint32_t number, const StageUnit& unit) {
         return unit.output == UnitOutput::kObsolete ||
@@ -62,7 +62,7 @@ std::optional<StageAction> StepOfLoop(size_t index, const StageNode& node,
   if (is_idle && foreign && !dry_run) return StageAction{ActionKind::kRemove, index, *foreign};
   if (is_idle && !is_over)
     return StageAction{dry_run ? ActionKind::kForecast : ActionKind::kSubmit, index, newest + 1};
-  // No job reads these, so the next round need not wait for their removal.
+  // No job reads the older rounds, so the next round need not wait for their removal.
   const std::optional<uint32_t> old = FirstUnitWith(stage, [&](uint32_t number,
                                                                const StageUnit& unit) {
     return unit.output == UnitOutput::kCurrent && unit.job == UnitJob::kNone && number + 1 < newest;

@@ -32,7 +32,7 @@ enum class UnitJob : uint8_t {
   kNone,
   kFound,  // a job with its recipe runs, but this command does not watch it yet
   kWatched,
-  kFailed,  // or it was refused
+  kFailed,  // the job has failed or was refused
 };
 
 // An output that one job writes: that of a plain stage, a round or a batch.
@@ -84,8 +84,8 @@ struct StageAction {
   friend bool operator==(const StageAction&, const StageAction&) = default;
 };
 
-// Stages run as soon as those that they refer to are done. After a failure, the stages that have
-// begun finish, and no other begins. `progress` has an entry for each node.
+// Stages run as soon as their dependencies are done. After a failure, the stages that have begun
+// finish, and no other begins. `progress` has an entry for each node.
 StageAction NextStep(std::span<const StageNode> graph, std::span<const StageProgress> progress,
                      RunMode mode);
 

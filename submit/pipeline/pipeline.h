@@ -49,7 +49,7 @@ struct StageJob {
   std::vector<StageInput> inputs = {};
   std::vector<StageSideFile> side_files = {};
   std::vector<CounterParam> counters = {};
-  // ConnectPipeline() sets these.
+  // ConnectPipeline() sets the following members.
   RowReading reading = RowReading::kNone;
   bool needs_partition_types = false;
 };
@@ -64,9 +64,9 @@ struct StageRepeat {
 
 struct Stage {
   std::string name = {};    // a safe file name
-  std::string origin = {};  // of its header
+  std::string origin = {};  // the file and line of [stage.NAME]
   StageJob job = {};        // with `repeat`: the first round
-  // The stages that it refers to, in ascending order. All of them precede it.
+  // The stages that this stage depends on, in ascending order. All of them precede it.
   std::vector<size_t> after = {};
   std::optional<StageRepeat> repeat = {};
   bool incremental = false;
@@ -74,8 +74,8 @@ struct Stage {
   bool is_summary = false;                   // the command prints its output at the end
   bool unique_inputs = false;  // no file may be given twice, and no input may contain the output
   bool is_check = false;       // reads the files of all other stages: see damaged_files.h
-  // For messages: where each key is, also as "params.NAME" and "file.NAME". For a parameter whose
-  // value is from [params], "value.NAME" is that line, or "-P OTHER_NAME".
+  // For messages: the file and line of each key, also as "params.NAME" and "file.NAME". For a
+  // parameter whose value is from [params], "value.NAME" is that line, or "-P OTHER_NAME".
   std::map<std::string, std::string> origins = {};
 
   // `round` counts from 1, and is ignored for a stage without `repeat`.

@@ -156,7 +156,7 @@ std::vector<PluginJob> WithUncheckedCounters(std::span<const PluginJob> jobs,
   return lenient;
 }
 
-// Whether both may name the same file.
+// Whether the two patterns may name the same file.
 bool MayPatternsOverlap(const std::string& a, const std::string& b) {
   const auto fixed_part = [](const std::string& pattern) {
     const std::string path = RealPath(DataPath(pattern).value_or(pattern));
@@ -167,7 +167,7 @@ bool MayPatternsOverlap(const std::string& a, const std::string& b) {
   return IsWithin(first, second) || IsWithin(second, first);
 }
 
-// Whether `job` uses what `input` stands for, in any way.
+// Whether `job` uses the source of `input` as an input, as a side file or for a counter.
 bool UsesSameSource(const StageJob& job, const StageInput& input) {
   std::set<size_t> stages;
   bool reads_it = false;
@@ -238,7 +238,7 @@ class StageConnector {
     return {};
   }
 
-  // Returns a stage that has been told to write `output` as Parquet, or null.
+  // Makes the writers of `output` write text. Returns a writer that is set to Parquet, or null.
   const Stage* AskForText(const OutputReference& output) {
     const Stage* refusing = nullptr;
     for (const OutputReference& source : SourcesOf(output)) {

@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view kPipelineSuffix = ".toml";
 constexpr size_t kPipelineStagesMax = 1000;
-constexpr size_t kPipelineNameBytesMax = 100;  // a job's name also has that of its stage
+constexpr size_t kPipelineNameBytesMax = 100;  // a job's name appends the stage's name
 
 std::string WithoutPipelineSuffix(std::string name) {
   if (name.size() > kPipelineSuffix.size() && name.ends_with(kPipelineSuffix))
@@ -49,7 +49,7 @@ Result<RunOptions> ReadCommandOptions(Env& env, const Settings& settings,
   return options;
 }
 
-// Reads the defaults, and replaces those that the command gives. `table` is null if there is none.
+// Reads the defaults in [params] and applies the overrides of -P. `table` may be null.
 Status ReadPipelineParams(const TomlNode* table, const std::string& path, PipelineScope& scope) {
   std::vector<std::string> names;
   if (table != nullptr && table->kind != TomlNode::Kind::kTable)
@@ -141,7 +141,7 @@ Result<std::vector<ListedStage>> ListStageTables(const TomlNode* stages, const s
   return listed;
 }
 
-// Puts each stage after those that it refers to, and otherwise keeps their order.
+// Sorts the stages topologically, and otherwise keeps their order.
 class StageSorter {
  public:
   explicit StageSorter(const std::vector<ListedStage>& stages) : stages_(stages) {
@@ -235,7 +235,7 @@ Status MatchCommandInputs(const std::vector<ListedStage>& stages, const std::str
   return {};
 }
 
-// A stage would otherwise miss its files only after others have started.
+// Without this check, a missing input would be noticed only after other stages have started.
 Status CheckStageInputsExist(const PipelineScope& scope, const Stage& stage) {
   std::vector<InputPattern> patterns;
   std::string origin;
@@ -292,8 +292,8 @@ Status ReadPipelineText(std::string_view text, const std::string& path, Pipeline
   MR_RETURN_IF_ERROR(ReadPipelineParams(params, path, scope));
   MR_ASSIGN_OR_RETURN(const std::vector<size_t> order, StageSorter(listed).Sort());
   for (const size_t index : order) scope.stages.push_back(listed[index].name);
-  // A misspelt tag of the command is better reported as unknown than as missing. But a stage with
-  // a misspelt key explains why nothing reads an input.
+  // A misspelt tag of the command is better reported as unknown than as missing. If the file uses
+  // no tags, errors in stages come first: a misspelt key may be why nothing reads an input.
   const Status matched = MatchCommandInputs(listed, path, scope);
   if (!scope.tags.empty()) MR_RETURN_IF_ERROR(matched);
   for (size_t i = 0; i < order.size(); ++i) {

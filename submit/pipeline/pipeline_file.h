@@ -18,7 +18,7 @@ Result<std::string> FindPipeline(Env& env, const std::string& pipeline,
                                  const std::string& program_directory);
 
 // Reads the pipeline of a command, and checks all that needs no plugin; ConnectPipeline() checks
-// the rest. `arguments`: PIPELINE INPUT… `settings`: the command line and its weaker layers.
+// the rest. `arguments`: PIPELINE INPUT… `settings`: the command line and the configured defaults.
 // Errors: kUsage for the command line; others begin with the file and the line.
 Result<Pipeline> ReadPipeline(Env& env, const Settings& settings,
                               const std::vector<std::string>& arguments,

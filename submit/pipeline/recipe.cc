@@ -23,11 +23,11 @@
 namespace mr::submit {
 namespace {
 
-// Raise it when the same text may stand for another result than before. All outputs become stale.
+// Increment this if an unchanged recipe may give a different result. All outputs become stale.
 constexpr int kRecipeVersion = 1;
 constexpr size_t kShortDigestDigits = 6;
 
-// Texts with their lengths, so that no two sequences have the same bytes.
+// Concatenates length-prefixed strings, so that the encoding is unambiguous.
 class RecipeText {
  public:
   RecipeText& Add(std::string_view text) {
@@ -169,7 +169,7 @@ int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms) {
   const auto settle = [&](int64_t time_ns) {
     const int64_t tick_ms = time_ns % 1'000'000'000 == 0 ? kCoarseTickMs : kFineTickMs;
     const int64_t age_ms = now_unix_ms - time_ns / 1'000'000;
-    // A file from the far future gets an earlier time if it changes.
+    // An mtime in the far future needs no wait, because any write changes it.
     if (age_ms > -tick_ms) wait_ms = std::max(wait_ms, tick_ms - age_ms);
   };
   for (const auto* files : {&recipe.inputs, &recipe.side_files, &recipe.named_files}) {

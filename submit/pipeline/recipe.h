@@ -18,15 +18,14 @@ namespace mr::submit {
 
 struct Recipe {
   std::string sha256;
-  // What sha256 is made of: a digest for each of kRecipeCode, …, and for each option that was
-  // given.
+  // The components of sha256: a digest for each key below (kRecipeCode, …) and each given option.
   std::map<std::string, std::string> digests;
   bool always_runs = false;  // --job-dir: the job's effects are unknown
 
   std::string plugin_sha256;
   std::map<std::string, std::string> params;  // including defaults
   std::vector<RecipeFile> inputs;
-  std::vector<RecipeFile> side_files;  // the files of all of them
+  std::vector<RecipeFile> side_files;  // with side tables expanded to their files
   std::string side_stamp;              // see common/output/side_stamp.h; not part of sha256
   // See named_files.h. Like the marks of all files, they are in kRecipeFilesLabel, not in sha256.
   std::vector<RecipeFile> named_files;
@@ -40,12 +39,12 @@ inline constexpr char kRecipePartsLabel[] = "mr.recipe-parts";
 inline constexpr char kSubmittedPluginLabel[] = "mr.submitted-plugin";
 
 // The label with SealOfFiles() for the inputs, the side files and the named files, after the
-// version of its format: "1 SEAL SEAL SEAL". An output without it counts by sizes and times.
+// version of its format: "1 SEAL SEAL SEAL". Without it, only sizes and mtimes are compared.
 inline constexpr char kRecipeFilesLabel[] = "mr.recipe-files";
 inline constexpr char kRecipeFilesVersion[] = "1";
 
-// Whether two jobs with such labels are known to read the same files. `in_any_code`: the named
-// files do not count.
+// Whether two values of kRecipeFilesLabel prove that their jobs read the same files. `in_any_code`
+// ignores the named files.
 bool HaveSameFiles(std::string_view label, std::string_view other, bool in_any_code);
 
 // Keys of Recipe::digests that are not the names of options.
@@ -56,9 +55,9 @@ inline constexpr char kRecipeDamaged[] = "damaged";
 inline constexpr char kRecipePartitionTypes[] = "types";
 inline constexpr char kRecipeFileCount[] = "files";  // only in ShortDigests()
 
-// `plugin_sha256`: with the shipped files. `inputs`: exactly those that will be submitted. Lists
-// the side files of `options`; parts of an output with a recipe count by their checksums. Errors:
-// those of CheckParams() and ListSideTable().
+// `plugin_sha256` covers the shipped files too. `inputs` must be the files that will be submitted.
+// Lists the side files of `options`; parts of an output with a recipe are identified by their
+// checksums. Errors: those of CheckParams() and ListSideTable().
 Result<Recipe> MakeRecipe(Env& env, const RunOptions& options, const std::string& plugin_sha256,
                           const PluginJob& job, std::vector<RecipeFile> inputs);
 
@@ -78,7 +77,7 @@ std::string ShortDigests(const Recipe& recipe);
 int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms);
 
 // Gives a job the labels of its recipe, and waits for SettlingMs(). Call it before each submission.
-// `files_label`: of an earlier job with the same files, which saves reading them again.
+// `files_label` may come from an earlier job with the same files, which saves reading them again.
 void AttachRecipe(const Recipe& recipe, wire::JobConfig& config, std::string files_label = {});
 
 }  // namespace mr::submit

@@ -28,7 +28,7 @@ constexpr std::string_view kRoundNamePrefix = "round-";
 
 std::string NameOfRound(uint32_t round) { return StrCat(kRoundNamePrefix, round); }
 
-// 0 for any other name.
+// N for "round-N"; 0 for any other name.
 uint32_t RoundInDirectoryName(std::string_view name) {
   if (!name.starts_with(kRoundNamePrefix)) return 0;
   const uint32_t round = ParseAs<uint32_t>(name.substr(kRoundNamePrefix.size())).value_or(0);
@@ -49,9 +49,9 @@ std::vector<T> MemberOfEach(const std::vector<StageSetup>& setups, T StageSetup:
   return values;
 }
 
-// THE ENCODING BETWEEN STAGES, for an output in the work directory whose stage names no codec. It
-// is read once and at once, so time counts for more than size, except on the way to a store. It is
-// chosen after the recipe is made, and is no part of it.
+// Chooses the Parquet codec of an intermediate output whose stage sets none. The output is read
+// once and immediately, so speed matters more than size, except in a remote store. The codec is
+// chosen after the recipe is computed, and is not part of it.
 void ChooseEncodingBetweenStages(const PluginJob& job, RunOptions& options) {
   const bool is_text = options.output_format == "jsonl" || options.output_format == "csv";
   if (options.compression_given || !WritesRows(job) || is_text) return;
@@ -122,7 +122,7 @@ Result<ResolvedJob> RecipeOutputs::Resolve(size_t stage) {
   return copy;
 }
 
-// A new file makes its directory newer than that of the stage's batches.
+// Adding a file makes the input directory's mtime newer than that of the stage's directory.
 bool RecipeOutputs::ExpectsJob(size_t stage) {
   if (!pipeline_.stages[stage].incremental) return false;
   const Result<FileStat> batches = env_.Stat(setups_[stage].directory);
@@ -245,7 +245,7 @@ Status RecipeOutputs::CheckLastOutput() {
   return CheckOutput(env_, output.directory, /*overwrite=*/true);
 }
 
-// The user should not learn after hours that the result has no place.
+// Checks the final output directory before the first job, so that a conflict is reported early.
 Status RecipeOutputs::Claim() {
   if (has_claimed_) return {};
   const std::string& output_dir = setups_.back().directory;
@@ -259,7 +259,8 @@ Status RecipeOutputs::Claim() {
   return {};
 }
 
-// A cluster keeps its own jobs apart, so on one, only the claim of a local run is an obstacle.
+// The coordinator prevents conflicts between its jobs, so on a cluster only local runs can
+// conflict.
 Status RecipeOutputs::CheckNoOtherCommand(const std::string& directory) {
   const bool is_own = is_local() && has_claimed_ && directory == setups_.back().directory;
   return is_own ? Status() : CheckNotHeld(env_, directory, [&](JobId) { return !is_local(); });
@@ -304,7 +305,7 @@ Status RecipeOutputs::FindJobs(size_t stage, StageProgress& progress) {
   return {};
 }
 
-// Jobs come first: one that ends in between has written its receipt by then.
+// Lists jobs before it reads receipts: a job that ends in between has written its receipt by then.
 Status RecipeOutputs::Refresh(size_t stage, uint32_t unit, StageProgress& progress) {
   MR_RETURN_IF_ERROR(Claim());
   MR_RETURN_IF_ERROR(FindJobs(stage, progress));
@@ -346,7 +347,7 @@ Result<PlannedJob> RecipeOutputs::PlanRound(size_t stage, uint32_t round) {
     sources_.SetResult(stage, previous);
     planned.inputs.sized_like = previous.directory;
     files_label = previous.Label(kRecipeFilesLabel);
-    // What follows from a round with failed tasks must not be current for later commands either.
+    // Later commands must not reuse a round that derives from a round with failed tasks.
     if (JudgeFreshness(previous, record.loop).state != Freshness::State::kCurrent)
       recipe.sha256 = Sha256Hex(StrCat("after a flawed round of ", recipe.sha256));
   } else {
@@ -426,7 +427,7 @@ Result<PlannedJob> RecipeOutputs::PlanJob(size_t stage, uint32_t unit) {
 Status RecipeOutputs::Accept(size_t stage, uint32_t unit, JobId job, bool attached,
                              StageProgress& progress) {
   view_.Forget();
-  // That job has started before the user asked for a new run.
+  // A job of another command does not satisfy --force, because it may have started earlier.
   const bool is_too_old = attached && setups_[stage].is_forced;
   if (!is_too_old) accepted_.insert(job.nonce);
   const bool is_loop = pipeline_.stages[stage].repeat.has_value();
@@ -458,11 +459,11 @@ Status RecipeOutputs::Remove(size_t stage, uint32_t unit) {
   StageRecord& record = records_[stage];
   const std::string directory = DirectoryOf(stage, unit);
   record.rounds.erase(unit);
-  record.irremovable.insert(unit);  // so that what stays is not tried again
+  record.irremovable.insert(unit);  // so that a failed removal is not retried
   const Result<LeftPaths> left = RemoveStoredOutput(env_, directory);
   view_.Forget();
   if (left && left->empty()) return {};
-  // What stays does no harm, unless a later command could take it for a round of this run.
+  // Leftover files are harmless, unless a later command could mistake them for a round of this run.
   MR_ASSIGN_OR_RETURN(const StoredOutput rest, ReadStoredOutput(env_, directory));
   if (rest.state != StoredOutput::State::kWhole) {
     if (left && rest.state != StoredOutput::State::kAbsent) WarnOfLeft(*left);
@@ -474,7 +475,7 @@ Status RecipeOutputs::Remove(size_t stage, uint32_t unit) {
                        ". Run this command again when that job has ended"));
 }
 
-// Removes all outputs of the stage but `keep`, unless another command is at work there.
+// Removes all outputs of the stage but `keep`, unless another command is writing to its directory.
 Status RecipeOutputs::RemoveOthers(size_t stage, const std::set<std::string>& keep) {
   const std::string& directory = setups_[stage].directory;
   MR_ASSIGN_OR_RETURN(std::vector<std::string> names, NamesInStageDirectory(view_, directory));

@@ -1,5 +1,5 @@
-// The outputs of the stages of `mrsubmit make`. All that it knows comes from their receipts and
-// from the jobs that run, so any command can continue the work of another.
+// The outputs of the stages of `mrsubmit make`. All state comes from their receipts and from the
+// jobs that run, so any command can continue the work of another.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ struct StageSetup {
   std::string plugin_path = {};
   std::string name = {};
   std::string directory = {};  // absolute
-  std::string shown = {};      // the same as the user would write it
+  std::string shown = {};      // the directory as the user would write it
   bool is_forced = false;
   bool is_copy = false;  // copies all files of the stage before it
 };
@@ -46,7 +46,7 @@ struct PipelineSurroundings {
 // What --dry-run says about a stage that has been examined.
 struct StageForecast {
   std::string reason = {};
-  size_t files = 0;  // this and the next: of an incremental stage
+  size_t files = 0;  // `files` and `files_to_run` are for incremental stages
   size_t files_to_run = 0;
   uint32_t round = 0;  // of a loop: the first one to run
 };
@@ -80,14 +80,14 @@ class RecipeOutputs final : public StageOutputs {
 
  private:
   struct StageRecord {
-    RunOptions options;  // of a loop: its first round
+    RunOptions options;  // for a loop, the options of its first round
     bool has_empty_reference = false;
     std::string unwatched;
     BatchPlan plan;  // a plain stage has one batch, and a loop none
     // The rest is for loops.
     Recipe loop;
-    std::map<uint32_t, StoredOutput> rounds;  // those that are current
-    std::string reason;                       // why the others are not
+    std::map<uint32_t, StoredOutput> rounds;  // the rounds that are up to date
+    std::string reason;                       // why the other rounds are stale
     std::set<uint32_t> irremovable;
     std::map<uint32_t, CounterValue> counts;  // of `until-zero`, in each round that was seen
     bool has_planned_round = false;
@@ -114,8 +114,8 @@ class RecipeOutputs final : public StageOutputs {
   void WarnOfLeft(const std::vector<std::string>& paths) const;
 
   Env& env_;
-  // For looking, while env_ is for changing. Its listings are forgotten before each decision to run
-  // a job, after each job, and after each change.
+  // Used for reads; writes go through env_. Its cached listings are dropped before each decision to
+  // run a job, after each job, and after each write.
   mutable ListedEnv view_;
   const Pipeline& pipeline_;
   const std::vector<StageSetup> setups_;
@@ -124,8 +124,8 @@ class RecipeOutputs final : public StageOutputs {
   StageSources sources_;
   std::vector<StageRecord> records_;
   bool has_claimed_ = false;
-  // The nonces of the jobs that this command has seen succeed. Their outputs are current for it,
-  // even with --force, --job-dir or failed tasks.
+  // The nonces of the jobs that this command has seen succeed. It treats their outputs as up to
+  // date, even with --force, --job-dir or failed tasks.
   std::set<uint64_t> accepted_;
 };
 

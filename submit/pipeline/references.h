@@ -1,5 +1,4 @@
-// The values of a pipeline file that stand for something else, and errors that name their line.
-// Pure.
+// Parses the @references of a pipeline file, and builds errors that name a line of it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -29,8 +28,8 @@ struct Reference {
   bool names_stage() const { return kind == Kind::kOutput || kind == Kind::kCounter; }
 };
 
-// A reference is a whole value that begins with a single @. Errors: kInvalidArgument with the
-// forms that exist.
+// A reference is a whole value that begins with a single @. Errors: kInvalidArgument listing the
+// valid forms.
 Result<Reference> ParseReference(std::string_view text);
 // The text that ParseReference() reads as `reference`.
 std::string ReferenceText(const Reference& reference);
@@ -46,10 +45,10 @@ tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,
 // The same for `error`, which keeps its help page if it has one. `advice` follows its text.
 tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage, const Error& error,
                                std::string_view advice = {});
-// The same for an error about the stage's options, at the first of its keys that the text names as
-// an option, or else at its header.
+// RefuseAt() for an error about the stage's options. It points to the first of the stage's keys
+// that the message mentions, or else to the stage's header.
 tl::unexpected<Error> RefuseOption(const Stage& stage, Error error);
-// Where the stage has this entry of Stage::origins, or else its header.
+// The file and line of `key` in Stage::origins, or else those of the stage's header.
 const std::string& OriginOfKey(const Stage& stage, const std::string& key);
 // " Did you mean NEAREST?", or nothing if `nearest` is empty.
 std::string SuggestName(std::string_view nearest);

@@ -34,8 +34,7 @@ bool IsTemporaryList(std::string_view name) {
          !BatchIdIn(name.substr(1, mark - 1), kBatchListSuffix).empty();
 }
 
-// Another process may remove the same files at the same time, so nothing that is missing is an
-// error.
+// Missing files are not an error, because another process may be removing them concurrently.
 class OutputRemover {
  public:
   OutputRemover(Env& env, ObjectStore* store) : env_(env), store_(store) {}
@@ -46,8 +45,8 @@ class OutputRemover {
     return RemoveOrName(directory);
   }
 
-  // Removes the files of the directory's receipt, and then the receipt. Kept work goes too,
-  // unless a job is about to run there.
+  // Removes the files of the directory's receipt, and then the receipt. Also removes kept work,
+  // unless a job is about to write to the directory.
   Status RemoveListed(const std::string& directory, bool job_follows = false) {
     if (env_.Exists(JoinPath(directory, kHiddenDirectory))) {
       MR_ASSIGN_OR_RETURN(const bool is_held, IsHeldAfterRecovery(directory));
@@ -131,7 +130,7 @@ class OutputRemover {
     return names;
   }
 
-  // Names the path, unless it is missing or something below it is named already.
+  // Records a leftover path, unless it is missing or a path below it is already recorded.
   Status Leave(const std::string& path) {
     const std::string prefix = JoinPath(path, "");
     const auto below = left_.lower_bound(prefix);
@@ -190,7 +189,7 @@ class OutputRemover {
     return synced || synced.error().code == ErrorCode::kNotFound ? Status() : synced;
   }
 
-  // A damaged list is ours if it still begins as one, as far as it has any bytes.
+  // Removes the file only if it begins with kBatchListMark, or is a truncated prefix of that mark.
   Status RemoveList(const std::string& path) {
     std::string head(kBatchListMark.size(), '\0');
     const auto file = env_.OpenForRead(path);

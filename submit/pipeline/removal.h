@@ -1,7 +1,7 @@
 // Removes outputs that a pipeline does not need any more: only files that a receipt with a recipe
-// lists, that receipt, and lists of batches. Parts go first and their receipt last. After a crash
-// in between, the output is broken, so it is never used, and the rest can still be proved to be
-// ours. An output that a job has claimed stays.
+// lists, that receipt, and lists of batches. Parts are removed first and their receipt last. After
+// a crash in between, the output is broken, so it is never used, and the receipt still identifies
+// the remaining files. An output that a job has claimed stays.
 #pragma once
 
 #include <set>
@@ -13,7 +13,7 @@
 
 namespace mr::submit {
 
-// The paths of what stays although it is in a place that was to be removed. Tell the user.
+// The paths that a removal has left behind. The caller reports them to the user.
 using LeftPaths = std::vector<std::string>;
 
 // Removes one output, such as a round, and its directory if that is empty then. A missing one is no
@@ -28,9 +28,9 @@ inline constexpr char kPlainOutput[] = ".";
 Result<LeftPaths> RemoveStageOutputs(Env& env, const std::string& directory,
                                      const std::set<std::string>& keep);
 
-// --clean. `stages`: the names of the stages that write to `work`. `is_private`: it is the default
-// place of one output, so the outputs of former stages are removed too. Any other directory may be
-// shared with other pipelines.
+// --clean. `stages`: the names of the stages that write to `work`. `is_private`: `work` is the
+// default work directory of one output, so the outputs of former stages are removed too. Any other
+// directory may be shared with other pipelines.
 Result<LeftPaths> RemoveWorkDirectory(Env& env, const std::string& work,
                                       const std::set<std::string>& stages, bool is_private);
 

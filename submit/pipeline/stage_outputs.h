@@ -1,5 +1,5 @@
-// What the actions of next_step.h mean for the outputs of stages. `make` keeps outputs for as long
-// as their recipes hold (recipe_outputs.h); a chain of `run --then` always writes them.
+// Applies the actions of next_step.h to the outputs of stages. `make` reuses an output while its
+// recipe is unchanged (recipe_outputs.h); a chain of `run --then` always rewrites its outputs.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 namespace mr::submit {
 
 struct PlannedJob {
-  RunOptions options = {};  // complete, but for its inputs
+  RunOptions options = {};  // complete except for the inputs
   JobInputs inputs = {};
 };
 
@@ -24,16 +24,16 @@ class StageOutputs {
  public:
   virtual ~StageOutputs() = default;
 
-  // A quick guess before Examine(). It decides only when a private cluster starts.
+  // Guesses before Examine() whether a job will run, so that a local cluster can start early.
   virtual bool ExpectsJob(size_t /*stage*/) { return false; }
   // Finds the units of a stage, once the stages that it refers to are complete.
   virtual Status Examine(size_t stage, StageProgress& progress) = 0;
   // Called before a unit is written or removed. Updates `progress` with the jobs that run, and with
-  // what other commands have done since the last look.
+  // what other commands have done since the last check.
   virtual Status Refresh(size_t /*stage*/, uint32_t /*unit*/, StageProgress& /*progress*/) {
     return {};
   }
-  // Makes way for the job of a unit, and describes that job.
+  // Prepares the unit's output directory, and returns the job that will write it.
   virtual Result<PlannedJob> PlanJob(size_t stage, uint32_t unit) = 0;
   // The job of a unit has succeeded. `attached`: another command has submitted it. May be called
   // again after an error.

@@ -27,7 +27,7 @@ Result<std::vector<ReferenceUse>> ReferencesOfStage(const std::string& name, con
 struct PipelineParam {
   std::vector<std::string> values;  // several for a list
   std::string origin;               // of its default
-  bool is_given = false;            // with -P: so a path is relative to the working directory
+  bool is_given = false;            // set with -P, so paths start at the working directory
 };
 
 // What the stages of a file share.

@@ -16,7 +16,7 @@
 namespace mr::submit {
 namespace {
 
-constexpr size_t kSideTablePathBytesMax = 100'000;  // tasks get it in a variable
+constexpr size_t kSideTablePathBytesMax = 100'000;  // must fit in an environment variable
 
 // The inputs from `at` up to the next reference or the next tag. They are expanded together,
 // because a marker such as _SUCCESS is skipped only beside its parts. Advances `at`.

@@ -1,5 +1,4 @@
-// Turns the references of a stage into files and values: those of the user's inputs, and those of
-// the outputs that earlier stages have.
+// Resolves a stage's references to the user's inputs and to earlier stages into files and values.
 #pragma once
 
 #include <cstddef>
@@ -41,7 +40,7 @@ class StageSources {
   // The output of a stage that is not incremental.
   const StoredOutput& OutputOf(size_t stage) const;
 
-  // Each file that a stage names itself, once and without its tag.
+  // The external input files of all stages, without duplicates or tags.
   Result<std::vector<RecipeFile>> AllOwnInputs(const std::vector<Stage>& stages);
   // From here on, no job gets the files that this stage has found to be damaged.
   Status LeaveOutDamaged(size_t check_stage);
@@ -52,14 +51,14 @@ class StageSources {
   // Errors: those of ExpandInputs(), SelectInputs() and FindFilesWithoutRows(); kInvalidArgument
   // if a side file must be one file and is not. The caller adds the output and the labels.
   Result<ResolvedJob> Resolve(const StageJob& job);
-  // Lists the files that the job names itself. Each list is made once, so all stages and rounds
-  // with equal conditions get the same files, and a job fails if one of them has changed since.
+  // Lists the job's external input files. Listings are cached, so all stages and rounds with equal
+  // conditions get the same files, and a job fails if one of them has changed since.
   Status ListOwnInputs(const StageJob& job);
   // Checks that the job names no file twice, also through a symbolic link or with another tag, and
   // no directory that contains the pipeline's output.
   Status CheckUniqueInputs(const StageJob& job);
   // Checks that no other command has replaced an output that the job has as a side file. Call it
-  // after the job's recipe is made, which looks at these directories by itself.
+  // after MakeRecipe(), which lists these directories again.
   Status CheckSideOutputs(const StageJob& job) const;
 
  private:
@@ -95,7 +94,7 @@ class StageSources {
   const WarningSink warn_;
   DamagedFiles damaged_;
   std::map<size_t, StageResult> results_;
-  std::set<std::pair<size_t, std::string>> checked_counters_;  // not again in each round
+  std::set<std::pair<size_t, std::string>> checked_counters_;  // so that a loop warns only once
   std::vector<Listing> lists_;
 };
 

@@ -67,7 +67,7 @@ Status CompareWithReceipt(Env& env, StoredOutput& output) {
   return {};
 }
 
-// Differs for each receipt that a directory has had. Empty if it has none.
+// A token that changes whenever the directory's receipt is replaced. Empty if there is no receipt.
 Result<std::string> ReceiptVersion(Env& env, const std::string& directory) {
   const Result<FileStat> stat = env.Stat(JoinPath(directory, kSuccessFile));
   if (stat) return StrCat(stat->inode, " ", stat->size_bytes, " ", stat->mtime_ns, " ", stat->etag);
@@ -147,8 +147,8 @@ std::optional<StoredOutput> ReadListedOutput(ListedEnv& listed, const std::strin
         names ? std::ranges::all_of(*names, is_no_output) : !listed.Exists(directory);
     return is_absent ? std::optional(output) : std::nullopt;
   }
-  // The receipt is fetched with the ETag of the listing, so it is the same before and after all the
-  // parts that a listing, which is sorted, has behind it.
+  // The receipt is fetched with the ETag from the listing. A listing is sorted, so the receipt was
+  // unchanged while all parts whose names sort after it were listed.
   const auto is_in_partition = [](const wire::OutputFile& part) {
     return !wire::PartitionOfFile(part.name).empty();
   };
@@ -200,7 +200,7 @@ std::string_view OutputNameOfPart(std::string_view path) {
   return wire::OutputOfFile(path.substr(path.rfind('/') + 1));
 }
 
-// Gives those `files` their checksum that are still as `output` has found them.
+// Copies the checksums of `output` to the `files` whose size, mtime and ETag still match.
 void TakeChecksums(const StoredOutput& output, const std::vector<RecipeFile*>& files) {
   std::unordered_map<std::string_view, const RecipeFile*> parts;
   for (const RecipeFile& part : output.files) parts.emplace(part.file.path, &part);
@@ -276,7 +276,7 @@ std::vector<RecipeFile> IdentifyFiles(Env& env, std::vector<wire::InputFile> fil
   }
   const std::vector<std::pair<std::string, std::vector<RecipeFile*>>> groups(by_directory.begin(),
                                                                              by_directory.end());
-  // If a receipt cannot be read, the files count by their times. That can only cause another run.
+  // Without a readable receipt, files are identified by mtime, which at worst causes a rerun.
   const size_t threads =
       groups.empty() ? 1 : RequestThreads(env, groups.back().first, groups.size());
   [[maybe_unused]] const Status done = RunInParallel(groups.size(), threads, [&](size_t i, size_t) {

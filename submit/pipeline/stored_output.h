@@ -1,6 +1,5 @@
-// What a directory holds, as far as recipes are concerned, and how its files count in the recipes
-// of the jobs that read them. Opens no file but the receipt, unless a part is newer than the
-// receipt.
+// Reads the state of an output directory, and identifies its files for the recipes of later jobs.
+// Opens only the receipt, and any part that is newer than the receipt.
 #pragma once
 
 #include <cstdint>
@@ -25,9 +24,9 @@ struct ChangeMark {
 // A file that a job reads.
 struct RecipeFile {
   wire::InputFile file;  // submit exactly this: the job fails if its time or ETag has changed
-  // From a receipt. It counts instead of the time or ETag.
+  // From a receipt. If set, it replaces the mtime or ETag in a recipe.
   std::optional<uint64_t> checksum = {};
-  // A part of another stage. Its directory does not count: a loop may end with any round.
+  // A part of another stage. Recipes omit its directory, because a loop may end with any round.
   bool is_stage_part = false;
   std::optional<ChangeMark> mark = {};
   friend bool operator==(const RecipeFile&, const RecipeFile&) = default;
@@ -48,7 +47,7 @@ struct StoredOutput {
   State state = State::kAbsent;
   std::string flaw = {};  // kNoRecipe, kBroken: "part-r-00003 is missing"
   Receipt receipt = {};   // empty if there is none
-  // kWhole: the files of the receipt, in its order. All are of the job that wrote the receipt.
+  // kWhole: the files of the receipt, in its order. All come from the job that wrote the receipt.
   std::vector<RecipeFile> files = {};
 
   // The value of a label in the receipt, or "".
@@ -64,8 +63,8 @@ Result<StoredOutput> ReadStoredOutput(Env& env, const std::string& directory);
 std::vector<RecipeFile> PartsOf(const StoredOutput& output, std::string_view name = {},
                                 const std::string& tag = {});
 
-// For inputs that the user names. A part of a whole output with a recipe counts by its path and
-// checksum, any other file by its path, size, and time or ETag. Also sets their marks.
+// For inputs that the user names. A part of a whole output with a recipe is identified by its path
+// and checksum, any other file by its path, size, and time or ETag. Also sets their marks.
 std::vector<RecipeFile> IdentifyFiles(Env& env, std::vector<wire::InputFile> files);
 
 }  // namespace mr::submit
