@@ -6,8 +6,7 @@
 namespace mr::submit {
 namespace {
 
-// Where programs keep state of a user, by the XDG Base Directory Specification: relative paths do
-// not count.
+// The user's state directory. The XDG Base Directory Specification says to ignore relative paths.
 Result<std::string> StateDirectory(const Variables& variables) {
   const std::string state = variables("XDG_STATE_HOME").value_or("");
   if (state.starts_with('/')) return state;

@@ -1,5 +1,4 @@
-// One call of mrsubmit: what the user has given, how it ends with an error, and where it keeps
-// state for later calls.
+// One invocation of mrsubmit: its arguments and settings, error exits, and persistent local state.
 #pragma once
 
 #include <string>

@@ -67,11 +67,11 @@ int LookForOutput(const RunSite& site, JobId job, const wire::JobConfig& config)
 
 std::string KeepLocalRun(const RunSite& site, wire::JobView job, bool is_last) {
   if (job.state == wire::JobState::kSucceeded && is_last) {
-    // What follows needs only the coordinator.
+    // The remaining steps need only the coordinator, so the worker can exit.
     for (const int child : site.local->ChildDescriptors()) site.events.IgnoreChild(child);
     site.local->DismissWorker();
   }
-  job.kept_maps = 0;  // for --resume: their worker ends with this command
+  job.kept_maps = 0;  // --resume cannot reuse them: the worker exits with this command
   if (site.prints_output) job.output_dir.clear();  // removed with this command, too
   return site.keeper->End(*site.cluster, site.events, *site.local, job);
 }

@@ -26,7 +26,7 @@ void OpenPage(const Console& console, const std::string& url);
 // Errors: kUsage for an invalid option. Needs no cluster.
 Result<WatchDisplay::Options> DisplayOptionsOf(const Invocation& invocation);
 Result<WatchOptions> WatchOptionsOf(const RunSite& site, const RunOptions& options);
-// For any job, and for one that this command has submitted.
+// The first overload is for any job, the second for a job that this command has submitted.
 ReportContext ReportContextOf(const Console& console, const wire::JobConfig& config);
 ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job);
 
@@ -34,7 +34,7 @@ ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job);
 WatchEnd WatchAlone(const RunSite& site, const RunOptions& options, const WatchedJob& job);
 
 // Removes the job's place mark, or keeps a local job in the history. `is_last`: no job follows, so
-// the local worker may go. Returns a line that says how to read what the tasks wrote, or "".
+// the local worker may exit. Returns a line that says how to read what the tasks wrote, or "".
 std::string TidyUpAfter(const RunSite& site, const WatchedJob& job, const WatchEnd& end,
                         bool is_last);
 

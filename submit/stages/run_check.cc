@@ -15,7 +15,7 @@
 namespace mr::submit {
 namespace {
 
-// Shows progress and failure, but no result: scripts take the first one for that of their job.
+// Shows progress and failure, but no result, because scripts would mistake it for their job's.
 class CheckDisplay final : public WatchDisplay {
  public:
   CheckDisplay(Console& console, const Options& options)
@@ -83,7 +83,7 @@ Step<DamagedFiles> LeaveOutDamagedFiles(RunSite& site, const RunOptions& options
   check.config.name = "check";
   check.on_interrupt = OnInterrupt::kKill;
   check.wait_timeout_ms = options.wait_timeout_ms;
-  // The workers of a cluster are only known to share the place of the output.
+  // The output's location is the only one that a cluster's workers are known to share.
   const std::string& output = options.config.output_dir;
   const bool is_beside = options.config.dataset_layout && CheckHasRoomBeside(output);
   const std::string work =
@@ -97,7 +97,7 @@ Step<DamagedFiles> LeaveOutDamagedFiles(RunSite& site, const RunOptions& options
   const int exit_code = RunCheckJob(site, check, inputs);
   const Result<DamagedFiles> damaged =
       exit_code == kExitDone ? ReadOutputOfCheck(env, check.output) : DamagedFiles();
-  // What cannot be removed does no harm: no job takes it for a part of the output.
+  // Leftover files are harmless: no job mistakes them for a part of the output.
   if (exit_code != kExitStillRunning && RemoveOutput(env, check.output)) {
     for (const std::string& directory : made) [[maybe_unused]]
       const Status removed = env.RemoveDirectory(directory);

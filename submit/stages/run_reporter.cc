@@ -138,7 +138,7 @@ void RunReporter::SendEnd(int exit_code) {
   Send();
 }
 
-// The coordinator does not forget a job while it runs.
+// Attaches the report to a running job if possible, because the coordinator may evict ended jobs.
 void RunReporter::Send() {
   has_news_ = false;
   wire::SetJobRequest request;

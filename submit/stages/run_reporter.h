@@ -1,5 +1,5 @@
-// Keeps the coordinator informed about the stages of a pipeline or a chain, for its web page. What
-// it sends is no part of any recipe, and an error in sending it is ignored. One thread.
+// Keeps the coordinator informed about the stages of a pipeline or a chain, for its web page. The
+// reports are not part of any recipe, and send errors are ignored. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ namespace mr::submit {
 
 class RunReporter {
  public:
-  // All arguments must outlive it. `progress` is read whenever a report is made.
+  // All arguments must outlive the reporter. `progress` is read for each report.
   RunReporter(const RunSite& site, const RunOptions& whole, std::span<const RunnableStage> stages,
               const std::vector<StageProgress>& progress);
 
@@ -24,7 +24,7 @@ class RunReporter {
   void Label(size_t stage, wire::JobConfig& config);
   // `attached`: another command has submitted the job.
   void Watches(JobId job, bool attached);
-  // The last view of a job that was watched.
+  // Records the final state of a watched job.
   void Ended(size_t stage, const wire::JobView& job);
   void Completed(size_t stage, uint64_t result_bytes);
 
@@ -33,7 +33,7 @@ class RunReporter {
   void SendEnd(int exit_code);
 
  private:
-  // A copy is a part of the loop before it. It can only be the last stage.
+  // The stage that copies a loop's result is always last, and shares the loop's report.
   api::StageReport& ReportOf(size_t stage);
   api::StageReport::State StateOf(size_t stage) const;
   // Returns whether the state of a stage has changed.

@@ -32,7 +32,7 @@ void TellFreshness(const Console& console, const RunOptions& options, const Stor
     console.Note(text);
 }
 
-// The user must learn what an output lacks, whichever command has written it.
+// Reports skipped records and damaged files, although an earlier command wrote the output.
 void TellLeftOut(const Invocation& invocation, const RunOptions& options,
                  const StoredOutput& output) {
   const wire::Counters& counters = output.receipt.counters;

@@ -23,9 +23,9 @@
 namespace mr::submit {
 namespace {
 
-// How often in a row the coordinator may refuse a job because of one that this command then cannot
-// find. That happens if the other job ends at once, if its directory has another name, or if a
-// chain is between two of its stages.
+// Limits consecutive retries after the coordinator reports a conflicting job that this command
+// cannot find. That happens if the other job has just ended, if it uses another path for the
+// directory, or if a chain is between two of its stages.
 constexpr int kLostRacesMax = 3;
 
 // The newest job of this user that has left finished maps for the job `config`; none (0) if there
@@ -38,7 +38,7 @@ JobId FindJobToResume(Cluster& cluster, const wire::JobConfig& config, bool of_a
         .user = UserName(), .state = state, .limit = UINT32_MAX, .mine = true});
     if (!listed) continue;
     for (const wire::JobView& job : listed->jobs) {
-      // The coordinator takes files with the same size and time for the same files.
+      // The coordinator compares only sizes and mtimes, so the seals are compared here.
       const std::string seals = LabelOf(job.labels, kRecipeFilesLabel);
       if (!seals.empty() &&
           !HaveSameFiles(seals, LabelOf(config.labels, kRecipeFilesLabel), of_any_build))
@@ -145,7 +145,7 @@ class StageExecutor {
 
   void FailUnit(size_t stage, uint32_t unit, int exit_code) {
     NoteExitCode(exit_code);
-    // The end of a job that is watched must still be awaited. The failure then goes to a new unit.
+    // A watched job must still be awaited, so the failure is recorded in a new unit.
     std::map<uint32_t, StageUnit>& units = end_.progress[stage].units;
     if (units[unit].job == UnitJob::kWatched) unit = units.rbegin()->first + 1;
     units[unit].job = UnitJob::kFailed;
@@ -187,7 +187,7 @@ class StageExecutor {
   }
 
   void Remove(const StageAction& action, StageProgress& progress) {
-    // The look before the submission of the round that runs is recent enough.
+    // While a round runs, the check before its submission is recent enough.
     const bool is_running = std::ranges::any_of(
         progress.units, [](const auto& unit) { return unit.second.job == UnitJob::kWatched; });
     if (!is_running && !IsStillNext(action)) return;
@@ -227,7 +227,7 @@ class StageExecutor {
     const uint64_t nonce = RandomSeed();
     if (!site_.hold) return nonce;
     Env& env = site_.in.env;
-    // For a new directory, the hold would sync all above it, as that of the first round has.
+    // Acquire() would fsync all ancestors of a new directory, which the first round already did.
     if (job.inputs.is_repetition && PlaceOf(directory) == Scheme::kFile) {
       MR_RETURN_IF_ERROR(env.CreateDirectories(directory));
       MR_RETURN_IF_ERROR(env.SyncDirectory(ParentPath(directory)));
@@ -273,7 +273,7 @@ class StageExecutor {
         PrepareJob(site_, options, *stage.plugin, stage.job, std::move(planned.inputs));
     if (!ready) return tl::unexpected(ready.error());
     wire::JobConfig& config = ready->spec.config;
-    // Only the first round has looked into the side tables.
+    // Only the first round inspects the side tables.
     if (is_repetition && !config.side_files.empty())
       config.needs_parquet |= needs_parquet_[action.stage] != 0;
     needs_parquet_[action.stage] = config.needs_parquet ? 1 : 0;
@@ -340,7 +340,8 @@ class StageExecutor {
 
   // ---- the end of a job
 
-  // With patience, so that a signal between two waits reaches the watch, which kills the jobs.
+  // Keeps the default grace period, so that a signal between two waits reaches the JobWatch, which
+  // kills the jobs.
   void SetDeparture() {
     Departure departure;
     departure.text = site_.local ? "interrupted; the local jobs ended with this command"
@@ -420,7 +421,7 @@ class StageExecutor {
   bool has_stopped_ = false;  // jobs may still run
   std::unique_ptr<JobWatch> watch_;
   std::map<uint64_t, RunningJob> running_;  // by number
-  std::set<size_t> have_run_;               // as the display counts stages
+  std::set<size_t> have_run_;               // indexes from ShownAs()
   std::vector<char> needs_parquet_;         // of each stage's newest job
   bool cluster_is_full_ = false;
   int lost_races_ = 0;

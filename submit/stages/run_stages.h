@@ -1,5 +1,4 @@
-// Carries out the actions of NextStep() until there are none: for `make`, and for `run --then`. One
-// thread.
+// Executes the actions of NextStep() on the calling thread, for `make` and `run --then`.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +18,9 @@ struct RunnableStage {
   StageNode node = {};
   std::shared_ptr<const LoadedPlugin> plugin = {};
   PluginJob job = {};
-  bool is_forced = false;  // so it reuses no work of a failed job
+  bool is_forced = false;  // --force: reuse no work of a failed job
   std::string name = {};   // for errors; empty in a chain
-  JobRole role = {};       // of its jobs. A copy is shown as a part of the stage before it.
+  JobRole role = {};       // a stage that copies a loop's result is shown as part of the loop
 };
 
 struct StagesEnd {
@@ -32,8 +31,8 @@ struct StagesEnd {
 };
 
 // `whole`: the options of the command. With --local, the cluster is started for the first job,
-// unless it runs. Without a `display`, each job has its own, so each stage must follow the one
-// before it.
+// unless it is running. If `display` is null, each job gets its own display, so the stages must be
+// sequential.
 StagesEnd RunStages(RunSite& site, const RunOptions& whole, std::span<const RunnableStage> stages,
                     StageOutputs& outputs, RunMode mode, PipelineDisplay* display);
 
