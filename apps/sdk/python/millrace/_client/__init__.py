@@ -1,1 +1,1 @@
-"""What submits a job and reads its result, or runs it in this process. No task imports it."""
+"""Submits jobs and reads their results, or runs them in this process. Tasks never import it."""

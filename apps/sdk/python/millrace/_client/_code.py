@@ -1,4 +1,4 @@
-"""What a function's bytecode names, and the bytecode itself in the form in which it travels."""
+"""Finds the names that bytecode refers to, and serializes bytecode for tasks."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import re
 import sys
 from importlib.machinery import SourceFileLoader
 from types import CodeType
-from typing import Any, Iterator
+from typing import Iterable, Iterator
 
 from .._api._code import steps, with_inner
 
@@ -23,7 +23,7 @@ _PARTS = (
 
 
 class Names:
-    """What the code, and that of the functions inside it, refers to."""
+    """The names and strings that a code object and its nested functions refer to."""
 
     def __init__(self, code: CodeType, package: str | None) -> None:
         self.variables: set[str] = set()  # global ones
@@ -51,7 +51,7 @@ class Names:
         self.imports += [name, *(f"{name}.{member}" for member in members)]
 
 
-def _texts(constants: Any) -> Iterator[str]:
+def _texts(constants: Iterable[object]) -> Iterator[str]:
     for each in constants:
         if isinstance(each, str):
             yield each
@@ -59,7 +59,7 @@ def _texts(constants: Any) -> Iterator[str]:
             yield from _texts(each)
 
 
-def without_lines(value: Any) -> str:
+def without_lines(value: object) -> str:
     """Describes code exactly, except for its place in a file."""
     if isinstance(value, CodeType):
         return repr([getattr(value, part, None) for part in _PARTS]) + without_lines(
@@ -109,7 +109,7 @@ def bytecode_for_tasks(package: str) -> Iterator[tuple[str, bytes]]:
     Tasks cannot write such files, and compiling the modules takes longer than a short task. Yields
     only what this Python has cached, or may cache now.
     """
-    # A shipped source file has another time, so the header says not to check it (PEP 552).
+    # A shipped source file has a different mtime, so the header says not to check it (PEP 552).
     header = importlib.util.MAGIC_NUMBER + b"\x01\0\0\0" + bytes(8)
     for folder in "", "_api", "_task":
         for file in sorted(os.listdir(os.path.join(package, folder))):

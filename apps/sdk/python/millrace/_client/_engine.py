@@ -1,4 +1,4 @@
-"""Finds mrsubmit, runs it, and reads what it prints. The module has no other way to the engine."""
+"""Finds and runs mrsubmit, the client's only interface to the engine, and reads its output."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def engine_environment() -> dict[str, str]:
 class Command:
     """A running mrsubmit.
 
-    It has its own session, so that Ctrl-C reaches only Python, which knows the job that is meant.
+    It has its own session, so that Ctrl-C reaches only Python, which knows which job to kill.
     """
 
     def __init__(

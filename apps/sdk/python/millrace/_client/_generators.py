@@ -1,6 +1,6 @@
 """Keeps the tasks of a job from drawing the same random numbers unnoticed.
 
-A generator's state does not show whether it was seeded, so the text of the program must say it.
+A generator's state does not show whether it was seeded, so this module searches the source.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _ADVICE = "For repeatable numbers that differ between tasks, use self.task.rando
 
 
 def constructors_of(value: object) -> str | None:
-    """None if the value is no generator."""
+    """A regex for the constructors of a random generator; None for any other value."""
     return next((names for cls, names in _CONSTRUCTORS.items() if is_instance(value, *cls)), None)
 
 

@@ -33,7 +33,7 @@ def parameters_of_join(job: type[Join], given: Mapping[str, object]) -> dict[str
 
 
 def _possible_codes(text: str) -> Iterator[bytes]:
-    """The key's type is not known yet. It does no harm to spread a key that no row has."""
+    """Encodes `text` as each possible key type. Spreading a key that no row has is harmless."""
     parse: Any
     dates = datetime.date.fromisoformat, datetime.datetime.fromisoformat
     for parse in (str, str.encode, float, decimal.Decimal, _as_bool, *dates):

@@ -1,4 +1,4 @@
-"""Finds what a job's code imports: local modules, which travel, and distributions, which do not.
+"""Finds a job's imports: local modules, which are shipped, and distributions, which are not.
 
 It follows import statements instead of looking at sys.modules. So an import inside setup() counts,
 and one in another cell of a notebook does not change the job's recipe.
@@ -26,14 +26,14 @@ _STANDARD_LIBRARY = os.path.dirname(os.__file__)
 
 
 class Imports:
-    """`local_roots`: the directories whose modules travel. `job_module`: that of the class."""
+    """`local_roots`: directories whose modules are shipped. `job_module` defines the job."""
 
     def __init__(self, local_roots: Iterable[str], job_module: str) -> None:
         self.files: dict[str, str] = {}  # to ship: the path for each name
         self.packages: dict[str, str] = {}  # the version of each distribution
-        self.checksums: dict[str, int] = {}  # of the code that does not travel
+        self.checksums: dict[str, int] = {}  # of the code that is not shipped
         self.sources: dict[str, list[str]] = {}  # the Python files of each of the user's packages
-        self.roots: set[str] = set()  # the directories of the modules that do not travel
+        self.roots: set[str] = set()  # the directories of the modules that are not shipped
         self.local_roots = {os.path.realpath(root) for root in local_roots}
         self._seen = {"__main__", "millrace"}
         self._job_package = job_module.partition(".")[0]

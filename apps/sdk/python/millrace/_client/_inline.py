@@ -37,13 +37,13 @@ class _Executor(_protocol.Host):
         self, job: Job, plan: Plan, output_format: str | None, write: Callable[[bytes], object]
     ) -> None:
         self.position = [_protocol.NOWHERE]
-        self.batches: list[Any] | None = None  # if it is set, rows go here instead
+        self.batches: list[Any] | None = None  # if set, collects rows instead of `write`
         self._job = job
         self._plan = plan
         self._write = write
         self._groups: dict[bytes, list[bytes]] = {}  # the key as JSON, and then its values
-        self._whole_rows: list[Any] = []  # that keep() is deciding about
-        self._whole_batch: Any = None  # the same for `batches`
+        self._whole_rows: list[Any] = []  # the current input of keep(), with all columns
+        self._whole_batch: Any = None  # the same rows as an Arrow batch
         text = _protocol.TO_JSON_LINES if output_format == "jsonl" else _protocol.TO_TSV
         self._target = _protocol.TO_ROWS if plan.writes_rows else text
         job._context = InlineContext(plan)
@@ -113,7 +113,7 @@ class _Executor(_protocol.Host):
             self.attempt.map(rows)
 
     def finish(self, job_for_reduce: Job | None) -> None:
-        """None: the same object reduces, without another setup()."""
+        """Ends the map and runs the reduce. None reuses the map's object, without setup()."""
         self.attempt.finish()
         if not self._plan.reduces:
             return
@@ -314,7 +314,7 @@ def main(job: type[Job], arguments: list[str], given: Mapping[str, object]) -> i
         if str(error):
             print(f"--inline: {error}", file=sys.stderr)
         return error.exit_code
-    except BrokenPipeError:  # the reader of the output has had enough
+    except BrokenPipeError:  # the reader of the output has closed the pipe
         return 1
     except Exception as error:
         from .._task import _failure

@@ -1,4 +1,4 @@
-"""The surroundings of a job in run() and --inline."""
+"""The Context that a job gets in run() and --inline."""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ class _Statement:
         if self.text.startswith((" ", "\t")):
             self.text = "if True:\n" + self.text
 
-    def sees(self, owner: Any) -> bool:
+    def sees(self, owner: ModuleType | type) -> bool:
         """Whether the names in this statement can refer to the variables of a module or class."""
         named = [self.owner, self.module, *map(vars(self.module).get, self.named)]
         return any(each is owner for each in named) or owner.__name__.split(".")[-1] in self.text
@@ -55,7 +55,7 @@ class MachineValues:
     def __init__(self, modules: list[ModuleType], fixed: set[str], enters_guard: bool) -> None:
         self._modules = {module.__name__: module for module in modules}
         self._statements: list[_Statement] = []
-        self._probes: dict[str, set[tuple[str, str]]] = {}  # on which each name depends
+        self._probes: dict[str, set[tuple[str, str]]] = {}  # the probes that each name depends on
         for module in modules:
             text = _script.text_of(module.__file__ or "")
             for node in _script.parse(text):
@@ -85,8 +85,9 @@ class MachineValues:
     def calls(
         self, pickler: Pickler, reach: Reach, used: Collection[str], skips_script: bool
     ) -> Iterator[Call]:
-        """What a task does after it has got the program's values. `used`: the names in code that
-        only the program runs. `skips_script`: tasks must run no statement of the main script."""
+        """The calls that a task makes after restoring the program's values. `used`: the names in
+        code that only the program runs. `skips_script`: tasks must run no statement of the main
+        script."""
         spaces = {name: reach.space_of(vars(module)) for name, module in self._modules.items()}
         members = {(id(cls), name) for cls in pickler.classes for name in vars(cls)}
         statements = self._statements_for(members | {each.key for each in pickler.sent})
@@ -113,7 +114,7 @@ class MachineValues:
             yield Call(_machine.adapt, steps, is_repeatable)
 
     def _statements_for(self, sent: set[tuple[int, str]]) -> list[_Statement]:
-        """Those that assign the job's variables, or others from which these are derived."""
+        """The statements that assign the job's variables, or variables that these depend on."""
         found: list[_Statement] = []
         for each in reversed(self._statements):
             names = {name for name in each.assigned if self._probes[name]}

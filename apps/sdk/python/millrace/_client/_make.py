@@ -190,7 +190,7 @@ def _input_words(inputs: Paths | Mapping[str, Paths], attachments: Attachments) 
     return [*with_tags, "--", *(path for tag, path in pairs if not tag)]
 
 
-def _as_mapping(name: str, value: object) -> Mapping[str, Any]:
+def _as_mapping(name: str, value: object) -> Mapping[str, object]:
     if not isinstance(value, Mapping):
         raise TypeError(f"{name} must be a dict, but is {value!r}")
     return value

@@ -11,7 +11,7 @@ _OF_THE_SYSTEM = ("/dev/", "/proc/", "/sys/")
 
 
 def tell_unwatched(texts: Iterable[str], watched: Iterable[str]) -> str:
-    """What the user must know when the output is up to date; empty if nothing.
+    """Returns the warning about unwatched files for a reused output, or "".
 
     Such files cannot be watched, because the job may write to them.
     """

@@ -1,4 +1,4 @@
-"""What the parameters and the settings of a class become for its tasks."""
+"""Converts a job's parameters and settings to environment variables and options."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .._api._warnings import warn
 
 
 def typed_values(job: type[Job], given: Mapping[str, object]) -> dict[str, Any]:
-    """Raises TypeError, unless the job reads a value that does not fit with param(), as text."""
+    """A value of the wrong type raises TypeError, unless the job reads it as text with param()."""
     values = {}
     for name, value in given.items():
         try:
@@ -40,7 +40,7 @@ def without_none(job: object, given: Mapping[str, object]) -> dict[str, object]:
 
 
 def gpu_options(job: type[Job], given: Mapping[str, object]) -> list[str]:
-    """For a job that was not given --gpus."""
+    """Derives --gpus from the job's attribute `gpus`, if the user has not given the option."""
     gpus = typed_values(job, given).get("gpus", getattr(job, "gpus", None))
     if type(gpus) not in (int, float) or not gpus:
         return []

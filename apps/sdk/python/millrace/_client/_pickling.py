@@ -1,8 +1,8 @@
 """Pickles a class with the functions and variables that it uses, for _task/_state.py.
 
-Functions of the user always travel as they are in memory, and bring along the global variables
-that they name. A task imports a module if it can, and then gets the program's values for these
-variables; otherwise it gets a new, empty module for them. Libraries are only referred to.
+The user's functions are always pickled by value, with the global variables that they name. A task
+imports their module if it can, or else creates an empty one, and then assigns the program's values
+to these variables. Libraries are pickled by reference.
 """
 
 from __future__ import annotations
@@ -87,10 +87,10 @@ class Pickler(SteadyPickler):
         self.stream = _Stream()
         super().__init__(self.stream)
         self.codes = CodeFile()
-        self.open_variables: list[Variable] = []  # after an error: those that contain its cause
+        self.open_variables: list[Variable] = []  # being pickled, outermost first
         self.uses_cloudpickle = False
         self.classes: list[type] = []  # of the user
-        self.sent: list[Variable] = []  # that tasks get with the program's values
+        self.sent: list[Variable] = []  # the variables whose values were pickled
         self.copied_generators: list[str] = []  # the titles of the variables that hold one
         self._reach = reach
         self._instead = instead
@@ -103,7 +103,7 @@ class Pickler(SteadyPickler):
         return () if value is STATE else super().persistent_id(value)
 
     def variables(self, space: Space, names: Iterable[str], user: str = "") -> list[Variable]:
-        """Those of the names that the space has, and that have not been pickled yet."""
+        """The variables among `names` that exist in `space` and have not been pickled yet."""
         found = []
         for name in sorted(space.variables.keys() & set(names)):
             if (id(space.variables), name) not in self._done and space.may_send(name):
@@ -183,7 +183,7 @@ class Pickler(SteadyPickler):
         return _state.new_function, arguments, state, None, None, _state.set_members
 
     def _by_name(self, value: Any) -> Any:
-        """None unless a task finds the function, class or wrapper in a module that it imports."""
+        """Pickles a function, class or wrapper by reference. None if a task cannot import it."""
         module = sys.modules.get(getattr(value, "__module__", None) or "")
         path = getattr(value, "__qualname__", None)
         if module is None or not isinstance(path, str):
@@ -198,7 +198,7 @@ class Pickler(SteadyPickler):
             self._reach.add_import(space.name)
             return NotImplemented
         self._reach.add_definition(space, path)
-        # The user's module has it, but its contents may have changed since.
+        # A task can import the value, but the program may have modified it after the import.
         inside = (
             self._members(value, True)
             if isinstance(value, type)
@@ -317,7 +317,7 @@ class Pickler(SteadyPickler):
         return NotImplemented
 
     def _cache(self, cache: Any) -> Any:
-        """If its results cannot be pickled, a task computes them again."""
+        """Pickles an lru_cache. If its entries cannot be pickled, a task recomputes them."""
         entries = Variable(cache, "entries", f"the cache of {cache.__name__}()", is_imported=False)
         entries.value, entries.is_optional = _wrappers.entries_of(cache), True
         arguments = cache.__wrapped__, cache.cache_info().maxsize, _wrappers.is_typed(cache)
@@ -328,7 +328,7 @@ class Pickler(SteadyPickler):
         return module is not None and self._reach.space_of(vars(module)).is_own
 
     def _library_constant(self, value: object) -> Any:
-        """A copy of os.environ, sys.stderr or dataclasses.MISSING would not be that object."""
+        """Pickles singletons such as os.environ, sys.stderr and dataclasses.MISSING by name."""
         name = "sys" if isinstance(value, io.TextIOBase) else type(value).__module__
         if name not in self._constants:
             module = sys.modules.get(name)

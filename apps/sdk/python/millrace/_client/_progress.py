@@ -14,7 +14,7 @@ _DOUBTS = "MR2014", "MR2015", "MR2016", "MR2019"
 
 
 class Display:
-    """For a log, which keeps every line. Other displays have one line that changes."""
+    """Appends lines, as for a log. Live displays also have a status line that they redraw."""
 
     is_live = False
 
@@ -24,11 +24,11 @@ class Display:
         sys.stderr.flush()
 
     def warn(self, text: str) -> None:
-        """About the submission, such as a column that may be misread."""
+        """Shows a warning about the submission, such as a column that may be misread."""
         self.say("warning: " + text)
 
     def doubt(self, text: str) -> None:
-        """About the result. The report has it too."""
+        """Shows a warning about the result. By default it does nothing: the report includes it."""
 
     def progress(self, name: str, fraction: float, details: str) -> None:
         """Replaces the changing line."""
@@ -76,7 +76,7 @@ class _Notebook(Display):
     is_live = True
 
     def __init__(self) -> None:
-        # The place is taken now, because a later cell may be running when the job makes progress.
+        # Reserve the output area now: a later cell may be running when the job makes progress.
         display = sys.modules["IPython.display"].display
         self._place = display({"text/plain": ""}, raw=True, display_id=True)
         self._said: list[str] = []
@@ -130,7 +130,7 @@ class Monitor:
         self._name = ""
         self._stage = ""
         self._report: list[str] = []
-        self._shown = 0  # lines of the report
+        self._shown = 0  # the number of report lines already displayed
 
     def take(self, line: dict[str, Any] | str) -> None:
         if isinstance(line, str):

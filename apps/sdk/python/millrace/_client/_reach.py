@@ -31,10 +31,10 @@ class Space:
         self.name = str(variables.get("__name__"))
         self.is_own = is_own  # the user's code, not a library
         self.is_imported = is_imported  # by tasks
-        self.defined: Container[str] | None = None  # by that import; None: all
+        self.defined: Container[str] | None = None  # names that the import defines; None: all
         self.is_exposed = False  # the job has the module as an object
         self.is_searched = False  # by eval() or the like
-        self.named: set[str] = set()  # by its functions
+        self.named: set[str] = set()  # the globals that its functions use
 
     def defines(self, name: str) -> bool:
         return self.is_imported and (self.defined is None or name in self.defined)
@@ -44,7 +44,7 @@ class Space:
 
 
 class Reach:
-    """`runs_script`: whether tasks run the main script. `defined`: the names that they get so."""
+    """`runs_script`: whether tasks run the main script. `defined`: the names that it defines."""
 
     def __init__(self, imports: Imports, runs_script: bool, defined: Container[str] | None) -> None:
         self.names: set[str] = set()  # of variables and attributes
@@ -123,7 +123,7 @@ class Reach:
 
     def attributes(self) -> Iterator[tuple[Space, set[str], set[str]]]:
         """For each of the user's modules: the variables that the job names, and those that it can
-        reach only by computing their names. More code may come to light with their values."""
+        reach only by computing their names. Pickling their values may reveal more code."""
         self._scan_unloaded_files()
         words = self.names | {word for text in self.texts for word in re.findall(r"\w+", text)}
         for space in self.spaces():
@@ -155,7 +155,7 @@ class Reach:
                     self.names.update(re.findall(r"\w+", file.read()))
 
     def shipped_name(self, value: object) -> str | None:
-        """If the value is a path in a directory whose modules travel: the path relative to it."""
+        """For a path in a directory whose modules are shipped, returns the relative path."""
         if type(value) is not str and type(value).__name__ != "PosixPath":
             return None
         for root in sorted(self._imports.local_roots):

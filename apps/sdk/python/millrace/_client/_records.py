@@ -33,7 +33,7 @@ _NO_ENGINE = "needs mrsubmit, which is not installed here (or not on PATH)"
 
 
 class CannotRead(Exception):
-    """Without a text, the engine has explained it."""
+    """The input is unreadable. The message is empty if the engine has already printed the error."""
 
     exit_code = 2
 
@@ -102,7 +102,7 @@ def _read_here(reads_rows: bool, arguments: list[str]) -> Iterator[Message]:
 
 
 def _files(pattern: str) -> list[str]:
-    """As in the engine, a directory stands for its files, except for those of the kind _SUCCESS."""
+    """Expands a pattern or directory. Like the engine, skips entries that begin with _ or a dot."""
     paths = [pattern] if os.path.exists(pattern) else sorted(glob.glob(pattern, recursive=True))
     if not paths:
         raise CannotRead(f"the input {pattern} does not exist")

@@ -1,4 +1,4 @@
-"""What the text of the running program says: which statements tasks can run, and what they name.
+"""Analyses the running program's source: which statements tasks can run, and what they name.
 
 The values of variables come from the snapshot, not from this text. It only decides whether tasks
 must also run the script's top level, which variables the user means tasks to compute, and when a
@@ -18,7 +18,7 @@ from ._imports import is_standard, root_of
 
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 _READS_ARGUMENTS = {"argv", "parse_args", "parse_known_args"}
-# Calls of these act outside the process, or set what a snapshot carries.
+# Calls into these modules act outside the process, or change settings that a snapshot includes.
 _NO_SETTINGS = frozenset(
     "argparse atexit builtins decimal io _io json locale millrace os pathlib posix pprint shutil "
     "subprocess sys tempfile time".split()
@@ -105,8 +105,9 @@ class Script:
                     yield value
 
     def outline(self, classes: Iterable[str]) -> str:
-        """What decides the state of a task that has run the script, without comments or line
-        numbers. Of the definitions, only `classes` and those that other statements name count."""
+        """The statements that determine the state of a task that has run the script, without
+        comments or line numbers. Of the definitions, only `classes` and those that other statements
+        name count."""
         others = [e for e in self._run if not _is_definition(e) and not _is_docstring(e)]
         reached = self._reached(names_in(others, True) | set(classes), ast.stmt)
         return "\n".join(ast.dump(each) for each in self._run if each in others + reached)

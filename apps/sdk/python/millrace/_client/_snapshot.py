@@ -1,4 +1,4 @@
-"""A class as the program has it now: its code, the values that it uses, and their surroundings."""
+"""Captures a job class as it is in memory: its code, the values it uses, and process settings."""
 
 from __future__ import annotations
 
@@ -98,11 +98,11 @@ class Snapshot:
                     )
 
     def _pickle(self) -> Pickler:
-        """A pickler cannot continue after an error, so each value that fails costs a new start."""
+        """A pickler cannot continue after an error, so each value that fails forces a restart."""
         defined = self._script.defined if self._script else None
         while True:
             self._reach = Reach(self._imports, self._runs is not Runs.NOTHING, defined)
-            self._kept: list[Variable] = []  # tasks keep their own values of these
+            self._kept: list[Variable] = []  # variables that each task computes itself
             self._pickler = Pickler(self._reach, self._instead, self._cloudpickle)
             try:
                 self._dump()
@@ -174,7 +174,7 @@ class Snapshot:
         return [each for each in dict.fromkeys(found) if each not in known]
 
     def _library_variables(self) -> Iterator[Variable]:
-        """Those that the program's text assigns, as in `Image.MAX_IMAGE_PIXELS = None`."""
+        """Library variables that the program assigns, as in `Image.MAX_IMAGE_PIXELS = None`."""
         used = {name.partition(".")[0] for name in self._reach.modules} - {"sys", "os"}
         for path, name in sorted(set(_ASSIGNED_ATTRIBUTE.findall(self._text))):
             owner: Any = sys.modules["__main__"]
@@ -187,7 +187,7 @@ class Snapshot:
                 owner = owner if isinstance(owner, type) else self._reach.space_of(vars(owner))
                 yield Variable(owner, name, f"{path}.{name}", is_imported=True)
 
-    # ---- values that do not travel
+    # ---- values that are not sent to tasks
 
     def _learn_from(self, error: Exception) -> None:
         if self._cloudpickle is None and locations_of("cloudpickle"):
@@ -234,13 +234,13 @@ class Snapshot:
         check = Call(
             _state.compare, variable.owner, variable.name, variable.title, fingerprint.checksum
         )
-        # The code in the value may use variables that can travel.
+        # The code in the value may use variables that can be pickled.
         code = fingerprint.code.values()
         used = [self._pickler.globals_of(e) if isinstance(e, FunctionType) else e for e in code]
         return Call(_state.ignore, check, [e for e in used if not _is_local_class(e)])
 
     def _is_for_tasks(self, variable: Variable) -> bool:
-        """Whether the user means each task to compute it, as from os.environ["MR_TASK"]."""
+        """Whether each task should compute the variable itself, as from os.environ["MR_TASK"]."""
         if not self._task_makes(variable) or isinstance(variable.value, (FunctionType, type)):
             return False
         owner = variable.owner
@@ -254,7 +254,7 @@ class Snapshot:
         return variable.name in self._task_variables[path]
 
     def _names_of_the_program(self) -> set[str]:
-        """What is named by the code that the program has run and that tasks do not run."""
+        """The names used by code that the program has run and that tasks do not run."""
         if self._runs is Runs.ALL:
             return set()
         script = self._script
@@ -274,7 +274,7 @@ class Snapshot:
     # ---- the header
 
     def _constants(self) -> list[str]:
-        """The titles of the variables that a task's own import should compute as the program's."""
+        """The titles of the variables to which a task's import should give the same values."""
         scalars = [each for each in self._pickler.sent if type(each.value) in (str, int, bool)]
         imported = [each for each in scalars if self._task_makes(each)]
         changed = self._reassigned_names() if imported else set()
@@ -303,7 +303,7 @@ class Snapshot:
             "environment": {name: os.environ[name] for name in sorted(changed)},
             "inherited": inherited,
             "constants": self._constants(),
-            # Tasks do not read these two. They are here for the recipe.
+            # Tasks do not read "values" or "script", which only affect the recipe.
             "values": Fingerprint([os.environ[name] for name in inherited]).checksum,
             "script": script.outline(reach.script_definitions) if script and runs_top_level else "",
         }
@@ -331,7 +331,7 @@ def _initial_environment() -> dict[str, str]:
 
 
 def _functions_of(value: object) -> list[FunctionType]:
-    """Those that may run if the program names the value. It does not call a job's methods."""
+    """The functions that a use of `value` may call. Only tasks call the methods of a job."""
     if isinstance(value, FunctionType):
         return [value]
     cls = value if isinstance(value, type) else type(value)
@@ -348,5 +348,5 @@ def _module_of(cls: type) -> ModuleType:
     return sys.modules.get(cls.__module__, sys)
 
 
-def _module_name(owner: Any) -> str:
+def _module_name(owner: object) -> str:
     return owner.name if isinstance(owner, Space) else str(owner.__module__)

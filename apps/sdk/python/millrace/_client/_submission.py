@@ -1,4 +1,4 @@
-"""Turns a class into a command line of mrsubmit: what travels, and how tasks find the class."""
+"""Builds the mrsubmit command for a class: the files to ship, and how tasks find the class."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def _nameless_file() -> IO[bytes]:
 
 
 class Attachments:
-    """Files without a name that mrsubmit inherits, so that nothing has to be removed later."""
+    """Anonymous files that mrsubmit inherits, so that no cleanup is needed."""
 
     def __init__(self) -> None:
         self._files: list[IO[bytes]] = []
@@ -205,7 +205,7 @@ class Submission:
         return f"{self._add_top_level(script)}:{name}"
 
     def _can_run(self, script: Script) -> bool:
-        """Without a guard, each task would repeat all that precedes the call, also other jobs."""
+        """Without a __main__ guard, tasks would rerun all code before the call, even other jobs."""
         outermost = self._job.__qualname__.partition(".")[0]
         if self._job.__module__ != "__main__":
             return False
@@ -270,7 +270,7 @@ class Submission:
         python = self._python or sys.executable or "python3"
         if "/" not in python or os.path.normpath(python).split("/")[0] in self._shipped_by_user():
             return python
-        # Links stay as they are: that of a virtual environment leads out of it.
+        # Do not resolve symlinks: a virtual environment's python links to the base interpreter.
         return os.path.abspath(python)
 
     def _versions(self) -> str:

@@ -47,7 +47,7 @@ def open_output(
 
 
 def to_pandas(table: Any) -> Any:
-    """pyarrow makes floats of integers that have nulls among them, even if that rounds them."""
+    """Keeps integers exact where pyarrow would round them to floats because of nulls."""
     import pandas
 
     frame = table.to_pandas()
@@ -75,8 +75,8 @@ def _would_round(column: Any) -> bool:
 
 
 def _has_int96(files: list[str]) -> bool:
-    """A filter keeps Spark's timestamps in this form. pyarrow reads them as nanoseconds, so that
-    years such as 9999 overflow."""
+    """A filter keeps Spark's timestamps as INT96. pyarrow reads them as nanoseconds, so that years
+    such as 9999 overflow."""
     from pyarrow import parquet
 
     return any(
@@ -115,7 +115,7 @@ def _is_placeholder(file: Any) -> bool:
 
 
 def _unite(schemas: list[Any]) -> Any:
-    """The parts of a filter may differ, as may those that an earlier release has written."""
+    """Merges schemas, which may differ between the parts of a filter or of an earlier release."""
     if len(schemas) <= 1:
         return schemas[0] if schemas else pyarrow.schema([])
     zones: dict[str, set[str]] = {}
@@ -156,7 +156,7 @@ def _in_utc(field: Any) -> Any:
 
 
 def _conform(batch: Any, schema: Any) -> Any:
-    """A cast raises an error if it would change a value."""
+    """Casts `batch` to `schema`, with nulls for missing columns. A lossy cast raises an error."""
     if batch.schema == schema:
         return batch
     columns = [

@@ -21,7 +21,7 @@ from ._typed_members import TypedMembers
 
 Columns = Dict[str, List[Any]]
 _NO_COMMON_TYPE = (ValueError, TypeError, ArithmeticError, RecursionError, pyarrow.ArrowException)
-_NO_TYPES = {"null", "empty", "tab"}  # these names say something else about a field
+_NO_TYPES = {"null", "empty", "tab"}  # flags among a field's type names
 _WHOLE_LINES = {"line", "raw"}  # the job has yielded a str or bytes, and no tuple
 _ADVICE = 'Give the job output_format="jsonl" or "parquet"'
 _LOOKALIKE = re.compile(r"[\[{]|(-?\d[-+.e\d]*|true|false|NaN|-?Infinity)\Z").match
@@ -75,7 +75,7 @@ class _Tabs:
 
     def __init__(self, fields: Sequence[Sequence[str]], members: Mapping[str, Any]) -> None:
         self._types = {column_name(number): set(names) for number, names in enumerate(fields)}
-        # These fields have the text of their strings in JSON.
+        # Times and durations have the same text in TSV as in JSON, so TypedMembers parses them.
         self._clocks = {
             name: [*types - _NO_TYPES]
             for name, types in self._types.items()
@@ -130,8 +130,8 @@ class _JsonLines:
         self._floats = FloatReader()
         self._decode = json.JSONDecoder(strict=False, parse_float=self._floats).decode
         self._has_others: set[str] = set()  # the columns with values that are no strings
-        self._has_lookalikes: set[str] = set()  # those with a string that is the JSON of one
-        self._quoted: set[str] = set()  # those with both
+        self._has_lookalikes: set[str] = set()  # columns with a string such as "1" or "true"
+        self._quoted: set[str] = set()  # text columns that are in both sets
 
     def note(self, name: str, fields: list[Any]) -> None:
         if set(map(type, fields)) - {str, type(None)}:
@@ -170,13 +170,13 @@ class _JsonLines:
         return [None if text is None else text.encode("utf-8", "surrogatepass") for text in texts]
 
 
-def _is_lookalike(value: Any) -> bool:
+def _is_lookalike(value: object) -> bool:
     """Whether a string may be the JSON of a value of another type."""
     return type(value) is str and _LOOKALIKE(value) is not None
 
 
 def _find_schema(layout: _Tabs | _JsonLines, blocks: Iterable[bytes]) -> tuple[Any, set[str]]:
-    """Also returns the columns that are text, or whose values have no common type."""
+    """Returns the schema, and the columns that are text or whose values have no common type."""
     types: dict[str, Any] = {}
     binary: set[str] = set()
     for block in blocks:
@@ -221,7 +221,7 @@ def _array_of_values(values: list[Any], kind: Any) -> Any:
 
 
 def _times(texts: Any, types: set[str], kind: Any) -> Any:
-    """The casts of Arrow refuse to drop digits, and to add or remove a zone."""
+    """Parses dates or timestamps. Arrow's casts fail if they drop digits, or add or drop a zone."""
     if kind is not None:
         return pyarrow.nulls(len(texts)) if kind == pyarrow.null() else texts.cast(kind)
     if texts.null_count == len(texts):

@@ -1,4 +1,4 @@
-"""Gives the strings in an output's JSON the types that the member "members" of its receipt names.
+"""Converts strings in JSON output back to the types that the receipt records in "members".
 
 This is the inverse of _task/_json_members.py. Such a column gets the type that Parquet would have.
 """
@@ -42,7 +42,7 @@ _PARSERS: dict[str, Callable[[str], Any]] = {
 
 
 class TypedMembers:
-    """Strings stay text where they stand for several types. Errors are ValueError."""
+    """Restores typed values. A path with several recorded types stays text. Raises ValueError."""
 
     def __init__(self, members: Mapping[str, Sequence[str]]) -> None:
         self._parsers = {
@@ -50,7 +50,7 @@ class TypedMembers:
             for path, names in members.items()
             if len(names) == 1 and names[0] in _PARSERS
         }
-        self._entered = {  # those paths and their ancestors
+        self._entered = {  # the paths with a parser, and their ancestors
             path[: end.start()] for path in self._parsers for end in re.finditer(r"/|\Z", path)
         }
         self._fields: dict[str, Field] = {}
@@ -59,7 +59,7 @@ class TypedMembers:
         return member_path("", column) in self._entered
 
     def widen(self, column: str, values: list[Any]) -> Any:
-        """Returns the type of pyarrow for these values and the earlier ones."""
+        """Returns the Arrow type that fits these values and all earlier values of the column."""
         restored = self._restored(values, column)
         try:
             found = _types.inferred(column, restored, None, column)
@@ -69,7 +69,7 @@ class TypedMembers:
         return self._array(restored, field).type
 
     def array(self, column: str, values: list[Any]) -> Any:
-        """After widen() has seen all values."""
+        """Converts `values` to an Arrow array. widen() must have seen the whole column."""
         return self._array(self._restored(values, column), self._fields[column])
 
     @staticmethod
