@@ -1,7 +1,6 @@
 #include "common/base/location.h"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <optional>
 
@@ -9,21 +8,6 @@
 
 namespace mr {
 namespace {
-
-struct KnownScheme {
-  std::string_view name;
-  Scheme scheme;
-};
-constexpr std::array<KnownScheme, 6> kKnownSchemes{{
-    {"file", Scheme::kFile},
-    {"s3", Scheme::kS3},
-    {"s3a", Scheme::kS3},  // Hadoop's names for it
-    {"s3n", Scheme::kS3},
-    {"hdfs", Scheme::kHdfs},
-    {"webhdfs", Scheme::kHdfs},
-}};
-constexpr std::string_view kS3Begins = "s3://";
-constexpr std::string_view kHdfsBegins = "hdfs://";
 
 tl::unexpected<Error> Refused(std::string_view text, std::string_view why) {
   return Fail(ErrorCode::kInvalidArgument, StrCat("'", Printable(text), "': ", why));
@@ -44,7 +28,7 @@ std::string SchemeOf(std::string_view text) {
       !std::all_of(name.begin(), name.end(), in_scheme))
     return "";
   name = Lowercase(name);
-  const bool known = std::any_of(kKnownSchemes.begin(), kKnownSchemes.end(),
+  const bool known = std::any_of(kSchemeNames.begin(), kSchemeNames.end(),
                                  [&](const auto& s) { return s.name == name; });
   return known || text.substr(colon).starts_with("://") ? name : "";
 }
@@ -60,15 +44,14 @@ bool IsOneLetterAway(std::string_view a, std::string_view b) {
 
 std::string KnownSchemes() {
   std::string names;
-  for (const KnownScheme& each : kKnownSchemes)
-    names += StrCat(names.empty() ? "" : ", ", each.name);
+  for (const SchemeName& each : kSchemeNames) names += StrCat(names.empty() ? "" : ", ", each.name);
   return names;
 }
 
 // `text` begins with the unknown scheme `name`.
 tl::unexpected<Error> RefuseScheme(std::string_view text, std::string_view name) {
   std::string advice = "Give a path or file:///PATH.";
-  for (const KnownScheme& each : kKnownSchemes) {
+  for (const SchemeName& each : kSchemeNames) {
     if (IsOneLetterAway(name, each.name)) {
       advice = StrCat("Did you mean ", each.name, Printable(text.substr(name.size())), "?");
       break;
@@ -154,9 +137,9 @@ Result<Location> ParseLocation(std::string_view text) {
     authority = rest.substr(0, rest.find('/'));
     rest.remove_prefix(authority.size());
   }
-  const auto known = std::find_if(kKnownSchemes.begin(), kKnownSchemes.end(),
+  const auto known = std::find_if(kSchemeNames.begin(), kSchemeNames.end(),
                                   [&](const auto& s) { return s.name == name; });
-  if (known == kKnownSchemes.end()) return RefuseScheme(text, name);
+  if (known == kSchemeNames.end()) return RefuseScheme(text, name);
   if (known->scheme == Scheme::kFile) return ParseFileUrl(text, authority, rest);
   if (rest.starts_with('/')) rest.remove_prefix(1);
   return Location{known->scheme, std::string(authority), std::string(rest), std::string(text)};
@@ -166,16 +149,10 @@ Result<std::string> ParseLocalPath(std::string_view text) {
   // The usual case, without copies: what begins with a slash is no URL.
   if (text.starts_with('/') && text.find('\0') == std::string_view::npos) return std::string(text);
   MR_ASSIGN_OR_RETURN(Location location, ParseLocation(text));
-  switch (location.scheme) {
-    case Scheme::kFile:
-      return std::move(location.path);
-    case Scheme::kStdio:
-      return Refused(
-          text, "standard input and output cannot be used here; if you mean a file, write ./-");
-    case Scheme::kS3:
-    case Scheme::kHdfs:
-      break;
-  }
+  if (location.scheme == Scheme::kFile) return std::move(location.path);
+  if (location.scheme == Scheme::kStdio)
+    return Refused(text,
+                   "standard input and output cannot be used here; if you mean a file, write ./-");
   return Refused(text,
                  StrCat("a path is needed here, not a place in a store (", SchemeOf(text), "://)"));
 }
@@ -184,17 +161,22 @@ Result<std::string> ParseDataPath(std::string_view text) {
   // The usual case, as above.
   if (text.starts_with('/') && text.find('\0') == std::string_view::npos) return std::string(text);
   MR_ASSIGN_OR_RETURN(const Location location, ParseLocation(text));
-  const bool s3 = location.scheme == Scheme::kS3;
-  if (!s3 && location.scheme != Scheme::kHdfs) return ParseLocalPath(text);
-  if (location.authority.empty())
-    return Refused(text, s3 ? "the bucket is missing; write s3://BUCKET/KEY"
-                            : "the name node is missing; write hdfs://HOST:PORT/PATH");
-  return StrCat(s3 ? kS3Begins : kHdfsBegins, location.authority, "/", location.path);
+  const auto kind = std::ranges::find(kStoreKinds, location.scheme, &StoreKind::scheme);
+  if (kind == kStoreKinds.end()) return ParseLocalPath(text);
+  if (location.authority.empty()) return Refused(text, kind->no_authority);
+  return StrCat(kind->prefix, location.authority, "/", location.path);
 }
 
 Scheme PlaceOf(std::string_view data_path) {
-  if (data_path.starts_with(kS3Begins)) return Scheme::kS3;
-  return data_path.starts_with(kHdfsBegins) ? Scheme::kHdfs : Scheme::kFile;
+  for (const StoreKind& kind : kStoreKinds) {
+    if (data_path.starts_with(kind.prefix)) return kind.scheme;
+  }
+  return Scheme::kFile;
+}
+
+const StoreCapabilities& CapabilitiesOf(std::string_view data_path) {
+  const auto kind = std::ranges::find(kStoreKinds, PlaceOf(data_path), &StoreKind::scheme);
+  return kind == kStoreKinds.end() ? kLocalCapabilities : kind->capabilities;
 }
 
 }  // namespace mr

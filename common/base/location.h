@@ -10,15 +10,9 @@
 #include <string_view>
 
 #include "common/base/result.h"
+#include "common/store/kinds/store_kinds.h"
 
 namespace mr {
-
-enum class Scheme : unsigned char {
-  kFile,   // a path, or file:///PATH
-  kStdio,  // "-": standard input or output
-  kS3,     // s3://BUCKET/KEY
-  kHdfs,   // hdfs://HOST:PORT/PATH and webhdfs://…
-};
 
 struct Location {
   Scheme scheme = Scheme::kFile;
@@ -42,7 +36,10 @@ Result<std::string> ParseLocalPath(std::string_view text);
 // for "-", and for a URL without its bucket or host.
 Result<std::string> ParseDataPath(std::string_view text);
 
-// Where such a name leads. It must come from ParseDataPath.
-Scheme PlaceOf(std::string_view data_path);
+// In these three functions, `data_path` must come from ParseDataPath.
+Scheme PlaceOf(std::string_view data_path);  // only for common/store
+// Whether the operating system can open the path. Otherwise, each access is a request to a store.
+inline bool IsLocalPath(std::string_view data_path) { return PlaceOf(data_path) == Scheme::kFile; }
+const StoreCapabilities& CapabilitiesOf(std::string_view data_path);
 
 }  // namespace mr

@@ -35,10 +35,10 @@ std::string ClaimPath(const std::string& out) {
   return JoinPath(JoinPath(out, kHiddenDirectory), kClaimDirectory);
 }
 
-// HDFS has no locks. They are valid only on one machine anyway, so a file of this machine is
-// enough.
+// Locks are valid only on one machine, so a local file serves for a store that cannot lock. A claim
+// in an object store takes no lock, and a free local one would make its holder seem to have ended.
 std::string LockPath(const std::string& directory, uint64_t nonce) {
-  if (PlaceOf(directory) == Scheme::kHdfs)
+  if (const auto& store = CapabilitiesOf(directory); !store.can_lock && !store.has_objects)
     return StrCat(P_tmpdir "/millrace-", ToHex64(nonce), kLockSuffix);
   return JoinPath(directory, StrCat(ToHex64(nonce), kLockSuffix));
 }

@@ -43,7 +43,7 @@ bool LeadsThroughLink(Env& env, const std::string& out, std::string_view name) {
 }
 
 void RemoveEmptyPartitions(Env& env, const std::string& out, std::string_view name) {
-  if (PlaceOf(out) == Scheme::kS3 || LeadsThroughLink(env, out, name)) return;
+  if (CapabilitiesOf(out).has_objects || LeadsThroughLink(env, out, name)) return;
   for (size_t end = name.rfind('/'); end != name.npos; end = name.rfind('/')) {
     name = name.substr(0, end);
     const Status removed = env.RemoveDirectory(JoinPath(out, name));

@@ -156,7 +156,7 @@ std::optional<Receipt> ParseReceipt(std::string_view text) {
 
 Result<std::optional<Receipt>> ReadReceipt(Env& env, const std::string& path) {
   // In an object store, whatever can be opened is regular, and the look would cost a request.
-  if (PlaceOf(path) != Scheme::kS3) {
+  if (!CapabilitiesOf(path).has_objects) {
     const auto stat = env.Stat(path);
     if (!stat && stat.error().code == ErrorCode::kNotFound) return std::nullopt;
     if (!stat) return Fail(stat.error());

@@ -20,12 +20,10 @@ inline size_t RequestThreads(const ObjectStore& store, size_t files) {
   return std::clamp(files / kFilesPerConnection, connections, kTasksMax * connections);
 }
 
-// `path`: one of the files. A local path may be on a network disk, but few files are not worth a
-// thread there.
+// `path`: one of the files.
 inline size_t RequestThreads(Env& env, const std::string& path, size_t files) {
-  const Scheme place = PlaceOf(path);
-  if (place == Scheme::kFile) return std::clamp<size_t>(files / 256, 1, 8);
-  if (place == Scheme::kHdfs) return std::clamp<size_t>(files / 4, 1, 32);
+  if (const StoreCapabilities& limits = CapabilitiesOf(path); !limits.has_objects)
+    return std::clamp<size_t>(files / limits.files_per_thread, 1, limits.threads_max);
   const ObjectStore* const store = env.StoreOf(path).value_or(nullptr);
   return store == nullptr ? 1 : RequestThreads(*store, files);
 }

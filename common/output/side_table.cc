@@ -152,8 +152,8 @@ Result<std::vector<wire::InputFile>> ListSideTable(Env& env, const std::string& 
     return {};
   };
   // In an object store, the listings have all answers.
-  const size_t threads =
-      PlaceOf(path) == Scheme::kHdfs ? RequestThreads(env, path, parts.size()) : 1;
+  const bool needs_requests = !IsLocalPath(path) && !CapabilitiesOf(path).has_objects;
+  const size_t threads = needs_requests ? RequestThreads(env, path, parts.size()) : 1;
   MR_RETURN_IF_ERROR(RunInParallel(parts.size(), threads, find));
   return files;
 }

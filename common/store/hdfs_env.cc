@@ -1,4 +1,5 @@
-#include "common/store/hdfs_env.h"
+// Files in HDFS.
+#include "common/store/store_clients.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,5 @@
-#include "common/store/s3_env.h"
+// The objects of a bucket as files that can be read.
+#include "common/store/store_clients.h"
 
 #include <algorithm>
 #include <utility>

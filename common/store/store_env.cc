@@ -1,14 +1,15 @@
 #include "common/store/store_env.h"
 
+#include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "common/base/location.h"
 #include "common/base/mutex.h"
 #include "common/base/strings.h"
-#include "common/store/hdfs_env.h"
-#include "common/store/s3_env.h"
-#include "common/store/s3_store.h"
+#include "common/store/store_clients.h"
+#include "common/wire/job.h"
 
 namespace mr {
 namespace {
@@ -93,23 +94,14 @@ class StoreEnv final : public Env {
 
  private:
   Result<Env*> EnvOf(const std::string& path) {
-    const Scheme scheme = PlaceOf(path);
-    if (scheme == Scheme::kFile) return &local_;
+    if (IsLocalPath(path)) return &local_;
     MR_ASSIGN_OR_RETURN(const Location location, ParseLocation(path));
     const MutexLock lock(mutex_);
-    std::unique_ptr<Env>& env = stores_[{scheme, location.authority}];
+    std::unique_ptr<Env>& env = stores_[{location.scheme, location.authority}];
     if (env == nullptr) {
-      MR_ASSIGN_OR_RETURN(env, Connect(location));
+      MR_ASSIGN_OR_RETURN(env, MakeStoreClient(location, access_));
     }
     return env.get();
-  }
-
-  Result<std::unique_ptr<Env>> Connect(const Location& location) const {
-    if (location.scheme == Scheme::kS3) {
-      MR_ASSIGN_OR_RETURN(auto store, MakeS3Store(location.authority, access_));
-      return MakeS3Env(std::move(store));
-    }
-    return MakeHdfsEnv(location.authority, access_);
   }
 
   Result<Env*> EnvOfBoth(const std::string& from, const std::string& to) {
@@ -131,6 +123,28 @@ class StoreEnv final : public Env {
 
 std::unique_ptr<Env> MakeStoreEnv(Env& local, StoreAccess access) {
   return std::make_unique<StoreEnv>(local, std::move(access));
+}
+
+wire::StoreSettings StoresFor(const wire::JobSpec& spec, const wire::StoreSettings& stores) {
+  std::set<std::string> buckets;
+  wire::StoreSettings needed;
+  const auto add = [&](const std::string& path) {
+    const Scheme place = PlaceOf(path);
+    if (place == Scheme::kHdfs) needed.hdfs_user = stores.hdfs_user;
+    if (place != Scheme::kS3) return;
+    const std::string bucket = ParseLocation(path).value_or(Location{}).authority;
+    const bool has_own =
+        std::any_of(stores.s3.begin(), stores.s3.end(),
+                    [&](const wire::S3Settings& s3) { return s3.bucket == bucket; });
+    buckets.insert(has_own ? bucket : "");
+  };
+  add(spec.config.output_dir);
+  add(spec.config.copy_dir);
+  for (const auto& [name, path] : spec.config.side_files) add(path);
+  for (const wire::InputFile& file : spec.inputs) add(file.path);
+  std::copy_if(stores.s3.begin(), stores.s3.end(), std::back_inserter(needed.s3),
+               [&](const wire::S3Settings& s3) { return buckets.contains(s3.bucket); });
+  return needed;
 }
 
 }  // namespace mr

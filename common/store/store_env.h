@@ -11,6 +11,9 @@
 #include "common/wire/store.h"
 
 namespace mr {
+namespace wire {
+struct JobSpec;
+}
 
 // What a process needs to reach the stores of a job.
 struct StoreAccess {
@@ -34,5 +37,8 @@ struct StoreAccess {
 // for each bucket and each name node. Calls with two paths need both in the same place; otherwise
 // kUnsupported. `local` must outlive the result.
 std::unique_ptr<Env> MakeStoreEnv(Env& local, StoreAccess access);
+
+// The part of `stores` that this job needs; empty if it uses only files.
+wire::StoreSettings StoresFor(const wire::JobSpec& spec, const wire::StoreSettings& stores);
 
 }  // namespace mr

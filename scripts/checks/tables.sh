@@ -7,7 +7,8 @@
 include_directions() {
   cat <<'TEXT'
 common/abi            common/abi
-common/base           common/abi common/base
+common/store/kinds    common/store/kinds
+common/base           common/abi common/base common/store/kinds
 common/io             common/abi common/base common/io
 common/wire           common/abi common/base common/io common/wire
 common/codec          common/base common/io common/wire common/codec
@@ -223,7 +224,8 @@ TEXT
 
 # The files that the other rules apply to or exempt: a name, and a regular expression. file_rooms
 # own processes, sockets and shared memory, and may open the files that belong to them. any_paths
-# are exempt from check_paths.
+# are exempt from check_paths. The Python files in scheme_owners translate the URLs of the libraries
+# for Delta Lake and Iceberg.
 rule_paths() {
   cat <<'TEXT'
 sources            ^(common|coordinator|worker|submit|apps|packaging|test)/
@@ -243,6 +245,8 @@ printers           ^(common/base/output|submit/views/console|submit/watch/(event
 stdio_users        ^(common/base/(output|logging)|worker/task/operator_new)\.cc$
 file_rooms         ^common/io/env_posix[a-z_]*\.cc$|^common/(base/(append_file|output)|daemon/process|socket/socket|net/key_file|net/private_file)\.cc$|^submit/local/(child_process|janitor)\.cc$|^worker/sandbox/(hidden_files|kernel_file|landlock|off_limits|writable_files)\.cc$|^worker/(agent/shell|agent/spawn|userjob|process|diagnosis|task/tools)/[a-z_]*(spawn|process|key_board|crash|limits)[a-z_]*\.cc$
 url_parser         ^common/base/location\.cc$
+scheme_free        ^(common|coordinator|worker|submit|apps/sdk)/
+scheme_owners      ^common/store/|^common/base/location\.(cc|h)$|^submit/request/inputs/lake_tables\.py$|/_client/_lakes\.py$
 mutex_header       ^common/base/mutex\.h$
 page_scripts       ^common/web/page/.*\.js$
 no_mutants         ^(common|coordinator|worker|submit|apps)/

@@ -8,7 +8,6 @@
 #include <utility>
 #include <variant>
 
-#include "common/base/location.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/store/aws_config.h"
@@ -197,27 +196,6 @@ Result<wire::StoreSettings> StoresOf(const Settings& settings) {
   }
   stores.hdfs_user = settings.Get("hdfs.user");
   return stores;
-}
-
-wire::StoreSettings StoresFor(const wire::JobSpec& spec, const wire::StoreSettings& stores) {
-  std::set<std::string> buckets;
-  wire::StoreSettings needed;
-  const auto add = [&](const std::string& path) {
-    const Scheme place = PlaceOf(path);
-    if (place == Scheme::kHdfs) needed.hdfs_user = stores.hdfs_user;
-    if (place != Scheme::kS3) return;
-    const std::string bucket = ParseLocation(path).value_or(Location{}).authority;
-    const bool has_own = std::any_of(stores.s3.begin(), stores.s3.end(),
-                                     [&](const S3Settings& s3) { return s3.bucket == bucket; });
-    buckets.insert(has_own ? bucket : "");
-  };
-  add(spec.config.output_dir);
-  add(spec.config.copy_dir);
-  for (const auto& [name, path] : spec.config.side_files) add(path);
-  for (const wire::InputFile& file : spec.inputs) add(file.path);
-  std::copy_if(stores.s3.begin(), stores.s3.end(), std::back_inserter(needed.s3),
-               [&](const S3Settings& s3) { return buckets.contains(s3.bucket); });
-  return needed;
 }
 
 }  // namespace mr::submit

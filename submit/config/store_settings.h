@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/options/option.h"
+#include "common/store/store_env.h"
 #include "common/wire/job.h"
 #include "common/wire/store.h"
 #include "submit/config/config_files.h"
@@ -23,8 +24,5 @@ void AddAwsVariables(const Variables& variables, Settings& settings);
 // The settings for all buckets (first, with no bucket's name), and for those that have a table of
 // their own. Errors: kUsage naming the key and its origin.
 Result<wire::StoreSettings> StoresOf(const Settings& settings);
-
-// The part of `stores` that this job needs; empty if it uses only files.
-wire::StoreSettings StoresFor(const wire::JobSpec& spec, const wire::StoreSettings& stores);
 
 }  // namespace mr::submit

@@ -13,7 +13,7 @@
 #include "common/base/mutex.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
-#include "common/store/hdfs_env.h"
+#include "common/store/store_clients.h"
 #include "common/store/webhdfs.h"
 
 namespace mr::test {

@@ -150,6 +150,10 @@ std::ifstream f("x");' 2
 bad files submit/a.cc 'bool b = std::filesystem::exists("x");'
 bad urls submit/a.cc 'bool b = path.starts_with("s3://");'
 bad urls coordinator/core/a.cc 'bool b = path.find("://") != std::string::npos;'
+bad stores submit/a.cc 'bool b = PlaceOf(path) == Scheme::kS3;'
+bad stores worker/run/a.cc 'bool b = path.substr(0, 5) == "hdfs:";'
+bad stores apps/sdk/python/a.py 'b = path.startswith("s3://")'
+bad stores apps/sdk/python/a.py 'b = urlparse(path).scheme == "hdfs"'
 bad memory worker/run/a.cc 'int* F() { return new int(3); }'
 bad locks worker/run/a.cc 'void F() { mutex_.lock(); }'  # Lesson07
 bad locks worker/run/a.cc 'void F() { guard->unlock(); }'

@@ -1,4 +1,4 @@
-#include "common/store/hdfs_env.h"
+#include "common/store/store_clients.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -16,7 +16,7 @@
 #include "common/output/labels.h"
 #include "common/output/store_output.h"
 #include "common/store/object_store.h"
-#include "common/store/s3_env.h"
+#include "common/store/store_clients.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/pipeline/recipe.h"
 #include "submit/pipeline/stored_output.h"

@@ -5,7 +5,7 @@
 #include <atomic>
 
 #include "common/base/strings.h"
-#include "common/store/s3_env.h"
+#include "common/store/store_clients.h"
 #include "submit/request/inputs/input_content.h"
 #include "submit/request/inputs/input_marks.h"
 #include "test/support/store_watch.h"
