@@ -38,7 +38,7 @@ template <class... Ts>
 CompiledVariant<Ts...>::~CompiledVariant() {}
 
 // Both assignments construct a new value. Assigning alternative by alternative would double the
-// code. The argument may be a part of this object, so it is taken before the old value ends.
+// code. The argument may be a part of this object, so it is moved out before this is destroyed.
 template <class... Ts>
 CompiledVariant<Ts...>& CompiledVariant<Ts...>::operator=(const CompiledVariant& other) {
   *this = CompiledVariant(other);

@@ -14,7 +14,7 @@ constexpr std::string_view kGroupMark = "mr.group.";
 // The name of the counter of doubles if `name` is one of its digits, or else `name`.
 std::string_view WithoutDigit(std::string_view name) { return name.substr(0, name.find("~real~")); }
 
-// Subtracts a part from the sum under its full name. Removes the sum if nothing else is in it.
+// Subtracts `part` from the counter `full_name`, and removes the counter if it becomes zero.
 void TakeOutOfSum(std::string_view full_name, int64_t part, StoredCounters& sums) {
   const auto sum = sums.try_emplace(std::string(full_name), 0).first;
   // Counters wrap around when they are added.
@@ -23,7 +23,7 @@ void TakeOutOfSum(std::string_view full_name, int64_t part, StoredCounters& sums
   if (sum->second == 0) sums.erase(sum);
 }
 
-// Adds to a counter. A digit needs its counter beside it, even if that is 0.
+// Adds to a counter. If `name` is a digit of a real counter, also creates that counter if needed.
 void AddToCounter(std::string_view name, int64_t value, StoredCounters& counters) {
   int64_t& sum = counters[std::string(name)];
   sum = static_cast<int64_t>(static_cast<uint64_t>(sum) + static_cast<uint64_t>(value));

@@ -1,4 +1,4 @@
-// The groups of counters. Pure.
+// Recovers the group of each counter from its stored names. Pure.
 //
 // A counter's full name is GROUP.NAME, or NAME if it has no group. With further dots, the full name
 // does not show where the group ends, and two counters may even have the same one. Tasks therefore
@@ -23,7 +23,7 @@ namespace mr {
 // The SDK's group for a counter without one.
 inline constexpr std::string_view kNoCounterGroup = "user";
 
-// The mark of a counter, if it needs one. `group_bytes`: of its group, at the front of `full_name`.
+// Returns the counter's mark, if it needs one. The first `group_bytes` of its name are the group.
 std::optional<std::string> MarkOfCounter(std::string_view full_name, size_t group_bytes);
 
 struct CounterMark {
@@ -34,9 +34,9 @@ struct CounterMark {
 std::optional<CounterMark> ParseCounterMark(std::string_view stored_name);
 bool HasCounterMarks(const StoredCounters& counters);
 
-// Returns `counters` without marks. Where several counters of the job have the same full name, each
-// whose group has a dot is taken out of the sum, and is called [GROUP].NAME. `counters` are those
-// of the job, or of one of its tasks.
+// Returns `counters`, which belong to a job or one of its tasks, without marks. If several counters
+// in `of_job` share a full name, each counter whose group contains a dot is subtracted from the
+// shared sum and listed as [GROUP].NAME.
 StoredCounters SeparateCounters(const StoredCounters& counters, const StoredCounters& of_job);
 
 // The user's counters by group, each under its name within the group.

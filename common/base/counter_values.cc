@@ -40,7 +40,7 @@ std::string CounterDigitName(const std::string& counter, size_t index) {
   return StrCat(counter, kDigitMark, index / 10, index % 10);
 }
 
-// Once the counts of infinities are cleared, their places take the carries of the highest digits.
+// If no infinity was added, the elements that count infinities hold the carries of the top digits.
 using CounterDigits = std::array<__int128, kMinusInfinityDigit + 2>;
 
 // Brings all digits but the last one, which keeps the sign, into [0, 2^32).

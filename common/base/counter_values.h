@@ -36,13 +36,13 @@ uint64_t CountIn(const StoredCounters& counters, const std::string& name);
 std::string CounterText(const CounterValue& value);
 bool IsZero(const CounterValue& value);
 
-// Whether `name` is a digit of one of `counters`. Limits on the number of counters leave it out.
+// Whether `name` is a digit of one of `counters`. Digits do not count toward the limit on counters.
 bool IsCounterDigit(std::string_view name, const StoredCounters& counters);
 
 // The exact sum of each counter of doubles as a hexadecimal number of any length, such as
 // "-0x1a2b3c4d5e6f7a8b9p-82", or "inf", "-inf" or "nan". Equal sums have equal texts.
 std::map<std::string, std::string> ExactCounterTexts(const StoredCounters& counters);
-// Stores such a text as the counter `name`, which must be new. False if the text has another form.
+// Stores a text from ExactCounterTexts as the new counter `name`. Returns false if it is malformed.
 bool SetExactCounter(const std::string& name, std::string_view text, StoredCounters& counters);
 
 }  // namespace mr

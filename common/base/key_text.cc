@@ -44,7 +44,7 @@ size_t NumberInTypeName(std::string_view name, std::string_view prefix) {
   return std::from_chars(name.data() + prefix.size(), end, number).ptr == end ? number : 0;
 }
 
-// With zeros in front, up to `digits`.
+// Pads the number with leading zeros to at least `digits` digits.
 std::string PaddedKeyNumber(unsigned __int128 number, size_t digits) {
   std::string text;
   for (; number != 0 || text.size() < digits; number /= 10)
@@ -79,8 +79,9 @@ std::optional<uint64_t> TakeKeyDigits(std::string_view& text, size_t digits, int
   return number;
 }
 
-// The nearest double, and then the number's text, or its difference from that double: '~' or '!'
-// for the sign, its size, its bytes, and the digits of a fraction. After '!', bits are inverted.
+// `code` holds the nearest double, followed by the number's text or by its difference from that
+// double. A difference consists of a sign ('~' or '!'), a size, that many bytes, and the digits of
+// a fraction. After '!', the bits are inverted.
 std::optional<std::string> PythonNumberText(std::string_view code) {
   constexpr uint64_t kSign = uint64_t{1} << 63;
   const std::optional<uint64_t> bits = TakeKeyDigits(code, 16);
@@ -99,8 +100,7 @@ std::optional<std::string> PythonNumberText(std::string_view code) {
   return StrCat(number < 0 ? "-" : "", PaddedKeyNumber(number < 0 ? -number : number, 1));
 }
 
-// Replaces each escape, which is the byte 1 and a byte from `first` to `last`, with the distance
-// of the latter from `first`.
+// Replaces each escape (the byte 1, then a byte b from `first` to `last`) with the byte b - first.
 std::string UnescapedPythonKey(std::string_view code, char first, char last) {
   std::string text;
   for (size_t i = 0; i < code.size(); ++i) {
@@ -135,7 +135,7 @@ std::optional<std::string> PythonKeyText(std::string_view code, int depth) {
     if (!micros || *micros < 0) return std::nullopt;
     return KeyTimestampText(*micros - (kOrdinalOf1970 - 1) * kMicrosPerDay, code.front() == '1');
   }
-  // At a greater depth, the ends of inner and outer parts have the same bytes.
+  // With deeper nesting, the terminators of inner and outer elements cannot be told apart.
   if ((type != 't' && type != 'u') || depth > 1) return std::nullopt;
   std::string parts;
   while (!code.empty()) {
@@ -188,7 +188,7 @@ class KeyDecoder {
     return Add(")");
   }
 
-  // `complete`: the result of decoding.
+  // `complete` is what Value() or Parts() has returned.
   std::optional<std::string> Finish(bool complete, bool is_cut) const {
     if (complete ? !rest_.empty() : !(is_cut && ran_out_)) return std::nullopt;
     const std::string text = Printable(text_, kKeyTextBytesMax);
@@ -346,7 +346,7 @@ std::optional<std::string> DecodeOrderedKey(std::string_view bytes) {
   return Printable(bytes.substr(order_size), kKeyTextBytesMax);
 }
 
-// A cut may divide the last character.
+// A truncated key may end in the middle of a UTF-8 character.
 bool IsKeyOfText(std::string_view bytes, bool is_cut) {
   for (int i = 0; is_cut && i < 3 && !IsValidUtf8(bytes); ++i) bytes.remove_suffix(1);
   return IsValidUtf8(bytes);

@@ -4,10 +4,10 @@
 
 namespace mr {
 
-// From now on, a thread writes the log. LOG still waits for it, so that a crash loses nothing, but
-// for at most 100 ms, and not at all while the thread is behind. Up to 1 MiB of lines are queued;
-// further ones are dropped, and the next line says how many. Call it once, after all forks and
-// after signals have been blocked.
+// Starts a thread that writes the log. LOG waits for each write, so that a crash loses nothing, but
+// for at most 100 ms, and not at all while the thread has a backlog. Up to 1 MiB of lines are
+// queued; further lines are dropped, and the next line says how many. Call this once, after all
+// forks and after signals have been blocked.
 void StartLogThread();
 
 }  // namespace mr
