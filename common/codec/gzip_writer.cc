@@ -24,8 +24,8 @@ struct GzipWriter::State {
       stream.level_buf_size = sizeof level_buffer;
       stream.gzip_flag = IGZIP_GZIP;
       // If ISA-L's main loop sees the first byte of a member, it hashes the address of `stream` in
-      // place of the third position, and the output may differ from run to run. A few bytes that
-      // are flushed begin the history without that loop.
+      // place of the third position, and the output may differ from run to run. Flushing the first
+      // few bytes initialises the match history without entering that loop.
       constexpr size_t kFirstBytes = 8;
       if (text_size > kFirstBytes) {
         done = kFirstBytes;
@@ -53,11 +53,11 @@ struct GzipWriter::State {
     return {};
   }
 
-  bool has_begun = false;  // a member
+  bool has_begun = false;  // whether a gzip member is open
   size_t text_size = 0;
   isal_zstream stream;
   alignas(16) uint8_t level_buffer[ISAL_DEF_LVL2_MEDIUM];
-  // ISA-L's output depends on where its input is cut, so it always gets this much.
+  // ISA-L's output depends on how its input is chunked, so the chunks have a fixed size.
   uint8_t text[128u << 10];
   char packed[96u << 10];
 };

@@ -43,7 +43,7 @@ class BrotliDecoder final : public codec::Decoder {
 
 bool BeginsAsGzipMember(std::string_view body) { return body.starts_with("\x1f\x8b"); }
 
-// With a frame of data, or a skippable one (RFC 8878).
+// Accepts both data frames and skippable frames (RFC 8878).
 bool BeginsAsZstdFrame(std::string_view body) {
   return body.starts_with("\x28\xb5\x2f\xfd") ||
          (body.size() >= 4 && (body[0] & 0xf0) == 0x50 && body.substr(1, 3) == "\x2a\x4d\x18");
@@ -55,12 +55,12 @@ bool BeginsAsZlib(std::string_view body) {
   return (first & 0x8f) == 8 && (first << 8 | second) % 31 == 0;
 }
 
-// Two bytes say little, and text may begin with them. Nearly all streams have the largest window.
+// Plain text may pass BeginsAsZlib, so this also requires the usual 32 KiB window.
 bool BeginsAsUsualZlib(std::string_view body) {
   return BeginsAsZlib(body) && body[0] == 0x78 && (body[1] & 0x20) == 0;
 }
 
-// Compressed data of some length always has control characters. The text may have any encoding.
+// All but the shortest compressed data contains control characters. Text may have any encoding.
 bool IsPlainText(std::string_view body) {
   constexpr unsigned char kEscape = 0x1b;  // of ISO 2022
   return std::ranges::none_of(
@@ -77,7 +77,7 @@ std::string_view WithoutPadding(std::string_view body) {
 struct BodyFormat {
   std::unique_ptr<codec::Decoder> (*make_decoder)();
   bool (*begins_member)(std::string_view);  // null: it has no signature, and only one member
-  std::string_view only_coding = {};  // a download in this format may lie below another coding
+  std::string_view only_coding = {};  // if set, a match under another coding is a downloaded file
 };
 
 constexpr BodyFormat kSignedBodyFormats[] = {
@@ -107,7 +107,7 @@ Result<DecodedBody> DecompressBody(const BodyFormat& format, std::string_view in
     const size_t end = std::min(buffer.size(), bytes_max + 1);
     std::span<char> out(buffer.data() + size, end - size);
     const Result<bool> ended = decoder->Decode(in, out);
-    // A lack of memory says nothing about the body, so it must not make a bad record.
+    // Running out of memory is no fault of the body, so it must not count as a bad record.
     if (!ended && ended.error().code == ErrorCode::kNoSpace) throw std::bad_alloc();
     if (!ended) return codec::Damaged(ended.error().text);
     size = end - out.size();
@@ -124,7 +124,7 @@ Result<DecodedBody> DecompressBody(const BodyFormat& format, std::string_view in
   }
 }
 
-// Removes one format. `body` is `coded` with its padding, if it has any.
+// Decodes one layer of compression. `coded` is `body` without any leading padding.
 Result<std::string_view> RemoveFormat(const BodyFormat& format, std::string_view body,
                                       std::string_view coded, size_t bytes_max,
                                       std::string& buffer) {
@@ -132,7 +132,7 @@ Result<std::string_view> RemoveFormat(const BodyFormat& format, std::string_view
   if (decoded && !decoded->is_truncated && decoded->rest.empty()) return decoded->bytes;
   if (IsPlainText(body)) return body;  // the crawler has stored it decoded
   if (!decoded) return Fail(decoded.error());
-  // A stray checksum or the comment of a cache does not belong to the page. Other bytes may.
+  // A trailing checksum or a cache's comment is safe to drop. Other bytes may be part of the page.
   constexpr size_t kChecksumBytes = 8;
   if (decoded->rest.size() <= kChecksumBytes || IsPlainText(decoded->rest)) return decoded->bytes;
   return codec::Damaged(
@@ -144,7 +144,7 @@ std::optional<uint64_t> ChunkSizeOf(std::string_view line) {
   return ParseAs<uint64_t>(Trim(line.substr(0, line.find(';'))), 16);
 }
 
-// Tells chunks from a page that was stored without them, but whose first line looks like a size.
+// Distinguishes a chunked body from an unchunked page whose first line looks like a chunk size.
 bool BeginsWithChunk(std::string_view body) {
   const size_t line_end = body.find('\n');
   if (line_end == std::string_view::npos) return false;
@@ -197,14 +197,14 @@ Result<std::string_view> RemoveHttpCoding(std::string_view coding, std::string_v
     return codec::Damaged("this encoding is not supported");
   if (std::ranges::count(kSupported, coding) == 0) return body;
 
-  // Servers confuse the names of codings, so a signature counts more. But Brotli has none, and may
-  // begin like any other format.
+  // Servers mislabel codings, so a magic number overrides the name. Brotli is tried first, because
+  // it has no magic number and may begin like any other format.
   Result<std::string_view> plain = body;
   if (coding == "br") {
     plain = RemoveFormat({MakeBrotliDecoder, nullptr}, body, body, bytes_max, buffer);
     if (plain || plain.error().code == ErrorCode::kNoSpace) return plain;
   }
-  // Raw deflate may begin with any byte, so padding is not known as such.
+  // Raw deflate may begin with any byte, so padding cannot be recognised.
   const std::string_view coded = coding == "deflate" ? body : WithoutPadding(body);
   for (const BodyFormat& format : kSignedBodyFormats) {
     if (!format.only_coding.empty() && format.only_coding != coding) continue;

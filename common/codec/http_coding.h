@@ -12,9 +12,9 @@ namespace mr {
 // `coding` is in lower case: chunked, gzip, deflate, br, zstd, bzip2 or xz. The result lies in
 // `body` or in `buffer`, which only grows, so that it can serve many calls.
 //
-// Recorded traffic often differs from its headers. A body is returned as it is if `coding` names no
-// coding at all, or if the body evidently does not have it. A truncated body gives what it
-// contains, and text behind the end of the coded data is ignored.
+// Recorded bodies often contradict their headers. A body is returned unchanged if `coding` is not a
+// known coding, or if the body is evidently not encoded with it. A truncated body is decoded as far
+// as possible, and text after the end of the encoded data is ignored.
 //
 // Errors: kDataLoss with what is wrong, also for a known coding that is not supported; kNoSpace if
 // decompression gives more than `bytes_max`.

@@ -20,7 +20,7 @@ constexpr size_t kSnappySizeBytes = 4;
 constexpr size_t kSnappyChunkMaxBytes = 64u << 20;  // Hadoop's default is 256 KiB
 constexpr size_t kSnappyRatioMax = 32;              // a copy of 64 bytes takes at least 3
 
-// A block is a member.
+// Treats each block as one member of the stream.
 class SnappyDecoder final : public Decoder {
  public:
   Result<bool> Decode(std::string_view& in, std::span<char>& out) override {
@@ -75,7 +75,7 @@ class SnappyDecoder final : public Decoder {
     return {};
   }
 
-  size_t block_left_bytes_ = 0;  // of text in the chunks that are still to come
+  size_t block_left_bytes_ = 0;  // uncompressed size of the block's remaining chunks
   size_t chunk_bytes_ = 0;       // 0: the next field is a size
   std::string field_;
   std::string text_;         // of the last chunk
