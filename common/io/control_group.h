@@ -11,10 +11,10 @@ namespace mr {
 
 struct GroupMemory {
   uint64_t limit_bytes = 0;
-  uint64_t used_bytes = 0;  // without caches of files, which the kernel can drop
+  uint64_t used_bytes = 0;  // without the page cache, which the kernel can reclaim
 };
 
-// The group with the lowest memory limit, among that of this process and all above it.
+// Returns the lowest memory limit of this process's cgroup and its ancestors, with its usage.
 std::optional<GroupMemory> ControlGroupMemory(Env& env);
 // The lowest CPU quota of these groups, in thousandths of a processor.
 std::optional<uint64_t> ControlGroupMillicores(Env& env);

@@ -1,4 +1,4 @@
-// CloseFrom, and what it does where close_range is missing (before Linux 5.9) or forbidden.
+// Implements CloseFrom, with fallbacks for when close_range is forbidden or missing (Linux < 5.9).
 #include <dirent.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -12,7 +12,7 @@
 namespace mr::sys {
 namespace {
 
-// False if /proc could not list all descriptors. readdir would allocate.
+// Returns false if /proc could not list all descriptors. Avoids readdir, which allocates.
 bool CloseListedFrom(int first) {
   const int directory = ::open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (directory < 0) return false;

@@ -1,3 +1,4 @@
+// Implements MapScratchFile (scratch_mapping.h) with POSIX calls.
 #include "common/io/scratch_mapping.h"
 
 #include <fcntl.h>

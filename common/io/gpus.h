@@ -12,8 +12,8 @@ namespace mr {
 
 inline constexpr char kVisibleGpusVariable[] = "CUDA_VISIBLE_DEVICES";
 
-// The devices that CUDA_VISIBLE_DEVICES names, even on a host without a driver. If it is not set:
-// none in a job of Slurm, and otherwise those whose files in `dev` are accessible.
+// Returns the devices in CUDA_VISIBLE_DEVICES, even on a host without a driver. If the variable is
+// unset, returns no device in a Slurm job, and elsewhere the accessible devices in `dev`.
 std::vector<std::string> UsableGpus(const std::string& dev = "/dev");
 
 // Parses a list such as "0,2". Errors: kInvalidArgument for a name that is malformed, repeated,

@@ -1,6 +1,6 @@
 #include "common/io/parquet_module.h"
 
-// glibc's answer can be overridden with GLIBC_TUNABLES, but it exists only since 2.33.
+// Prefer glibc's feature test, which GLIBC_TUNABLES can override. It exists since glibc 2.33.
 #if defined(__x86_64__) && __has_include(<sys/platform/x86.h>)
 #if defined(__clang__)
 // NOLINTNEXTLINE(bugprone-reserved-identifier): glibc uses it, but Clang has it only in C

@@ -1,4 +1,4 @@
-// Parts for views of an Env that change how files are read.
+// Building blocks for Env wrappers that change how files are read.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 
 namespace mr {
 
-// Passes the calls that read to another Env, which must outlive it, and refuses the others.
+// Forwards reads to another Env, which must outlive this one, and refuses all writes.
 class ReadOnlyEnv : public Env {
  public:
   explicit ReadOnlyEnv(Env& base) : base_(base) {}

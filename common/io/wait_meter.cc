@@ -12,7 +12,7 @@ namespace mr {
 namespace {
 
 constexpr Duration kAccountEvery = std::chrono::milliseconds(1);
-// Less time off the CPU is not worth reading a file, and counts as running.
+// A shorter time off the CPU is not worth reading schedstat for, and counts as running.
 constexpr Duration kNegligibleWait = std::chrono::microseconds(50);
 
 thread_local WaitMeter* meter_of_thread = nullptr;
@@ -47,7 +47,7 @@ WaitMeter::WaitMeter()
     : outer_(std::exchange(meter_of_thread, this)),
       running_(ThreadRunningTime()),
       accounted_(SystemClock().Read().mono) {
-  // Tiny tasks follow each other without a wait, and would notice the cost of reading the file.
+  // Reuse the previous reading if the thread has not waited since: schedstat slows tiny tasks.
   const Duration waited = accounted_ - last_counters.at - (running_ - last_counters.running);
   const bool unchanged = last_counters.runnable && waited < kNegligibleWait;
   runnable_ = unchanged ? last_counters.runnable : ThreadRunnableTime();
@@ -77,7 +77,7 @@ void WaitMeter::Account(Time now) {
   if (waited < kNegligibleWait) waited = {};
   times_.running += passed - waited;
   if (waited == Duration{}) return;
-  // The counters are not read at the same instant, so what exceeds this wait belongs to the next.
+  // The counters are not read atomically, so queue time beyond this wait is carried over.
   const Duration before = *runnable_;
   const Duration queued =
       std::clamp(ThreadRunnableTime().value_or(before) - before, Duration{}, waited);

@@ -1,6 +1,6 @@
-// Divides a thread's time into computing, waiting for a core, and being blocked, and says what the
-// thread was blocked on. Code names what it may block on with a WaitScope; the kernel's accounting
-// says how long it really did.
+// Divides a thread's time into running, waiting for a CPU, and being blocked. Code declares with a
+// WaitScope what it may block on, and the kernel's accounting supplies the time that it was
+// blocked.
 #pragma once
 
 #include <array>
@@ -28,7 +28,7 @@ class WaitMeter {
   WaitMeter(const WaitMeter&) = delete;
   WaitMeter& operator=(const WaitMeter&) = delete;
 
-  // Up to now. Empty if the kernel does not account for the run queue.
+  // Returns the times so far, or nullopt if the kernel does not track time in the run queue.
   std::optional<Times> Read();
 
  private:
