@@ -76,7 +76,7 @@ std::optional<Json> AsHexUnlessPrintable(const Json& excerpt) {
 constexpr std::string_view kUseUserAndEngine = "`counters.user`, `counters.engine`";
 
 // Objects are completed from the inside out, so a source may be a deprecated field of a part.
-// Sources that begin with "extra." are in the argument `extra`.
+// Nested objects are processed first, so a source may be one of their deprecated fields.
 constexpr DeprecatedField kDeprecatedFields[] = {
     {JsonKind::kJob, "job", "id"},
     {JsonKind::kJob, "submitted", "submitted_at"},
