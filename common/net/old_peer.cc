@@ -31,7 +31,7 @@ std::optional<uint64_t> NextTag(wire::fields::Reader& reader) {
   return NextNumber(reader);
 }
 
-// In msgpack: the marker of a type, and a big-endian number.
+// Appends a MessagePack type marker and a big-endian number.
 void AppendMarked(std::string& out, char marker, uint64_t number, int bytes) {
   out += marker;
   for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8)
@@ -55,7 +55,7 @@ std::optional<OldRequestRefusal> RefuseOldRequest(std::string_view request) {
                                   " is from an older release, whose messages the coordinator "
                                   "cannot read: upgrade ",
                                   refusal.program, " on this machine");
-  // A worker ignores the answers to other requests, and those from an earlier epoch.
+  // A worker ignores a response with another request id or an earlier epoch, so echo both.
   AppendMarked(refusal.response, '\xcf', *request_id, 8);
   AppendMarked(refusal.response, '\xcf', *epoch, 8);
   refusal.response += kOldRefusalBegin;

@@ -13,7 +13,7 @@ namespace mr::net {
 
 struct OldRequestRefusal {
   std::string_view program;  // the sender: "mrsubmit" or "mrworker"
-  std::string response;      // in layout 1, so that the sender can show it; says to upgrade it
+  std::string response;      // asks for an upgrade; in layout 1, which the sender can decode
 };
 // None unless `request` has layout 1.
 std::optional<OldRequestRefusal> RefuseOldRequest(std::string_view request);
