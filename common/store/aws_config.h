@@ -13,8 +13,8 @@ namespace mr {
 // Returns the value of an environment variable, or an empty text.
 using GetVariable = std::function<std::string(const std::string& name)>;
 
-// The text of such a file: section -> name -> value. "[profile x]" is the section "x". A setting
-// that is indented below "s3 =" has the name "s3.NAME". What is not understood is left out.
+// A parsed AWS file: section -> name -> value. "[profile x]" is the section "x". A setting that is
+// indented below "s3 =" has the name "s3.NAME". Malformed lines are ignored.
 using Profiles = std::map<std::string, std::map<std::string, std::string>>;
 Profiles ParseProfiles(std::string_view text);
 
@@ -46,7 +46,7 @@ class AwsConfig {
   // The profile that the environment selects, or "default" without an origin.
   AwsValue UsualProfile() const;
 
-  // The value of a variable, or else that of `profile`, which need not exist.
+  // These return the value from the environment, or else from `profile`, which need not exist.
   AwsValue Region(const std::string& profile) const;
   AwsValue CaBundle(const std::string& profile) const;
   // `service`: "s3" or "sts".

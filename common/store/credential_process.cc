@@ -77,7 +77,7 @@ Result<pid_t> SpawnCredentialProcess(std::vector<std::string>& words, int output
   return pid;
 }
 
-// Appends what the pipe holds. Returns false at its end.
+// Appends the pipe's available bytes to `output`. Returns false at end of file.
 bool DrainCredentialPipe(int pipe, std::string& output) {
   while (output.size() <= kProcessOutputBytesMax) {
     char bytes[4096];
@@ -105,7 +105,7 @@ Result<std::string> RunCredentialProcess(std::string_view command, int64_t limit
   pipe.write.Close();
   if (!pid) return failed(ErrorCode::kPermission, pid.error().text);
 
-  // Waits for the program, not for the end of the pipe, which an agent that it starts may inherit.
+  // Wait for the exit, not for end of file: a daemon that the program starts may inherit the pipe.
   const SystemClock clock;
   const Time deadline = clock.Read().mono + std::chrono::milliseconds(limit_ms);
   std::string output;

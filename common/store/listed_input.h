@@ -1,4 +1,4 @@
-// Opens an input as its listing describes it.
+// Opens an input file, trusting the size, modification time and ETag from its listing.
 #pragma once
 
 #include <memory>

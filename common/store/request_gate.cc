@@ -18,7 +18,7 @@ void RequestLimit::End(uint64_t ticket, bool is_overloaded) {
   // A request from before the last decrease says nothing about the present limit.
   if (ticket != decreases_) return;
   if (is_overloaded) {
-    // Half of the limit might still be more than the callers have ever used.
+    // Halve the actual load, because half of the limit might still be above it.
     limit_ = std::max(std::min(load, limit_) / 2, 1u);
     answers_ = 0;
     ++decreases_;

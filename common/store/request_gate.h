@@ -7,8 +7,8 @@
 
 namespace mr {
 
-// Like the congestion window of TCP, the limit halves when a store is overloaded, and grows by one
-// with each full round of other answers. Pure.
+// Like TCP's congestion window, the limit halves when a store is overloaded, and grows by one after
+// as many responses without overload as the limit itself. Pure.
 class RequestLimit {
  public:
   static constexpr uint32_t kMax = 128;
@@ -29,7 +29,7 @@ class RequestLimit {
 // Thread-safe.
 class RequestGate {
  public:
-  // The place of one request. The constructor waits for it. Do not hold it during a pause.
+  // A permit for one request. The constructor waits for it. Do not hold it during a back-off.
   class Pass {
    public:
     explicit Pass(RequestGate& gate);
