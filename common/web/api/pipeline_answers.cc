@@ -31,7 +31,7 @@ double DoneShareOf(const wire::PhaseProgress& phase) {
   return phase.total > 0 ? static_cast<double>(phase.done) / phase.total : 0;
 }
 
-// Maps, shuffle and reduces count alike, as in the list of jobs.
+// The map, shuffle and reduce phases have equal weight, as in the list of jobs.
 double DoneShareOf(const wire::JobView& job) {
   if (job.state == wire::JobState::kSucceeded) return 1;
   if (job.reduce.total == 0) return DoneShareOf(job.map);
@@ -102,7 +102,7 @@ std::string NameOfRun(const RunJobs& run) {
   return name.empty() ? run.jobs.back()->name : name;
 }
 
-// Without its stages.
+// Describes a run without listing its stages.
 Json RunJson(const RunJobs& of, const PipelineRun& run, int64_t now_unix_ms) {
   StageReport sum;
   Json counts = Json::object();

@@ -11,7 +11,7 @@
 
 namespace mr::api {
 
-// In both, `jobs` are those from which the runs were made.
+// In both functions, `jobs` is the list that was passed to GroupRuns().
 
 // Errors: kInvalidArgument for a wrong parameter.
 Result<Json> PipelinesPage(std::span<const RunJobs> runs, std::span<const wire::JobView> jobs,

@@ -62,7 +62,7 @@ void AppendRecord(const Record& record, std::string& text) {
   text.erase(text.find_last_not_of(' ') + 1);
 }
 
-// With only `count` stages, from `first` on.
+// Encodes the report with only `count` stages, starting at `first`.
 std::string ReportText(const PipelineReport& report, size_t first, size_t count) {
   std::string text;
   AppendRecord(
@@ -141,7 +141,7 @@ struct ReportHead {
   size_t pieces = 0;
 };
 
-// All zero if it is missing or malformed.
+// Returns zeros if kReportLabel is missing or malformed.
 ReportHead ReportHeadOf(const Labels& labels) {
   const std::string text = LabelIn(labels, kReportLabel);
   const std::vector<std::string_view> words = Split(text, ' ');
@@ -216,7 +216,7 @@ uint64_t ReportSequenceOf(const Labels& labels) { return ReportHeadOf(labels).se
 
 std::string RunIdOf(const wire::JobView& job) {
   const std::string run = LabelIn(job.labels, kRunLabel);
-  // A cryptographic hash, because users choose what it is made of.
+  // The hash is cryptographic, because users control its input.
   return run.empty() ? "" : Sha256Hex(StrCat(job.user, "\n", run)).substr(0, 16);
 }
 

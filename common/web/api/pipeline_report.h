@@ -1,6 +1,6 @@
-// What the command that runs a pipeline or a chain tells the coordinator about all of its stages.
-// The coordinator knows only jobs, and forgets old ones, so each job carries a whole report in its
-// labels. News between two submissions replace it (wire::SetJobRequest::pipeline_report). Pure.
+// The report in which mrsubmit describes all stages of a pipeline or chain to the coordinator. The
+// coordinator knows only jobs, and forgets old ones, so each job carries a whole report in its
+// labels. Between submissions, wire::SetJobRequest::pipeline_report updates the report. Pure.
 //
 //   mr.pipeline-run        random; the same for all jobs of one command
 //   mr.pipeline-report     FORMAT SEQUENCE PIECES
@@ -26,7 +26,7 @@ namespace mr::api {
 
 inline constexpr char kRunLabel[] = "mr.pipeline-run";
 inline constexpr char kReportLabel[] = "mr.pipeline-report";
-// The jobs of a chain have it in place of kPipelineLabel, which means more to other programs.
+// A chain's jobs have this label instead of kPipelineLabel, which other programs also act on.
 inline constexpr char kChainOutputLabel[] = "mr.pipeline-output";
 inline constexpr size_t kReportPiecesMax = 64;
 inline constexpr size_t kReportStagesMax = 1000;
@@ -44,15 +44,15 @@ struct StageReport {
   // Totals of the jobs that the command has seen end.
   uint64_t jobs = 0;
   uint64_t started_unix_ms = 0;
-  uint64_t elapsed_ms = 0;  // until the last one has ended
+  uint64_t elapsed_ms = 0;  // until the end of the last job
   uint64_t input_bytes = 0;
   uint64_t output_bytes = 0;
   uint64_t cpu_ms = 0;
   // Units are rounds or batches.
   uint64_t units_done = 0;
   uint64_t units_reused = 0;
-  uint64_t units_max = 0;    // at-most, or the number of all batches
-  std::string counter = {};  // until-zero
+  uint64_t units_max = 0;    // a loop's `at-most`, or the total number of batches
+  std::string counter = {};  // a loop's `until-zero`
 
   bool is_loop() const { return kind == Kind::kLoop || kind == Kind::kCopiedLoop; }
   // Adds a job to the totals. One that has not ended counts until `now_unix_ms`.
@@ -61,20 +61,20 @@ struct StageReport {
 };
 
 struct PipelineReport {
-  uint64_t sequence = 0;  // of the run's reports, the one with the highest counts
+  uint64_t sequence = 0;  // the report with the highest number supersedes the run's others
   // The totals lack the jobs above `newest_job`, and those in `watched_jobs`. Another command may
   // have submitted a watched job.
   uint64_t newest_job = 0;
   std::vector<uint64_t> watched_jobs = {};
-  bool has_ended = false;  // the command
+  bool has_ended = false;  // whether the command has ended
   uint64_t exit_code = 0;
   uint64_t stages_omitted = 0;  // because they did not fit
   std::vector<StageReport> stages = {};
   friend bool operator==(const PipelineReport&, const PipelineReport&) = default;
 };
 
-// At most kReportPiecesMax + 1 labels. If not all stages fit, they hold those around the first
-// unfinished one.
+// Returns at most kReportPiecesMax + 1 labels. If not all stages fit, it keeps the stages around
+// the first unfinished stage.
 Labels EncodeReport(const PipelineReport& report);
 // None if there is no report, or it is malformed or in a newer format.
 std::optional<PipelineReport> DecodeReport(const Labels& labels);
@@ -84,7 +84,7 @@ uint64_t ReportSequenceOf(const Labels& labels);
 // The id of the job's run; empty without kRunLabel. It depends on the user, so that no one can add
 // jobs to the run of another.
 std::string RunIdOf(const wire::JobView& job);
-// The address of the page of that run, from that of the job's page. Empty if either is missing.
+// Derives the URL of the run's page from the job's. Empty if the job has no page or no run.
 std::string RunPageOf(const wire::JobView& job, const std::string& job_page);
 
 // The same as LabelOf(), whose library the coordinator does not link.

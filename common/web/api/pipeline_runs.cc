@@ -7,6 +7,7 @@
 
 #include "common/base/counter_values.h"
 #include "common/base/hash.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 
 namespace mr::api {
@@ -19,7 +20,7 @@ constexpr auto kJobNumberOf = [](const wire::JobView* job) { return job->id.valu
 
 // ---- the report
 
-// Whether a part of kAfterLabel is a whole name. A long list is cut, and gets a hash.
+// Whether an item of kAfterLabel is a whole name. A long list is truncated and ends in a hash.
 bool IsWholeStageName(std::string_view name) {
   return !name.empty() && std::ranges::all_of(name, [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
@@ -27,7 +28,7 @@ bool IsWholeStageName(std::string_view name) {
   });
 }
 
-// For jobs without a readable report: the stages that they belong to or refer to.
+// Reconstructs the stages from the labels of jobs that have no readable report.
 PipelineReport ReportFromLabels(const JobPointers& jobs) {
   PipelineReport report;
   std::map<std::string, size_t> places;
@@ -108,7 +109,7 @@ bool IsLastJobOf(const StageReport& stage, const wire::JobView& last) {
   return true;
 }
 
-// As if the command were still at work. Jobs are newer than the report, so they come first.
+// Assumes that the command is still running. Job states override the report, which is older.
 std::pair<RunState, std::string> StateOfStage(const RunStage& stage) {
   using enum RunState;
   const StageReport& told = stage.totals;
@@ -174,7 +175,7 @@ std::pair<RunState, std::string> StateOfRun(const PipelineRun& run, const JobPoi
           "still be preparing the next job"};
 }
 
-// What the state of the run means for the stages that have not ended.
+// Updates the states of unfinished stages to match the state of the run.
 void SettleStages(PipelineRun& run) {
   using enum RunState;
   const bool has_trouble =
@@ -204,7 +205,7 @@ std::vector<RunJobs> GroupRuns(std::span<const wire::JobView> jobs) {
   std::ranges::sort(members, {}, kJobNumberOf);
   struct OpenRun {
     size_t place = 0;             // in `runs`
-    std::set<std::string> units;  // only of older clients
+    std::set<std::string> units;  // stages, rounds and batches seen; only for unnamed runs
   };
   std::map<std::string, OpenRun> open;
   std::vector<RunJobs> runs;
@@ -239,6 +240,7 @@ const RunJobs* FindRun(std::span<const RunJobs> runs, std::string_view id) {
 
 PipelineRun DescribeRun(const RunJobs& of, std::span<const wire::JobView> all,
                         int64_t now_unix_ms) {
+  DCHECK(!of.jobs.empty());
   PipelineRun run;
   std::optional<PipelineReport> sent = NewestReportOf(of.jobs);
   run.is_reported = sent.has_value();

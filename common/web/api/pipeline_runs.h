@@ -1,5 +1,5 @@
-// The runs of pipelines and chains, as far as they can be told from the jobs that the coordinator
-// remembers. Any client can send any labels, so nothing here relies on them. Pure.
+// Reconstructs the runs of pipelines and chains from the jobs that the coordinator remembers. Any
+// client can send any labels, so they are treated as untrusted input. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace mr::api {
 
-// A command needs some time between two jobs. After this time, its run counts as stalled.
+// A run counts as stalled after this long without a job. Shorter gaps between jobs are normal.
 inline constexpr int64_t kStalledAfterMs = 20'000;
 
 // The jobs of one command.
@@ -27,7 +27,7 @@ struct RunJobs {
 // order. Older clients do not name their runs: for them, a new run begins when a job repeats a
 // stage, a round or a batch.
 std::vector<RunJobs> GroupRuns(std::span<const wire::JobView> jobs);
-// By its id, or by that of one of its jobs. Null if there is none.
+// Finds a run by its id or by the id of one of its jobs. Returns null if there is none.
 const RunJobs* FindRun(std::span<const RunJobs> runs, std::string_view id);
 
 enum class RunState : uint8_t {
@@ -50,7 +50,7 @@ inline std::string_view NameOf(RunState state) {
 }
 
 struct RunStage {
-  StageReport totals;  // with the jobs that the report lacks
+  StageReport totals;  // including the jobs that the report has not counted
   RunState state = RunState::kWaiting;
   std::string reason = {};
   std::vector<const wire::JobView*> jobs = {};  // those that are remembered, oldest first
@@ -71,7 +71,7 @@ struct PipelineRun {
 PipelineRun DescribeRun(const RunJobs& run, std::span<const wire::JobView> all,
                         int64_t now_unix_ms);
 
-// The round of a loop that the job runs; 0 if it is none.
+// Returns the job's round in a loop, or 0 if the job is not a round.
 uint64_t RoundOf(const wire::JobView& job);
 
 }  // namespace mr::api

@@ -11,7 +11,7 @@
 namespace mr::api {
 namespace {
 
-// A list for each figure, so that the names are not repeated.
+// Stores one array for each metric, so that the names are not repeated in every sample.
 Json HistoryColumns(std::span<const wire::ResourceSample> samples) {
   Json::object_t columns;
   Json& times = columns.emplace_back("at", Json::array()).second;

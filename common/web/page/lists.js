@@ -5,7 +5,7 @@ const kJobStates =
     ['', 'queued', 'running', 'finishing', 'paused', 'succeeded', 'failed', 'killed'];
 const kWorkerStates = ['', 'alive', 'quarantined', 'draining', 'drained', 'lost'];
 const kWorkersPerPage = 50;
-// The choices of the page, and what the API calls them. Each puts the extreme cases first.
+// Maps the page's sort options to the API's. Each order puts the extreme cases first.
 const kWorkerOrders = {
   '': 'state', name: 'name', slots: '-busy', cpu: '-cpu', memory: '-memory',
   scratch: 'scratch_free', completed: '-completed', failed: '-failed',
@@ -25,7 +25,7 @@ function JobNameCell(job) {
 }
 
 /**
- * The jobs of a pipeline stand together, at the place of its first one.
+ * The jobs of a pipeline are listed together, at the position of its first job.
  * @param {object[]} jobs
  * @param {string} none What to say if there are none.
  * @returns {Content}
@@ -121,7 +121,7 @@ function WorkerListRow(worker, showsGpus) {
 }
 
 /**
- * @param {object} query Of the page's address, in which `cursor` is the number of skipped workers.
+ * @param {object} query The page's URL parameters; `cursor` is the number of skipped workers.
  * @returns {object} The parameters for the API.
  */
 function WorkerListQuery({text, state, sort = '', cursor}) {

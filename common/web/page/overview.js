@@ -46,7 +46,7 @@ function ProblemNotice({kind, severity, count, examples}) {
 }
 
 /**
- * The answer in two words: one for health, and one for load.
+ * Summarises the cluster in two badges: health and load.
  * @param {object} overview
  * @returns {Content}
  */

@@ -6,7 +6,7 @@
 
 const kRunStates = ['', 'running', 'succeeded', 'failed', 'stopped', 'stalled'];
 const kUnitRows = 10;        // rounds or batches in a table, unless the user asks for all
-const kLoopsWithCharts = 4;  // the first ones
+const kLoopsWithCharts = 4;  // further loops get no charts
 
 /**
  * @param {object} job
@@ -21,7 +21,7 @@ function PipelineOf(job) { return job.labels?.['mr.pipeline']; }
 function PipelineHref(id) { return RouteHref('/pipelines/' + encodeURIComponent(id)); }
 
 /**
- * Leads to the run that the job belongs to. A report has no such page.
+ * Links to the run that the job belongs to. A saved report has no such page, and shows only text.
  * @param {object} job
  * @param {string=} text By default, the name of the pipeline or chain.
  * @returns {Content} Null for other jobs.
@@ -37,7 +37,7 @@ function PipelineLink(job, text) {
 
 /**
  * @param {Run} run
- * @returns {{finished: number, total: number}} Its stages. A run that succeeds needs no others.
+ * @returns {{finished: number, total: number}} Stage counts. A successful run omits skipped stages.
  */
 function StagesFinished({state, stage_counts: counts}) {
   const all = Object.values(counts).reduce((sum, count) => sum + count, 0);
@@ -47,7 +47,7 @@ function StagesFinished({state, stage_counts: counts}) {
 
 /**
  * @param {string} state Of a run or a stage.
- * @returns {string} The state of a job whose bar looks right for it.
+ * @returns {string} The job state whose style of progress bar to use.
  */
 function BarStateOf(state) { return {stopped: 'killed', stalled: 'paused'}[state] ?? state; }
 
@@ -169,7 +169,7 @@ function StageBox(stage, index) {
 }
 
 /**
- * When the stage has run, within the time of the whole run.
+ * A bar that shows when the stage ran, relative to the whole run.
  * @param {Run} run
  * @param {Stage} stage
  * @returns {Content}
@@ -322,7 +322,7 @@ const kPipelinePage = {
   load: async route => {
     route.openedAt ??= Date.now();
     const run = await api.pipeline(route.id);
-    // A new run may appear in a moment. After that, the page needs to ask only seldom.
+    // A new run may take a moment to appear. After five seconds, the page polls less often.
     if (!run) return {missing: true, isGone: Date.now() - route.openedAt > 5000};
     // The id of a job leads here too, but only until the coordinator forgets that job.
     if (run.id !== route.id && location.pathname === route.path) {

@@ -3,7 +3,7 @@
 'use strict';
 
 /**
- * A place in a layer: a stage, or a lane in which the arrows of an earlier stage pass the layer.
+ * A node in a layer: a stage, or a lane through which an earlier stage's arrows cross the layer.
  * @typedef {object} GraphSlot
  * @property {number} stage Its index, also for a lane.
  * @property {boolean} isLane
@@ -49,7 +49,7 @@ function GraphLayers(after) {
  * @param {GraphSlot[]} layer
  * @param {function(GraphSlot): number} wanted
  * @param {function(GraphSlot): number} sizeOf With the gap.
- * @param {number} extent The space that there is.
+ * @param {number} extent The available space.
  * @returns {void}
  */
 function PackLayer(layer, wanted, sizeOf, extent) {
@@ -167,7 +167,7 @@ function StageGraph(stages, describe) {
     const style = {left, top, width: px(boxWidth), height: px(kStageBoxHeight)};
     return h('li', {...props, key: stage.name, style}, content);
   });
-  // A large graph opens at the stage that matters.
+  // A large graph initially scrolls to the first running or failed stage.
   const draw = region => {
     if (region.hasScrolled) return;
     region.hasScrolled = true;

@@ -1,4 +1,4 @@
-// The stack of a failure: the user's frames first, and the whole stack in a fold.
+// Shows the stack trace of a failure: the user's frames first, then the whole stack, collapsed.
 'use strict';
 
 /**
@@ -20,7 +20,7 @@ function NativeFrame(text) {
   const [, name, line] = /^(.*?)(?: at (\S+:\d+))?$/s.exec(call);
   // The qualified name alone: a user's function can have the SDK's types as parameters.
   const head = name.split(/[(<]/)[0].split(' ').at(-1);
-  // The compiler can inline a user's function into one of the SDK. Its line then shows that.
+  // A user's function may be inlined into an SDK function. The frame then names a user's file.
   const isAdapter = head.startsWith('mr::detail::') && !/\.(cc|cpp|cxx):\d+$/.test(line ?? '');
   const isEngine = isAdapter || module === 'mrtask' || /^mrtask\+/.test(name);
   const isLibrary = kSystemLibrary.test(module || name) || /^(std|__gnu_cxx)::/.test(head);
@@ -34,7 +34,7 @@ function NativeFrame(text) {
  */
 function NativeFrames(stack) {
   const frames = stack.map(NativeFrame);
-  // Without line numbers, an inlined function of the user shows only as the SDK's innermost one.
+  // Without line numbers, an inlined user function appears only as the innermost SDK frame.
   const inlined = frames.find(frame => frame.isAdapter);
   if (inlined && !inlined.place.includes(':') && !frames.some(frame => frame.owner === 'user'))
     inlined.owner = 'user';
@@ -58,7 +58,7 @@ function PythonFrames(log) {
     return {name, place: `${file}:${line}`, source,
             owner: isEngine ? 'engine' : isLibrary ? 'library' : 'user'};
   });
-  // A traceback, which has that comma, begins with the outermost frame.
+  // Only a traceback has a comma after the line number, and it lists the outermost frame first.
   return found[0]?.[3] ? frames.reverse() : frames;
 }
 

@@ -89,7 +89,7 @@ function KindKey(kind) {
 }
 
 /**
- * The coordinator forgets with a restart where some attempts ran.
+ * After a restart, the coordinator no longer knows where some attempts ran.
  * @param {Lane} lane
  * @returns {string}
  */
@@ -166,7 +166,7 @@ function PaintLanes({ctx: context, chartArea: area, scales: {x}}, lanes, seconds
         if (itsKind !== kind) continue;
         const from = origin + begin * perColumn, to = origin + end * perColumn;
         if (to <= area.left || from >= area.right) continue;
-        // Whole pixels, or neighbours would have pale seams.
+        // Round to whole pixels, or antialiasing leaves pale seams between neighbours.
         const left = Math.floor(Math.max(area.left, from));
         const width = Math.floor(Math.min(area.right, to)) - left;
         context.fillRect(left, top, Math.max(least, width > 3 ? width - 1 : width), height);

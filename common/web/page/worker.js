@@ -136,8 +136,8 @@ function WithGaps(samples) {
 function WorkerChart({id, title, y, per = 1, hostSize, series: wanted}, samples, x) {
   const latest = samples.at(-1), limit = wanted.find(([, , role]) => role === 'limit')?.[1];
   const peak = figure => Math.max(...samples.map(sample => sample[figure] ?? -1));
-  // Lines far above the worker's own would make it flat: a host that is much larger than the
-  // worker's share of it, and a limit that nothing comes near.
+  // Omit lines that would flatten the worker's own line: that of a host much larger than the
+  // worker's share, and a limit far above all values.
   const used = wanted.filter(([, figure, role]) => peak(figure) >= 0 && role !== 'limit' &&
                                  !(role === 'host' && latest[hostSize] > 4 * latest[limit]));
   const nearLimit = used.some(([, figure]) => 4 * peak(figure) >= peak(limit));
