@@ -25,7 +25,7 @@ constexpr size_t kKeyBytes = 40;
 
 // ---- values that layout 1 lacks
 
-// Epoch 0 precedes the events of every coordinator, and the time orders those within it.
+// Epoch 0 sorts before all real epochs, and the timestamp orders the events within it.
 wire::EventNumber EventAt(int64_t unix_ms) {
   return {0, static_cast<uint64_t>(std::max<int64_t>(unix_ms, 1))};
 }
@@ -54,7 +54,7 @@ void CompleteSubmission(wire::JobSubmitted& job) {
   }
 }
 
-// What a restart derives from the records of the job's tasks.
+// Derives the summary from the records of the job's tasks, as a restart does.
 wire::JobSummary SummaryOf(const JobEntry& job) {
   const JobRun run = RecoverRun(job, /*epoch=*/1);
   wire::JobSummary summary;

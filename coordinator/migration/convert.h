@@ -1,6 +1,6 @@
 // Converts a log, or the state in a snapshot, from record layout 1 to layout 2, in memory.
 //
-// Members of a group convert their logs independently, and each has taken its snapshots at other
+// Members of a group convert their logs independently, and their snapshots end at different
 // entries. So entries keep their indexes and terms, and every new value is computed from the job's
 // own records: never from a clock, a random number or a position in the log.
 //

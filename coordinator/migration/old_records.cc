@@ -112,14 +112,14 @@ class Rewriter {
     }
   }
 
-  // Appends the nonce 0.
+  // Copies the job's number, and appends the nonce 0.
   bool CopyJobNumber() {
     const bool is_number = CopyHead().kind == Head::Kind::kUnsigned;
     out_ += '\0';
     return is_number;
   }
 
-  // Each round consumes a byte or more, however many elements are announced.
+  // Each iteration consumes at least one byte, so a huge element count cannot make this hang.
   bool CopyValue() {
     for (uint64_t values = 1; values > 0; --values) {
       const Head head = CopyHead();

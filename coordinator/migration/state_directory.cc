@@ -43,7 +43,7 @@ bool HasLog(Env& env, const std::string& directory) {
   return meta && raft::DecodeMeta(*meta, "META").has_value();
 }
 
-// What a coordinator with --volatile leaves: its pid in the lock file, and plugins.
+// A coordinator with --volatile leaves only plugins and a lock file with its pid.
 bool HasOnlyPlugins(Env& env, const std::string& root) {
   const auto lock = ReadWholeFile(env, JoinPath(root, "lock"), kMaxSmallFileBytes);
   const auto names = env.ListDirectory(root);
@@ -118,7 +118,7 @@ Result<bool> IsPresent(Env& env, const std::string& path) {
   return stat.has_value();
 }
 
-// An earlier original is still there if the operator went back to the old release with a copy.
+// An earlier backup may exist if the operator rolled back to the old release with a copy of it.
 Result<std::string> KeepOriginal(Env& env, const Directories& at) {
   for (int copy = 1;; ++copy) {
     std::string kept = StrCat(at.current, ".layout-1", copy == 1 ? "" : StrCat(".", copy));
@@ -154,7 +154,7 @@ Status ResumeMigration(Env& env, const std::string& root) {
                        "has since created a new log in ", at.current, ". Move that directory away ",
                        "to continue with the jobs from before; nothing was changed"));
   }
-  // Someone has removed the result, so the migration begins again.
+  // Someone has removed the converted directory, so the migration begins again.
   if (!has_converted && !has_current) return RenameDurably(env, at.original, at.current);
   if (has_converted) MR_RETURN_IF_ERROR(RenameDurably(env, at.converted, at.current));
   return KeepOriginal(env, at).map([](const std::string&) {});

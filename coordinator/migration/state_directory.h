@@ -14,7 +14,7 @@ namespace mr::coordinator::migration {
 // Whether `root` lacks the mark, but its files prove that a coordinator has made it. The release
 // with layout 1 wrote no mark. Changes nothing.
 bool IsUnmarkedState(Env& env, const std::string& root);
-// Gives such a directory its mark. No effect on any other.
+// Writes the mark if IsUnmarkedState holds, and otherwise does nothing.
 Status MarkState(Env& env, const std::string& root);
 
 // Completes an interrupted migration if its result had been read back, and otherwise discards the

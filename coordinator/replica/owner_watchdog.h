@@ -1,4 +1,4 @@
-// Decides when a leader whose main loop is blocked hands over. Pure.
+// Decides when a leader whose main loop is blocked transfers leadership. Pure.
 //
 // The work that blocks one leader, such as loading a large state, may block its successor as well.
 // With a fixed limit, no leader would ever finish it. So each hand-over raises this member's limit.
@@ -22,7 +22,7 @@ class OwnerWatchdog {
 
   explicit OwnerWatchdog(Duration limit) : first_limit_(limit), limit_(limit) {}
 
-  // The main loop has completed a turn.
+  // Call this after each iteration of the main loop.
   void OnOwnerTurn(Time now) {
     if (std::exchange(has_handed_over_, false)) {
       limit_ = std::min(2 * std::max(limit_, blocked_for_), kMaxFactor * first_limit_);
@@ -33,7 +33,7 @@ class OwnerWatchdog {
     blocked_for_ = {};
   }
 
-  // Call it at each tick of consensus, in every role. True: a leader should hand over.
+  // Call this at each Raft tick, in every role. Returns true if a leader should hand over.
   bool Tick(Time now) {
     blocked_for_ += std::min<Duration>(now - last_tick_.value_or(now), kLongestTick);
     last_tick_ = now;
@@ -49,7 +49,7 @@ class OwnerWatchdog {
   Duration blocked_for_{};
   std::optional<Time> last_tick_;
   Time raised_at_{};
-  bool has_handed_over_ = false;  // since the last turn of the main loop
+  bool has_handed_over_ = false;  // since the last iteration of the main loop
 };
 
 }  // namespace mr::coordinator

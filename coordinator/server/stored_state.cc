@@ -91,7 +91,7 @@ Result<std::unique_ptr<FileLock>> LockState(Env& env, const std::string& root, K
   return lock;
 }
 
-// The mark comes last: the release that introduced it would skip the records of layout 1.
+// Write the mark last: the first release that accepts the mark would skip records of layout 1.
 Status PrepareState(Env& env, const std::string& root) {
   MR_RETURN_IF_ERROR(CheckOrMigrateLog(env, root));
   return migration::MarkState(env, root);

@@ -13,13 +13,13 @@
 namespace mr::coordinator {
 namespace {
 
-// As in the alert MrScratchLow. The share spares disks that are small but empty.
+// The same limit as in the alert MrScratchLow. The relative limit exempts small but empty disks.
 constexpr uint64_t kScratchWarningBytes = 10'000'000'000;
 constexpr uint64_t kLowScratchShare = 10;  // a tenth
 constexpr int64_t kRecentFailureMs = 3'600'000;
 constexpr size_t kProblemTextBytes = 300;
 
-// Why an item has a problem, which may be empty; none if it has no such problem.
+// The description of an item's problem, which may be empty, or nullopt if it has no problem.
 using ProblemText = std::optional<std::string>;
 
 void NameIn(Json& /*example*/, const std::string& /*alarm*/) {}

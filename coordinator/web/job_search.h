@@ -1,4 +1,4 @@
-// Searches among the jobs of a coordinator that remembers more of them than its core lists at once.
+// Searches the coordinator's jobs, which may be more than one request to the core returns.
 #pragma once
 
 #include <functional>
@@ -12,8 +12,8 @@ namespace mr::coordinator {
 // The request for the newest jobs. All pages use the same one, so that they share its answer.
 wire::ListJobsRequest RequestForNewestJobs();
 
-// Sends the page that `make_page` makes of the newest jobs. If there may be older ones, these are
-// the newest that pass `filter`. The page's field `partial` says whether even they were too many.
+// Sends the page that `make_page` builds from the newest jobs. If that list hits its limit, it is
+// requested again with `filter`. The field `partial` says whether the final list hit the limit.
 void SendJobSearch(const std::shared_ptr<const ApiCall>& call, wire::ListJobsRequest filter,
                    const std::function<Result<Json>(const std::vector<wire::JobView>&)>& make_page);
 

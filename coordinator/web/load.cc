@@ -13,7 +13,7 @@ namespace {
 
 double InSeconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-// Progress goes back when a worker is lost with its map outputs.
+// Never negative, although progress decreases when a worker is lost with its map outputs.
 uint64_t Growth(uint64_t before, uint64_t after) { return after - std::min(before, after); }
 
 }  // namespace
@@ -91,7 +91,7 @@ void LoadHistory::Add(Now now, const LoadLevels& levels, const std::vector<wire:
   samples_.push_back(sample);
 }
 
-// Each job is compared with itself, because a sum over all jobs shrinks when one is forgotten.
+// Tracks progress per job, because a sum over all jobs shrinks when a job is forgotten.
 void LoadHistory::Follow(Time now, const LoadLevels& levels,
                          const std::vector<wire::JobView>& jobs) {
   const bool is_full = levels.slots_busy >= levels.slots_total;

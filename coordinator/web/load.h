@@ -20,11 +20,11 @@ struct UserLoad {
   std::string name;
   uint32_t jobs = 0;
   uint32_t slots = 0;          // that the user's tasks occupy
-  uint64_t tasks_waiting = 0;  // for nothing but a slot
-  uint32_t weight = 0;         // in the division of slots; 0 if jobs run in order of submission
+  uint64_t tasks_waiting = 0;  // ready to run, but without a slot
+  uint32_t weight = 0;         // for fair sharing; 0 if jobs run in order of submission
   uint32_t max_slots = 0;      // 0 = no limit
 };
-// By name.
+// The result is sorted by name.
 std::vector<UserLoad> UserLoadsOf(const CoordinatorCore& core);
 
 // Sums over the live workers. CPU and memory are those of their hosts, each counted once, and have
@@ -41,7 +41,7 @@ struct LoadLevels {
 LoadLevels LevelsOf(const std::vector<wire::WorkerView>& workers,
                     const std::vector<UserLoad>& users);
 
-// The means of one interval.
+// The averages over one interval.
 struct LoadSample {
   int64_t unix_ms = 0;  // its end
   double slots_busy = 0;
@@ -62,7 +62,7 @@ class LoadHistory {
   static constexpr size_t kSamples = 120;  // ten minutes
   static constexpr Duration kStalledAfter = std::chrono::minutes(2);
 
-  // Call it at least every two seconds. `jobs` must include all active ones. What they have done
+  // Call this at least every two seconds. `jobs` must include all active jobs. Their progress
   // before the first call does not count.
   void Add(Now now, const LoadLevels& levels, const std::vector<wire::JobView>& jobs);
 
@@ -85,7 +85,7 @@ class LoadHistory {
   };
   struct FollowedJob {
     Progress progress;
-    Time since;  // it has not changed, and has not had to wait for other jobs
+    Time since;  // when the job last made progress or had to wait for other jobs
   };
   void Follow(Time now, const LoadLevels& levels, const std::vector<wire::JobView>& jobs);
 

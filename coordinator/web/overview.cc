@@ -64,7 +64,7 @@ Json WorkersByState(const std::vector<wire::WorkerView>& workers) {
   return states;
 }
 
-// Those with the most slots.
+// Returns the users who occupy the most slots.
 Json TopUsers(std::vector<UserLoad> users, uint64_t slots_total) {
   uint64_t weights = 0;
   for (const UserLoad& user : users) weights += user.weight;
@@ -97,7 +97,7 @@ Json JobRows(const std::vector<api::ListedJob>& jobs, int64_t now_unix_ms) {
     Json all = ToJson(*listed.job, now_unix_ms), row;
     for (const char* name : {"id", "name", "state", "user", "submitted_at", "elapsed_s", "phases"})
       row[name] = std::move(all[name]);
-    // The others can be many and long.
+    // Only these labels are sent, because the others can be many and long.
     row["labels"] = Json::object();
     for (const char* name : {kPipelineLabel, kPipelineNameLabel, api::kRunLabel}) {
       if (all["labels"].contains(name)) row["labels"][name] = std::move(all["labels"][name]);

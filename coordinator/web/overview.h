@@ -9,7 +9,7 @@
 namespace mr::coordinator {
 
 // /api/v1/overview. Its size does not depend on the number of workers, jobs or users.
-// `blocked_s`: for how long the main loop has failed to publish a newer snapshot; 0 if it works.
+// `blocked_s` is how long the main loop has failed to publish a snapshot, or 0 if it is healthy.
 Json OverviewAnswer(const WebSnapshot& snapshot, int64_t blocked_s = 0);
 
 }  // namespace mr::coordinator

@@ -22,7 +22,7 @@ std::string PageKeyOf(const http::Request& request) {
   return StrCat(request.by_owner, " ", WantsGzip(request), " ", request.target);
 }
 
-// Empty if the request is for neither list.
+// Returns "" unless the request lists all workers or all jobs.
 std::string ListKeyOf(const wire::RequestBody& body) {
   if (std::holds_alternative<wire::GetClusterRequest>(body)) return "workers";
   const auto* jobs = std::get_if<wire::ListJobsRequest>(&body);
@@ -66,7 +66,7 @@ http::Response PageCache::Keep(const http::Request& request, http::Response resp
   const size_t size = key.size() + response.body.size();
   if (bytes_ + size > kMaxBytes) return sent;
   bytes_ += size;
-  // A page that asks again after its pause always gets news.
+  // The entry expires within the polling interval, so a page's next poll gets fresh data.
   entries_[std::move(key)] = {std::move(response), now + pause / 2};
   return sent;
 }

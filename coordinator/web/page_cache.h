@@ -1,6 +1,6 @@
-// What open pages share, so that the coordinator's work does not grow with their number. A client
-// takes part by sending `Cache-Control: max-stale`; all others always get the present state. One
-// thread: the HTTP server's.
+// Caches that all open web pages share, so that the coordinator's work does not grow with their
+// number. A client opts in with `Cache-Control: max-stale`; other clients always get the current
+// state. Only the HTTP server's thread may use them.
 #pragma once
 
 #include <cstddef>
@@ -30,7 +30,7 @@ class PageCache {
 
   // The response to an equal request, if that is recent.
   std::optional<http::Response> Find(const http::Request& request);
-  // Keeps a new response, and returns it as it is to be sent. Errors, logs and responses with their
+  // Caches a new response, and returns the version to send. Errors, logs and responses with their
   // own ETag pass unchanged.
   http::Response Keep(const http::Request& request, http::Response response);
 
@@ -50,8 +50,8 @@ class PageCache {
   Time next_sweep_;
 };
 
-// The core's lists of all workers and of all jobs, from which pages with different addresses are
-// made. A list is kept in proportion to its length, so short ones are never noticeably old.
+// Caches the core's lists of all workers and all jobs, from which many URLs are served. A list's
+// lifetime is proportional to its length, so short lists are never noticeably stale.
 class ListCache {
  public:
   static constexpr Duration kPerWorker = std::chrono::milliseconds(2);
@@ -60,7 +60,7 @@ class ListCache {
 
   ListCache(CoreClient& core, const Clock& clock) : core_(core), clock_(clock) {}
 
-  // As CoreClient::Ask. Other requests than those for the two lists go straight to the core.
+  // Like CoreClient::Ask. Requests for anything but the two lists bypass the cache.
   void Ask(wire::RequestBody body, CoreClient::Then then, wire::Principal who);
 
  private:

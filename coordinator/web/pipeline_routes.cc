@@ -7,7 +7,7 @@
 namespace mr::coordinator {
 namespace {
 
-// False if the run in the path has none of these jobs.
+// Sends the run that the URL names. Returns false if none of `jobs` belongs to that run.
 bool SendRunAmong(const std::vector<wire::JobView>& jobs, const ApiCall& call) {
   const std::vector<api::RunJobs> runs = api::GroupRuns(jobs);
   const api::RunJobs* run = api::FindRun(runs, call.request.parts.at(0));
@@ -18,7 +18,7 @@ bool SendRunAmong(const std::vector<wire::JobView>& jobs, const ApiCall& call) {
 }  // namespace
 
 void SendPipelines(const std::shared_ptr<const ApiCall>& call) {
-  // A run needs its jobs in all states.
+  // Do not filter jobs by state, because a run's state depends on all of its jobs.
   wire::ListJobsRequest filter;
   filter.user = api::TextIn(call->query, "user");
   SendJobSearch(call, filter, [call](const std::vector<wire::JobView>& jobs) {

@@ -31,8 +31,8 @@ struct PlannedCopy {
 
 }  // namespace
 
-// The end of a notice destroys the files that are being written, and its length is unknown. So
-// these are no larger together than what has been saved. Reduces read large files faster.
+// A preempted worker stops at an unknown time, and its unfinished files are lost. So their total
+// size is limited to what it has already saved. They grow because reduces read large files faster.
 uint64_t CopyOrders::History::MostBytes() const {
   return std::clamp<uint64_t>(saved_bytes / kMaxOpen, kFirstCopyBytes, kMaxCopyBytes);
 }
@@ -125,7 +125,7 @@ std::optional<std::vector<AttemptId>> CopyOrders::Close(WorkerId id,
   if (outcome.error.empty()) {
     history = {history.saved_bytes + outcome.size_bytes, std::min(2 * history.most_maps, kMaxMaps)};
   } else {
-    // One unreadable output fails its whole file, so smaller files save the others.
+    // One unreadable output fails its whole file, so retry with fewer outputs in each file.
     history = {0, std::max<size_t>(maps.size() / 2, 1), history.failures + 1, now,
                Printable(outcome.error, kMaxCopyErrorBytes)};
   }

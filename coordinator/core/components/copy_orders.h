@@ -1,5 +1,5 @@
-// The orders to copy map outputs that workers have not answered yet: which outputs share a file,
-// how many files a worker writes at a time, and when it tries again. Volatile. Pure; one thread.
+// Tracks the pending orders to copy map outputs. Decides which outputs share a file, how many files
+// a worker writes at a time, and when it retries. Volatile. Pure; one thread.
 //
 // Orders belong to a session. A file whose order has ended with its session is never recorded, and
 // the finish task removes it with the others.
@@ -37,13 +37,13 @@ class CopyOrders {
   void BeginSession(WorkerId worker, uint32_t minor);
   void EndSession(WorkerId worker);
   void Forget(JobId job);
-  // Some live worker could not read a copy.
+  // Whether any live worker is too old to read copies.
   bool has_old_workers() const { return !old_workers_.empty(); }
 
-  // The worker has room for an order, and need not back off after a failed one of this job.
+  // Whether the worker has room for an order, and is not backing off after a failure for this job.
   bool MayOrder(WorkerId worker, JobId job, bool is_stopping, Time now) const;
-  // The maps of the next orders, the most expensive per byte first. Leaves out what is ordered
-  // already. A worker that is not leaving gets a second order of a job only if that is full.
+  // Groups the outputs that have no order yet into new orders, highest compute time per byte first.
+  // Unless the worker is leaving, it gets a second order for a job only if that order is full.
   std::vector<std::vector<AttemptId>> Plan(WorkerId worker, std::vector<Output> outputs,
                                            bool is_leaving);
   // Gives the order a name that no coordinator has used before.

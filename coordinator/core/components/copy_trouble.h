@@ -13,14 +13,14 @@ inline std::string CopyFailureText(const Worker& worker, const std::string& erro
                 " could not copy its map outputs, and tries again: ", error);
 }
 
-// That text, while the worker's copies for the job keep failing; otherwise empty.
+// Returns CopyFailureText() while the worker's copies for the job keep failing, or else "".
 inline std::string CopyTroubleOf(const CoreContext& core, const Worker& worker, JobId job) {
   const std::string error = core.copies.LastError(worker.id, job);
   const auto [first, last] = RangeOf(worker.uncopied, job);
   return error.empty() || first == last ? "" : CopyFailureText(worker, error);
 }
 
-// The same for the first of its jobs that has such trouble.
+// The same for the first of the worker's jobs whose copies fail.
 inline std::string CopyTroubleOf(const CoreContext& core, const Worker& worker) {
   for (auto next = worker.uncopied.begin(); next != worker.uncopied.end();) {
     const JobId job = next->task.job;

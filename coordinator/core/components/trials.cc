@@ -8,13 +8,13 @@
 namespace mr::coordinator {
 namespace {
 
-// The predicted window opens this many of its widths after the rest began. A random death then
-// falls into it with a probability of at most (1/13)(12/13)^12, which is below 3 %.
+// The predicted window starts this many window widths after the idle period began. A random death
+// then falls into it with a probability of at most (1/13)(12/13)^12, which is below 3 %.
 constexpr int kRestInWindows = 12;
 // 0.03^4 is below one in a million.
 constexpr uint32_t kHitsToConvict = 4;
-// Until a task has this many deaths, it is tried only if the last two came at the same point. This
-// spares most healthy tasks the rest, which is long if the window is wide.
+// With fewer deaths than this, a task gets a trial only if the last two came equally long after its
+// start. This spares most healthy tasks the idle period, which is long if the window is wide.
 constexpr size_t kDeathsForWideWindow = 10;
 
 // A job with --max-worker-deaths 1 or 2 would rather fail by chance than lose more workers. It

@@ -1,11 +1,11 @@
 // Decides whether a task kills its workers. Pure; one thread.
 //
-// Counting deaths cannot decide that: on a small cluster, random deaths often meet one task several
-// times in a row. So the coordinator runs an experiment. From the earlier deaths it predicts how
-// long after the start of the next attempt the worker will die. That attempt is a trial: its worker
-// first rests, with no task at all, for much longer than the predicted window is wide. A random
-// death is more likely to come during the rest than within the window, whatever the rate of such
-// deaths. docs/design/failures.md derives the bound.
+// Counting deaths is not enough: on a small cluster, random deaths often hit one task several times
+// in a row. So the coordinator runs an experiment. From the earlier deaths it predicts how long
+// after the start of the next attempt the worker will die. That attempt is a trial: its worker
+// first stays idle for much longer than the predicted window is wide. A random death is more likely
+// to occur in the idle period than within the window, whatever the rate of such deaths.
+// docs/design/failures.md derives the bound.
 //
 // Only the deaths are durable (State::deaths). A new coordinator starts the trials again.
 #pragma once
@@ -34,16 +34,16 @@ class Trials {
   void Died(const AttemptId& attempt, Duration survived, const State& state);
   // Whether the task must fail.
   bool IsGuilty(const TaskId& task, const State& state) const;
-  // The worker of the task's trial died during its rest, so the prediction is worthless.
+  // Discards the prediction, because the worker of the task's trial died while it was idle.
   void Refute(const TaskId& task);
   // A worker that was declared dead has returned. Drops the evidence against its tasks.
   void Returned(const std::string& worker, uint64_t process, const State& state);
   // Drops the evidence against closed tasks, and the trials of tasks that are no longer suspects.
   void Prune(const State& state, const Suspects& suspects);
 
-  // Makes a new attempt of a suspect a trial, if a death can be predicted.
+  // Turns a suspect's new attempt into a trial, if the time of a death can be predicted.
   void Begin(const AttemptId& attempt, const State& state, Time now, Duration heartbeat);
-  // When the rest ends, if the attempt is a trial whose assignment has not been sent yet.
+  // The end of the idle period, if the attempt is a trial whose assignment has not been sent yet.
   std::optional<Time> WithheldUntil(const AttemptId& attempt) const;
   void Sent(const AttemptId& attempt);
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kMaxSamplesPerWorker = 300;
 constexpr size_t kMaxSamplesOfAll = 300'000;
-// Workers send one sample a second. One that sends many more does not displace its history.
+// Workers send one sample a second. Much more frequent samples must not evict the history.
 constexpr Duration kMinSampleSpacing = std::chrono::milliseconds(400);
 
 }  // namespace

@@ -19,11 +19,11 @@ size_t SamplesPerWorker(size_t workers);
 
 class ResourceHistory {
  public:
-  // Replaces the sample's time, and drops figures that cannot be true. Keeps `capacity` samples.
+  // Stamps the sample with `now`, and drops impossible values. Keeps at most `capacity` samples.
   void Add(wire::ResourceSample sample, Now now, size_t capacity);
   void Trim(size_t capacity);
 
-  // Empty if none has arrived since then.
+  // Returns the latest sample, unless it arrived before `since`.
   std::optional<wire::ResourceSample> LatestSince(Time since) const;
   // Oldest first. The figures are exact to about seven digits.
   std::vector<wire::ResourceSample> Samples() const;

@@ -12,7 +12,7 @@ RowStarts::RowStarts(const JobEntry& job) {
     if (starts_[map].confirmed || !starts_[map - 1].confirmed) continue;
     const wire::MapResult* before = job.maps[map - 1].LatestMapResult();
     if (before == nullptr) continue;
-    // A wrong result is discarded before the one that refutes it is recorded, so this one is right.
+    // A wrong result is discarded before its refutation is recorded, so recorded results are right.
     wire::RowBounds bounds = before->rows;
     if (const wire::MapResult* own = job.maps[map].LatestMapResult()) bounds.next = own->rows.first;
     Confirm(map, bounds);

@@ -4,7 +4,7 @@
 // known: the map before it is confirmed, has begun at the right row, and has reported where its
 // last row ends. All other maps, also those of other formats, are confirmed from the start.
 //
-// Follows from the durable state, and is rebuilt after a restart. Pure; one thread.
+// This is derived from the durable state, and is rebuilt after a restart. Pure; one thread.
 #pragma once
 
 #include <cstdint>
@@ -28,14 +28,14 @@ class RowStarts {
   }
   // The value for Split::first_row: 0 if it is unknown, or the map begins with its file.
   uint64_t FirstRowOf(uint32_t map) const { return map < starts_.size() ? starts_[map].row : 0; }
-  // The map is confirmed, and an attempt that guesses begins elsewhere.
+  // Whether the map is confirmed, and guessing gives a wrong first row.
   bool IsMisguessed(uint32_t map) const { return map < starts_.size() && starts_[map].misguessed; }
-  // The map is confirmed, and this result of it begins elsewhere.
+  // Whether the map is confirmed, and `result` begins at a wrong row.
   bool Refutes(uint32_t map, const wire::RowBounds& result) const {
     return FirstRowOf(map) != 0 && FirstRowOf(map) != result.first;
   }
 
-  // `before`: a right result of the map before this one.
+  // `before` is a correct result of the preceding map.
   void Confirm(uint32_t map, const wire::RowBounds& before) {
     starts_.at(map) = {before.next, true, before.next != before.next_guess};
   }

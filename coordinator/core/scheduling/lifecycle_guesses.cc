@@ -22,8 +22,8 @@ constexpr int kStalledGuessHeartbeats = 4;
 
 }  // namespace
 
-// Call it before the result is recorded. If the coordinator stops in between, the state then has no
-// confirmed map with a wrong result.
+// Call this before the result is recorded, so that a crash in between leaves no confirmed map with
+// a wrong result.
 void Lifecycle::ConfirmFollowers(const TaskId& winner, wire::RowBounds bounds) {
   const JobEntry& job = core_.JobOf(winner.job);
   JobRun& run = core_.RunOf(winner.job);
@@ -44,7 +44,7 @@ void Lifecycle::ConfirmFollowers(const TaskId& winner, wire::RowBounds bounds) {
   }
 }
 
-// Returns whether there were any. Their counters may have names that no true row would give.
+// Returns whether it discarded any result. Misparsed rows may have created spurious counters.
 bool Lifecycle::DiscardUnconfirmed(JobId id) {
   const JobEntry& job = core_.JobOf(id);
   bool any = false;
@@ -66,8 +66,8 @@ bool Lifecycle::RejectWrongGuess(const AttemptId& id, const wire::AttemptResult&
   return true;
 }
 
-// The map runs again once it is confirmed. The failure may have nothing to do with the guess, so it
-// also tries after a back-off. Otherwise, a faulty worker would make the maps run one by one.
+// The map runs again once it is confirmed. The failure may be unrelated to the guess, so the map is
+// also retried after a back-off. Otherwise, a faulty worker would make the maps run one by one.
 void Lifecycle::Postpone(const AttemptId& id, const wire::Failure& failure) {
   const bool is_harmful = failure.cause == wire::FailureCause::kKilledWorker;
   const uint32_t doublings =

@@ -1,5 +1,5 @@
-// Jobs that hold more than the cluster has: scratch space of workers, or memory of the coordinator.
-// Only the end of such a job frees it, so without these rules all jobs would wait forever.
+// Stops jobs that exhaust the workers' scratch space or the coordinator's memory. Only the end of
+// such a job frees these resources, so without these rules all jobs would wait forever.
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -13,7 +13,7 @@
 namespace mr::coordinator {
 namespace {
 
-// Workers need a moment to remove what ended attempts and jobs have left.
+// Workers need a moment to remove the files of ended attempts and jobs.
 constexpr Duration kScratchPatience = std::chrono::seconds(5);
 constexpr size_t kMaxFullWorkersNamed = 5;
 // The reports of all active jobs may take this fraction of --active-memory.
@@ -73,7 +73,7 @@ void Lifecycle::EnforceScratchSpace() {
   if (now - *scratch_full_since_ < kScratchPatience) return;
   scratch_full_since_ = now;
 
-  // Other jobs wait for the one that holds most, and Explain tells their users so.
+  // Other jobs wait for the job that holds the most space, and Explain tells their users so.
   const std::optional<ScratchHolder> holder = FindScratchHolder(core_);
   if (!holder || !is_held_up(holder->job)) return;
   const ScratchUsers users = FindScratchUsers(core_);
@@ -81,7 +81,7 @@ void Lifecycle::EnforceScratchSpace() {
   for (const AttemptId& reduce : users.early_reduces) Abort(reduce, "maps need its scratch space");
   if (!users.early_reduces.empty()) return;
 
-  // Reports and records of failures name an attempt, so the next task gets one that is never sent.
+  // A failure must name an attempt, so start one for the next task, but never send it.
   TaskPool& pool = core_.RunOf(holder->job).pool;
   const std::optional<TaskId> task =
       pool.NextPending([](const TaskId&) { return TaskPool::Fit::kWell; });

@@ -29,11 +29,11 @@ bool CanDiscardReduces(const CoreContext& core) {
 
 }  // namespace
 
-// Call it before the map's result is recorded. If the coordinator stops in between, its successor
-// still has the lost output to compare with. Returns false if it has failed the job.
+// Call this before the map's result is recorded, so that after a crash in between, the next leader
+// can still compare with the lost output. Returns false if it has failed the job.
 bool Lifecycle::DiscardStaleReduces(const TaskId& map, const wire::MapResult& result) {
   const JobEntry& job = core_.JobOf(map.job);
-  // Reduces do not hear of a map that may have guessed a wrong first row.
+  // Reduces are not told about a map that may have guessed a wrong first row.
   if (!core_.RunOf(job.id).row_starts.IsConfirmed(map)) return true;
   const std::vector<uint32_t> changed = ChangedPartitions(job.At(map), result);
   if (changed.empty() || !MayHaveStartedReduces(core_, job)) return true;
@@ -66,8 +66,8 @@ bool Lifecycle::DiscardStaleReduces(const TaskId& map, const wire::MapResult& re
   return true;
 }
 
-// Returns whether there were any. An attempt that was assigned after the job's last loss of a map
-// output has not heard of any lost one.
+// Returns whether it aborted any attempt. An attempt that was assigned after the job last lost a
+// map output cannot have read a lost output.
 bool Lifecycle::AbortStaleAttempts(const TaskId& reduce, const std::string& cause) {
   const JobRun& run = core_.RunOf(reduce.job);
   bool any = false;
@@ -83,7 +83,7 @@ bool Lifecycle::AbortStaleAttempts(const TaskId& reduce, const std::string& caus
   return any;
 }
 
-// Undoes the volatile part of a grant or a win. No attempt of the reduce is running.
+// Undoes the volatile effects of a grant or a completion. No attempt of the reduce is running.
 void Lifecycle::WithdrawReduce(const TaskId& reduce, const std::string& cause) {
   const JobEntry& job = core_.JobOf(reduce.job);
   JobRun& run = core_.RunOf(reduce.job);

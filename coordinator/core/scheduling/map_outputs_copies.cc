@@ -14,7 +14,7 @@
 namespace mr::coordinator {
 namespace {
 
-// Each bad copy costs a reduce attempt to find. After this many, the whole place is taken for bad.
+// Finding a bad copy costs a reduce attempt. After this many, all of the job's copies are dropped.
 constexpr uint32_t kMaxBadCopies = 8;
 
 bool IsLeaving(const Worker& worker) { return worker.draining || worker.taken_out; }
@@ -27,7 +27,7 @@ CopyOrders::Output OutputToCopy(const JobEntry& job, const AttemptId& map) {
               static_cast<double>(won->times.started_unix_ms)};
 }
 
-// An order is repeated in each answer, so it leaves out what may be long.
+// An order is repeated in every response to the worker, so it omits fields that may be large.
 wire::CopyOrder MakeCopyOrder(const State& state, std::vector<AttemptId> maps) {
   const JobEntry& job = state.At(maps.front().task.job);
   wire::CopyOrder order{"", std::move(maps), job.spec.config, job.owner};

@@ -9,11 +9,11 @@ namespace mr::coordinator {
 
 // Maps that ran again, and wrote other records than before.
 inline constexpr char kDifferingMapsCounter[] = "mr.differing_maps";
-// Those of them whose two outputs the result may mix. Only jobs of release 0.2.0 have any.
+// Differing maps whose two outputs may both be in the result. Only jobs of release 0.2.0 have any.
 inline constexpr char kMixedMapsCounter[] = "mr.mixed_maps";
 
-// Sets both counters for the next completion of `map`. What was found before stays. What the worker
-// has sent does not count, because it may come from another job (--resume).
+// Sets both counters for the next completion of `map`, keeping earlier findings. The worker's
+// values are ignored, because they may come from another job (--resume).
 inline void SetAuditCounters(const TaskEntry& map, bool differs, wire::Counters& counters) {
   const Completion* earlier = map.Latest();
   const auto set = [&](const char* name, bool is_found) {

@@ -10,7 +10,7 @@
 
 namespace mr::coordinator {
 
-// Whether these attempts have won maps of one active job, and all or none of them have a copy.
+// Checks that the attempts completed maps of one active job, and have a copy exactly if `copied`.
 inline Status RequireOutputs(const State& state, const std::vector<AttemptId>& maps, bool copied) {
   if (maps.empty() || std::ranges::adjacent_find(maps, std::greater_equal<>()) != maps.end())
     return Refuse("the maps of a copy are missing, or not in order");
@@ -51,7 +51,7 @@ struct Rules<wire::MapsCopied> {
   static std::string Describe(const wire::MapsCopied& record) {
     return StrCat("MapsCopied ", DescribeMaps(record.maps), " to ", record.copy);
   }
-  // After the task's completion.
+  // In a snapshot, this record must follow the task's completion.
   static void Save(const JobEntry& job, const TaskId& id, SnapshotWriter& snapshot) {
     const TaskEntry& task = job.At(id);
     if (task.completion && !task.copy.empty())
