@@ -7,15 +7,11 @@ namespace mr {
 namespace {
 
 Json ValueOf(const JobOption& row, const wire::JobConfig& config) {
-  if (const auto* text = std::get_if<std::string wire::JobConfig::*>(&row.job.field))
-    return config.**text;
-  if (const auto* list = std::get_if<std::vector<std::string> wire::JobConfig::*>(&row.job.field))
-    return config.**list;
-  if (const auto* pairs =
-          std::get_if<std::map<std::string, std::string> wire::JobConfig::*>(&row.job.field))
-    return config.**pairs;
-  const auto* flag = std::get_if<bool wire::JobConfig::*>(&row.job.field);
-  if (flag != nullptr && row.option.name != "layout") return config.**flag;
+  if (const auto* text = row.ValueIn<std::string>(config)) return *text;
+  if (const auto* list = row.ValueIn<std::vector<std::string>>(config)) return *list;
+  if (const auto* pairs = row.ValueIn<std::map<std::string, std::string>>(config)) return *pairs;
+  const auto* flag = row.ValueIn<bool>(config);
+  if (flag != nullptr && row.option.name != "layout") return *flag;
   if (const auto number = NumberOf(row, config); number && row.job.words.empty()) {
     const Unit unit = row.option.range.unit;
     if (unit == Unit::kMilliseconds) return JsonSeconds(static_cast<int64_t>(*number));
@@ -25,6 +21,11 @@ Json ValueOf(const JobOption& row, const wire::JobConfig& config) {
   }
   const std::vector<std::string> texts = TextsOf(row, config);
   return texts.empty() ? Json() : Json(texts.front());
+}
+
+std::string CsvKeyOf(const JobOption& row) {
+  constexpr std::string_view kPrefix = "csv_";
+  return std::string(row.job.json.substr(row.job.json.starts_with(kPrefix) ? kPrefix.size() : 0));
 }
 
 }  // namespace
@@ -50,6 +51,25 @@ Json ToJson(const wire::JobSpec& spec) {
   Json value = ToJson(spec.config);
   value["inputs"] = std::move(inputs);
   return value;
+}
+
+Json CsvOptionsJson(const wire::JobConfig& config) {
+  Json options;
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.scope == StageScope::kCsvStages) options[CsvKeyOf(row)] = ValueOf(row, config);
+  }
+  return options;
+}
+
+void ApplyCsvOptions(const Json& options, wire::JobConfig& config) {
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.scope != StageScope::kCsvStages || !options.contains(CsvKeyOf(row))) continue;
+    const Json& value = options[CsvKeyOf(row)];
+    const JobField field = row.FieldIn(config);
+    if (const auto* flag = std::get_if<bool*>(&field)) **flag |= value == true;
+    const auto* text = std::get_if<std::string*>(&field);
+    if (text != nullptr && (*text)->empty() && value.is_string()) **text = value.get<std::string>();
+  }
 }
 
 }  // namespace mr

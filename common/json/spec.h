@@ -12,4 +12,9 @@ Json ToJson(const wire::JobConfig& config);
 // The same, and the inputs.
 Json ToJson(const wire::JobSpec& spec);
 
+// The options for CSV input, as the member "csv" of a table in a receipt stores them.
+Json CsvOptionsJson(const wire::JobConfig& config);
+// Sets each of these options that `config` does not have yet.
+void ApplyCsvOptions(const Json& options, wire::JobConfig& config);
+
 }  // namespace mr

@@ -12,9 +12,6 @@ namespace {
 
 using wire::JobConfig;
 
-template <class T>
-constexpr bool kIsNumber = std::is_arithmetic_v<T> || std::is_enum_v<T>;
-
 const JobConfig& Defaults() {
   static const JobConfig defaults;
   return defaults;
@@ -37,11 +34,11 @@ Status SetSkippedShare(std::string_view text, JobConfig& config) {
 void ResetField(const JobOption& row, JobConfig& config) {
   if (IsSkipBadRecords(row)) config.skip_bad_permille = 0;
   std::visit(
-      [&](auto field) {
-        if constexpr (!std::is_same_v<decltype(field), std::monostate>)
-          config.*field = Defaults().*field;
+      [&]<class Field>(Field field) {
+        if constexpr (std::is_pointer_v<Field>)
+          *field = *row.ValueIn<std::remove_pointer_t<Field>>(Defaults());
       },
-      row.job.field);
+      row.FieldIn(config));
 }
 
 // The value of --compress-output that gives the job's codecs for text and for pages. A job that
@@ -63,14 +60,12 @@ std::string_view OutputCodecText(const JobConfig& config) {
 
 std::optional<uint64_t> NumberOf(const JobOption& row, const JobConfig& config) {
   return std::visit(
-      [&](auto field) -> std::optional<uint64_t> {
-        if constexpr (!std::is_same_v<decltype(field), std::monostate>) {
-          using Value = std::remove_cvref_t<decltype(config.*field)>;
-          if constexpr (kIsNumber<Value>) return static_cast<uint64_t>(config.*field);
-        }
+      []<class Field>(Field field) -> std::optional<uint64_t> {
+        if constexpr (std::is_integral_v<std::remove_pointer_t<Field>>)
+          return static_cast<uint64_t>(*field);
         return std::nullopt;
       },
-      row.job.field);
+      row.FieldIn(const_cast<JobConfig&>(config)));
 }
 
 Status SetNumber(const JobOption& row, std::string_view text, JobConfig& config) {
@@ -92,13 +87,11 @@ Status SetNumber(const JobOption& row, std::string_view text, JobConfig& config)
     MR_ASSIGN_OR_RETURN(number, ParseNumber(option.range, text));
   }
   std::visit(
-      [&](auto field) {
-        if constexpr (!std::is_same_v<decltype(field), std::monostate>) {
-          using Value = std::remove_cvref_t<decltype(config.*field)>;
-          if constexpr (kIsNumber<Value>) config.*field = static_cast<Value>(number);
-        }
+      [&]<class Field>(Field field) {
+        using Value = std::remove_pointer_t<Field>;
+        if constexpr (std::is_integral_v<Value>) *field = static_cast<Value>(number);
       },
-      row.job.field);
+      row.FieldIn(config));
   return {};
 }
 
@@ -106,14 +99,11 @@ std::vector<std::string> TextsOf(const JobOption& row, const JobConfig& config) 
   const auto one_unless_empty = [](std::string_view text) {
     return text.empty() ? std::vector<std::string>() : std::vector<std::string>{std::string(text)};
   };
-  if (const auto* text = std::get_if<std::string JobConfig::*>(&row.job.field))
-    return one_unless_empty(config.**text);
-  if (const auto* list = std::get_if<std::vector<std::string> JobConfig::*>(&row.job.field))
-    return config.**list;
-  if (const auto* pairs =
-          std::get_if<std::map<std::string, std::string> JobConfig::*>(&row.job.field)) {
+  if (const auto* text = row.ValueIn<std::string>(config)) return one_unless_empty(*text);
+  if (const auto* list = row.ValueIn<std::vector<std::string>>(config)) return *list;
+  if (const auto* pairs = row.ValueIn<std::map<std::string, std::string>>(config)) {
     std::vector<std::string> texts;
-    for (const auto& [name, value] : config.**pairs) texts.push_back(StrCat(name, "=", value));
+    for (const auto& [name, value] : *pairs) texts.push_back(StrCat(name, "=", value));
     return texts;
   }
   if (row.option.name == "input-format")
@@ -157,6 +147,15 @@ Status CheckJobOptions(const JobConfig& config) {
   return {};
 }
 
+ProtocolNeed ProtocolOfOptions(const JobConfig& config) {
+  ProtocolNeed need;
+  for (const JobOption& row : JobOptions()) {
+    if (row.traits.protocol.minor > need.minor && TextsOf(row, config) != TextsOf(row, Defaults()))
+      need = row.traits.protocol;
+  }
+  return need;
+}
+
 JobConfig OnlyWhatMapsSee(JobConfig config) {
   for (const JobOption& row : JobOptions()) {
     if (!row.job.maps) ResetField(row, config);
@@ -169,7 +168,7 @@ JobConfig OnlyWhatMapsSee(JobConfig config) {
 
 JobConfig WithoutFirstStageOptions(JobConfig config) {
   for (const JobOption& row : JobOptions()) {
-    if (row.job.first_stage_only) ResetField(row, config);
+    if (row.first_stage_only()) ResetField(row, config);
   }
   // --input-format and --resume set these fields by rules of their own.
   config.input_format = Defaults().input_format;

@@ -28,24 +28,6 @@ Json TableOfOutput(const Json& formats, std::string_view output) {
   return has_table ? formats["tables"][name] : Json::object();
 }
 
-Json CsvOptionsJson(const wire::JobConfig& config) {
-  return {{"separator", config.csv_separator},
-          {"null", config.csv_null},
-          {"decimal_comma", config.decimal_comma},
-          {"date_format", config.date_format}};
-}
-
-void ApplyCsvOptions(const Json& options, wire::JobConfig& config) {
-  const auto apply = [&options](const char* name, std::string& option) {
-    if (option.empty() && options.contains(name) && options[name].is_string())
-      option = options[name].get<std::string>();
-  };
-  apply("separator", config.csv_separator);
-  apply("null", config.csv_null);
-  apply("date_format", config.date_format);
-  config.decimal_comma |= options.contains("decimal_comma") && options["decimal_comma"] == true;
-}
-
 Status CheckTablesHaveHeaders(Env& env, const std::vector<wire::InputFile>& files) {
   std::set<std::pair<std::string, std::string>> checked;  // directory and output
   for (const wire::InputFile& file : files) {

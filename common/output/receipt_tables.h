@@ -22,6 +22,7 @@
 
 #include "common/io/env.h"
 #include "common/json/json.h"
+#include "common/json/spec.h"
 #include "common/wire/job.h"
 
 namespace mr {
@@ -32,10 +33,6 @@ Result<Json> ReadOutputFormats(Env& env, const std::string& directory);
 
 // The object for one output in the result of ReadOutputFormats(); empty if there is none.
 Json TableOfOutput(const Json& formats, std::string_view output);
-
-// The member "csv" of a table, and the way back.
-Json CsvOptionsJson(const wire::JobConfig& config);
-void ApplyCsvOptions(const Json& options, wire::JobConfig& config);
 
 // Fails with kInvalidArgument if one of `files` is a part with keys and values whose suffix .tsv
 // would make a reader of tables take its first line for a header.

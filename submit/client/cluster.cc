@@ -13,6 +13,7 @@
 #include "common/net/leader_finder.h"
 #include "common/net/name_problem.h"
 #include "common/options/input_format.h"
+#include "common/options/job_options.h"
 #include "common/socket/endpoint.h"
 #include "common/wire/codec.h"
 #include "common/wire/request_size.h"
@@ -37,47 +38,39 @@ Result<net::Security> ReadKeys(const std::string& path) {
                      is_open_to_others ? "" : ". Make one with: mrsubmit config keygen FILE"));
 }
 
-// Names a part of the job that programs of protocol 1.0 would ignore or misread, if any.
-std::string_view PartOfProtocol1(const wire::JobSpec& spec) {
+// The protocol version that the job needs. The rows of the options declare theirs; this function
+// adds what depends on the plugin, the inputs, the stores or a particular value of an option.
+ProtocolNeed ProtocolOfJob(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (config.task_per_split || config.split_lines > 0) return "Hadoop's way of splitting inputs";
-  if (wire::ReadsTables(config)) return "reading tables";
-  if (config.output_format == wire::OutputFormat::kParquet) return "output in Parquet";
-  if (config.per_file) return "--per-file";
-  if (!config.csv_separator.empty()) return "--csv-separator";
-  if (config.needs_minor > 0) return "an output directory with _work";
+  const ProtocolNeed of_options = ProtocolOfOptions(config);
+  if (of_options.minor > 2) return of_options;
+  if (!config.table_schemas.empty()) return {2, "a Delta Lake or Iceberg table"};
+  if (config.files_as_rows) return {2, "--input-format files"};
+  if (wire::SplitsByRows(config)) return {2, "--split-lines for tables"};
+  if (config.needs_minor > 1) return {2, "a column that a directory gives"};
+  if (!config.input_schema.empty() || config.infers_output_schema)
+    return {2, "a job that does not declare its columns"};
+  // The message must not name --layout dataset, which partitions imply.
+  if (!config.partition_by.empty() || config.keeps_partitions)
+    return JobOptionNamed("partition-by").traits.protocol;
+  if (config.output_format == wire::OutputFormat::kCsv) return {2, "--output-format csv"};
+  if (of_options.minor == 2) return of_options;
+  if (config.skip_bad_permille > 0) return {2, "--skip-bad-records with a share"};
+  if (config.skip_bad_records > kMaxSkipBadRecords) return {2, "--skip-bad-records above 100"};
+  if (!config.damaged_files.empty()) return {2, "--skip-damaged-files"};
+
+  if (wire::ReadsTables(config)) return {1, "reading tables"};
+  if (config.output_format == wire::OutputFormat::kParquet) return {1, "output in Parquet"};
+  if (of_options.minor == 1) return of_options;
+  if (config.needs_minor > 0) return {1, "an output directory with _work"};
   for (const wire::S3Settings& s3 : config.stores.s3) {
     if (s3.anonymous || s3.requester_pays || !s3.encryption.empty() || !s3.kms_key.empty())
-      return "anonymous access, encryption or requester-pays in S3";
+      return {1, "anonymous access, encryption or requester-pays in S3"};
   }
   const bool has_new_codec = std::ranges::any_of(spec.inputs, [](const wire::InputFile& file) {
     return file.compression >= wire::Compression::kDeflate;
   });
-  return has_new_codec ? "input in deflate or snappy" : "";
-}
-
-// The same for programs of protocol 1.1.
-std::string_view PartOfProtocol2(const wire::JobConfig& config) {
-  if (!config.where.empty()) return "--where";
-  if (!config.table_schemas.empty()) return "a Delta Lake or Iceberg table";
-  if (config.files_as_rows) return "--input-format files";
-  if (wire::SplitsByRows(config)) return "--split-lines for tables";
-  if (config.needs_minor > 1) return "a column that a directory gives";
-  if (!config.csv_null.empty()) return "--csv-null";
-  if (config.decimal_comma) return "--decimal-comma";
-  if (!config.date_format.empty()) return "--date-format";
-  if (!config.input_schema.empty() || config.infers_output_schema)
-    return "a job that does not declare its columns";
-  // An older cluster copies nothing, which the default allows.
-  if (config.copy_maps != wire::CopyPolicy::kAuto) return "--copy-maps";
-  if (!config.copy_dir.empty()) return "--copy-dir";
-  if (!config.partition_by.empty() || config.keeps_partitions) return "output in partitions";
-  if (config.output_format == wire::OutputFormat::kCsv) return "--output-format csv";
-  if (config.dataset_layout) return "--layout dataset";
-  if (config.gpu_milli > 0) return "--gpus";
-  if (config.skip_bad_permille > 0) return "--skip-bad-records with a share";
-  if (config.skip_bad_records > kMaxSkipBadRecords) return "--skip-bad-records above 100";
-  return config.skip_damaged_files || !config.damaged_files.empty() ? "--skip-damaged-files" : "";
+  return has_new_codec ? ProtocolNeed{1, "input in deflate or snappy"} : ProtocolNeed{};
 }
 
 // `inputs`: how many the job has; most of them may be in pages.
@@ -293,13 +286,9 @@ Status Cluster::AwaitProtocol(uint32_t minor, std::string_view needed_for) {
 }
 
 Result<wire::SubmitJobResponse> Cluster::Submit(wire::SubmitJobRequest request) {
-  wire::JobConfig& config = request.spec.config;
-  if (const std::string_view part = PartOfProtocol2(config); !part.empty()) {
-    config.needs_minor = 2;
-    MR_RETURN_IF_ERROR(AwaitProtocol(2, part));
-  } else if (const std::string_view older = PartOfProtocol1(request.spec); !older.empty()) {
-    config.needs_minor = 1;
-    MR_RETURN_IF_ERROR(AwaitProtocol(1, older));
+  if (const ProtocolNeed need = ProtocolOfJob(request.spec); need.minor > 0) {
+    request.spec.config.needs_minor = need.minor;
+    MR_RETURN_IF_ERROR(AwaitProtocol(need.minor, need.feature));
   }
   std::vector<wire::RequestBody> pages;
   const size_t inputs = request.spec.inputs.size();

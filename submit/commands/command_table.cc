@@ -21,15 +21,19 @@ constexpr Option kTablesAreCsv{
     "input-format", 0, kValue, "FORMAT", "with csv, read tables as CSV whatever their names", "",
     "csv"};
 
-std::vector<Option> OptionsOfRun() {
-  std::vector<Option> options;
-  for (const JobOption& row : JobOptions()) options.push_back(row.option);
-  return options;
-}
-
-std::vector<Option> OptionsOfStream() {
-  std::vector<Option> options = StreamOptions();
-  for (const Option& option : OptionsOfRun()) options.push_back(option);
+// The job options that `command` takes, between the command's own `options` and `after`.
+std::vector<Option> WithJobOptions(std::string_view command, std::vector<Option> options = {},
+                                   const std::vector<Option>& after = {}) {
+  for (const JobOption& row : JobOptions()) {
+    if (!row.IsTakenBy(command)) continue;
+    options.push_back(row.option);
+    if (command == "make" && !row.traits.make_help.empty())
+      options.back().help = row.traits.make_help;
+    // A command that reads tables but submits no job has a narrower --input-format.
+    if (row.option.name == "where" && !JobOptionNamed("input-format").IsTakenBy(command))
+      options.push_back(kTablesAreCsv);
+  }
+  options.insert(options.end(), after.begin(), after.end());
   return options;
 }
 
@@ -41,26 +45,7 @@ std::vector<Option> OptionsOfMake() {
       {"work", 0, kValue, "DIR",
        "keep the outputs of all stages but the last here (default: OUTPUT/_work, or _OUTPUT.work "
        "with --layout dataset)"}};
-  constexpr std::string_view kOnlyForRun[] = {"then", "then-param", "then-reducers", "keep-stages",
-                                              "spec", "like",       "reuse"};
-  constexpr std::pair<std::string_view, std::string_view> kOwnHelp[] = {
-      {"output", "write the result of the last stage to this directory"},
-      {"param", "set a value of the pipeline's [params]"},
-      {"param-file", "read values for the pipeline's [params] from a TOML file"},
-      {"input", "add an input; the pipeline refers to it as @input/TAG"},
-      {"name", "name under which the pipeline is listed (default: that of its file)"},
-      {"overwrite", "also replace an output that has no recipe, such as one of mrsubmit run"},
-      {"dry-run", "show which stages would run, and why"},
-      {"detach", "not possible, because this command starts the stages; use nohup or mr-slurm"},
-      {"resume",
-       "reuse the finished map tasks of a failed stage even though its plugin was rebuilt"}};
-  for (Option option : OptionsOfRun()) {
-    for (const auto& [name, help] : kOwnHelp) {
-      if (option.name == name) option.help = help;
-    }
-    if (std::ranges::count(kOnlyForRun, option.name) == 0) options.push_back(option);
-  }
-  return options;
+  return WithJobOptions("make", std::move(options));
 }
 
 std::vector<CommandSpec> JobCommands() {
@@ -73,7 +58,7 @@ std::vector<CommandSpec> JobCommands() {
         "mrsubmit run build/join.so /data/in -o /data/out -r 16",
         "mrsubmit run --local grep -P pattern=error 'logs/**/*.gz' -o -",
         "mrsubmit run wordcount books -o top --then topk -P k=10 -r 1"},
-       OptionsOfRun(),
+       WithJobOptions("run"),
        0,
        kAnyNumber,
        RunCommand},
@@ -96,7 +81,7 @@ std::vector<CommandSpec> JobCommands() {
         "mrsubmit stream in -o out --map ./split.py --reduce ./sum.py --ship split.py --ship "
         "sum.py",
         "mrsubmit stream -input in -output out -mapper 'cut -f1' -reducer 'uniq -c'"},
-       OptionsOfStream(),
+       WithJobOptions("stream", StreamOptions()),
        0,
        kAnyNumber,
        StreamCommand,
@@ -106,7 +91,7 @@ std::vector<CommandSpec> JobCommands() {
        "watch a running job",
        "[ID]",
        {"mrsubmit attach j42", "mrsubmit attach        my newest job"},
-       {JobOptionNamed("wait-timeout").option, JobOptionNamed("on-interrupt").option},
+       WithJobOptions("attach"),
        0,
        1,
        AttachCommand},
@@ -334,20 +319,16 @@ std::vector<CommandSpec> JobCommands() {
        "ID|DIR|FILE",
        {"mrsubmit cat out | sort -k2nr | head", "mrsubmit cat j42 --part 3 --limit 10",
         "mrsubmit cat sales.parquet --columns city,amount --limit 5"},
-       {{"part", 0, kValue, "N", "print only this partition"},
-        {"named", 0, kValue, "NAME", "print this named output instead of the main one"},
-        {"parquet-pieces", 0, kFlag, "",
-         "for programs: print rows with their types, as small Parquet files after their sizes"},
-        {"head", 0, kValue, "N", "print only the first N lines or rows", "", "", {}, "limit"},
-        {"columns", 0, kValue, "A,B,…",
-         "print only these columns of Parquet, JSON lines or CSV, as JSON lines"},
-        JobOptionNamed("where").option,
-        kTablesAreCsv,
-        JobOptionNamed("csv-separator").option,
-        JobOptionNamed("csv-null").option,
-        JobOptionNamed("decimal-comma").option,
-        JobOptionNamed("date-format").option,
-        {"sorted", 0, kFlag, "", "sort the lines of all parts by their bytes (up to 1 GiB)"}},
+       WithJobOptions(
+           "cat",
+           {{"part", 0, kValue, "N", "print only this partition"},
+            {"named", 0, kValue, "NAME", "print this named output instead of the main one"},
+            {"parquet-pieces", 0, kFlag, "",
+             "for programs: print rows with their types, as small Parquet files after their sizes"},
+            {"head", 0, kValue, "N", "print only the first N lines or rows", "", "", {}, "limit"},
+            {"columns", 0, kValue, "A,B,…",
+             "print only these columns of Parquet, JSON lines or CSV, as JSON lines"}},
+           {{"sorted", 0, kFlag, "", "sort the lines of all parts by their bytes (up to 1 GiB)"}}),
        0,
        1,
        CatCommand},
@@ -377,29 +358,20 @@ std::vector<CommandSpec> JobCommands() {
        {"mrsubmit test build/mean.so data/*.txt",
         "mrsubmit test build/join.so -I users=u.tsv -I orders=o.tsv --rounds 100",
         "mrsubmit test build/mean.so sample --expect expected.txt"},
-       {JobOptionNamed("input").option,
-        JobOptionNamed("param").option,
-        JobOptionNamed("file").option,
-        JobOptionNamed("columns").option,
-        JobOptionNamed("where").option,
-        kTablesAreCsv,
-        JobOptionNamed("skip-header").option,
-        JobOptionNamed("csv-separator").option,
-        JobOptionNamed("csv-null").option,
-        JobOptionNamed("decimal-comma").option,
-        JobOptionNamed("date-format").option,
-        {"rounds", 0, kValue, "N", "how many random ways of dividing the work to try", "20", "",
-         Range{Unit::kCount, 0, 1'000'000}},
-        {"seed", 0, kValue, "N", "seed of the first round", "1", "", Range{Unit::kCount}},
-        {"sample", 0, kValue, "SIZE", "use the beginning of each input, up to this size", "1Mi", "",
-         Range{Unit::kBytes, 1, 8u << 20}},
-        {"expect", 0, kValue, "FILE",
-         "also run all of the input, and compare the output with FILE"},
-        {"update", 0, kFlag, "", "with --expect: write the output to FILE"},
-        {"failing-input", 0, kValue, "FILE", "where to write the smallest failing input",
-         "mr-failing-input.txt"},
-        {"timeout", 0, kValue, "D", "stop the plugin's code after this time without progress",
-         "60s", "", Range{Unit::kMilliseconds, 1}}},
+       WithJobOptions(
+           "test", {},
+           {{"rounds", 0, kValue, "N", "how many random ways of dividing the work to try", "20", "",
+             Range{Unit::kCount, 0, 1'000'000}},
+            {"seed", 0, kValue, "N", "seed of the first round", "1", "", Range{Unit::kCount}},
+            {"sample", 0, kValue, "SIZE", "use the beginning of each input, up to this size", "1Mi",
+             "", Range{Unit::kBytes, 1, 8u << 20}},
+            {"expect", 0, kValue, "FILE",
+             "also run all of the input, and compare the output with FILE"},
+            {"update", 0, kFlag, "", "with --expect: write the output to FILE"},
+            {"failing-input", 0, kValue, "FILE", "where to write the smallest failing input",
+             "mr-failing-input.txt"},
+            {"timeout", 0, kValue, "D", "stop the plugin's code after this time without progress",
+             "60s", "", Range{Unit::kMilliseconds, 1}}}),
        1,
        kAnyNumber,
        TestCommand},
@@ -410,14 +382,10 @@ std::vector<CommandSpec> JobCommands() {
        {"mrsubmit describe wordcount", "mrsubmit describe j42",
         "mrsubmit describe j42 --spec >job.toml   for run --spec",
         "mrsubmit describe sales.parquet          its columns, and a struct that reads them"},
-       {{"params", 0, kFlag, "", "print only the parameters, as a file for run --param-file"},
-        {"spec", 0, kFlag, "", "print all options of a job, as a file for run --spec"},
-        JobOptionNamed("where").option,
-        kTablesAreCsv,
-        JobOptionNamed("csv-separator").option,
-        JobOptionNamed("csv-null").option,
-        JobOptionNamed("decimal-comma").option,
-        JobOptionNamed("date-format").option},
+       WithJobOptions(
+           "describe",
+           {{"params", 0, kFlag, "", "print only the parameters, as a file for run --param-file"},
+            {"spec", 0, kFlag, "", "print all options of a job, as a file for run --spec"}}),
        1,
        1,
        DescribeCommand},

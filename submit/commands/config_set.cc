@@ -5,6 +5,7 @@
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
 #include "common/options/input_format.h"
+#include "common/options/job_options.h"
 #include "common/options/toml_edit.h"
 #include "common/options/toml_text.h"
 #include "submit/commands/commands.h"
@@ -27,7 +28,8 @@ Status CheckValue(const Option& option, const std::string& text) {
     wire::JobConfig config;
     return ParseInputFormat(text, config);
   }
-  if (IsChoice("csv-separator|csv-null|date-format", option.name)) {
+  const JobOption* const row = FindJobOption(option.name);
+  if (row != nullptr && row->job.scope == StageScope::kCsvStages && option.needs_value()) {
     Settings settings;
     settings.Replace(option.name, {{std::string(text)}, ""});
     wire::JobConfig config;

@@ -13,6 +13,7 @@
 #include "common/io/marked_directory.h"
 #include "common/io/paths.h"
 #include "common/json/json.h"
+#include "common/options/job_options.h"
 #include "common/output/contents.h"
 #include "common/output/names.h"
 #include "submit/commands/commands.h"
@@ -68,7 +69,9 @@ Result<Pipeline> ReadPipelineOfCommand(Invocation& in) {
   if (layers) layers = AddWeakerLayers(in.env, in.places, in.variables, true, settings);
   if (!layers) return Fail(kUsage, layers.error().text);
   // The configuration files may have defaults that only `run` can follow.
-  for (const char* name : {"detach", "spec", "like", "resume", "reuse"}) settings.Remove(name);
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.scope == StageScope::kJobOnly) settings.Remove(row.option.name);
+  }
   MR_RETURN_IF_ERROR(RefuseOptionsOfRun(settings));
   MR_RETURN_IF_ERROR(OutageTimeout(settings));
   MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());

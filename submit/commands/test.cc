@@ -6,6 +6,7 @@
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
 #include "common/io/paths.h"
+#include "common/options/job_options.h"
 #include "common/output/side_table.h"
 #include "common/wire/codec.h"
 #include "common/wire/tables.h"
@@ -220,9 +221,16 @@ std::string CommandAgain(const Invocation& in, const std::vector<InputPattern>& 
     if (!input.tag.empty()) words.emplace_back("-I");
     words.push_back(ShellWord(input.tag.empty() ? input.text : StrCat(input.tag, "=", input.text)));
   }
-  std::vector<std::string_view> options = {"param",    "file",        "columns", "csv-separator",
-                                           "csv-null", "date-format", "sample",  "timeout"};
-  if (in.settings.Flag("decimal-comma")) words.emplace_back("--decimal-comma");
+  std::vector<std::string_view> options;
+  for (const JobOption& row : JobOptions()) {
+    const std::string_view name = row.option.name;
+    if (!row.IsTakenBy("test") || IsChoice("input|skip-header|where", name)) continue;
+    if (row.option.needs_value())
+      options.push_back(name);
+    else if (in.settings.Flag(name))
+      words.push_back(StrCat("--", name));
+  }
+  options.insert(options.end(), {"sample", "timeout"});
   if (is_csv) words.emplace_back("--input-format csv");
   if (has_headers) options.push_back("skip-header");
   if (has_unselected) options.push_back("where");

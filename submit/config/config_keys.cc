@@ -18,13 +18,6 @@ const Option* NamedKey(const std::vector<Option>& options, std::string_view name
   return row == options.end() ? nullptr : &*row;
 }
 
-const Option* OptionOfRun(std::string_view name) {
-  for (const JobOption& row : JobOptions()) {
-    if (row.option.name == name) return &row.option;
-  }
-  return nullptr;
-}
-
 std::optional<ConfigKey> Find(const std::string& name) {
   const size_t dot = name.rfind('.');
   const std::string table = dot == name.npos ? "" : name.substr(0, dot);
@@ -32,8 +25,8 @@ std::optional<ConfigKey> Find(const std::string& name) {
   const Option* global = NamedKey(GlobalOptions(), key);
   if (table.empty() && global != nullptr) return ConfigKey{key, {key}, global};
   if (table.empty() || table == kDefaults) {
-    const Option* option = OptionOfRun(key);
-    if (option != nullptr) return ConfigKey{key, {std::string(kDefaults), key}, option};
+    const JobOption* row = FindJobOption(key);
+    if (row != nullptr) return ConfigKey{key, {std::string(kDefaults), key}, &row->option};
   }
   for (const KeyTable& own : KeyTables()) {
     const bool below = own.for_each && table.starts_with(StrCat(own.name, ".")) &&

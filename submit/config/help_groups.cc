@@ -1,18 +1,20 @@
 #include "submit/config/help_groups.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <span>
 
 #include "common/base/strings.h"
+#include "common/options/job_options.h"
 
 namespace mr::submit {
 namespace {
 
-// The order of the help is defined here and not by the table of job options, because the order of
-// that table is also the order of the fields in a job's JSON.
 struct Heading {
   std::string_view title;
-  std::string_view names;  // separated by spaces
+  std::string_view names;                 // separated by spaces
+  std::optional<OptionGroup> group = {};  // its job options follow the names
 };
 
 constexpr Heading kCommandHeadings[] = {
@@ -25,54 +27,63 @@ constexpr Heading kCommandHeadings[] = {
 
 // For `run`, `stream` and `make`. Each command shows the options that it has.
 constexpr Heading kJobHeadings[] = {
-    {"common options", "map reduce local output param reducers overwrite dry-run"},
+    {"common options", "map reduce", OptionGroup::kCommon},
     {"stages", "force until clean work"},
     {"streaming",
      "combine key-fields sort-fields partition-fields separator output-separator accept-exit "
      "reporter-prefix"},
     {"Hadoop compatibility", "define as-hadoop trailing-tab no-trailing-tab split-per-file"},
-    {"input",
-     "input input-list input-list0 input-format columns where input-compression skip-header "
-     "growing-inputs"},
-    {"CSV input", "csv-separator csv-null decimal-comma date-format"},
-    {"output", "output-format layout partition-by compress-output row-group-size per-file"},
-    {"what tasks can use",
-     "param-file file ship ship-archive ship-unwatched env job-dir workdir seed sandbox"},
-    {"naming and repeating a job", "name labels spec like resume reuse"},
-    {"chains of jobs", "then then-param then-reducers keep-stages"},
-    {"while the job runs", "detach wait-timeout on-interrupt tie open echo"},
-    {"failures",
-     "on-failure max-attempts max-worker-deaths max-failed-tasks skip-bad-records "
-     "skip-damaged-files task-timeout audit copy-maps copy-dir"},
-    {"scheduling", "priority max-running slots-per-task gpus backup backup-factor"},
-    {"performance and memory",
-     "split-size part-size expect-slots split-lines task-per-split max-splits splits-per-file "
-     "combiner shuffle-codec task-memory memory"},
-    {"deprecated", "isolation"},
+    {"input", "", OptionGroup::kInput},
+    {"CSV input", "", OptionGroup::kCsvInput},
+    {"output", "", OptionGroup::kOutput},
+    {"what tasks can use", "", OptionGroup::kTasks},
+    {"naming and repeating a job", "", OptionGroup::kNaming},
+    {"chains of jobs", "", OptionGroup::kChains},
+    {"while the job runs", "", OptionGroup::kWatching},
+    {"failures", "", OptionGroup::kFailures},
+    {"scheduling", "", OptionGroup::kScheduling},
+    {"performance and memory", "", OptionGroup::kTuning},
+    {"deprecated", "", OptionGroup::kDeprecated},
 };
 
 constexpr Heading kTestHeadings[] = {
     {"common options", "param input file expect update"},
-    {"reading the input",
-     "columns where input-format skip-header csv-separator csv-null decimal-comma date-format"},
+    {"reading the input", "columns where", OptionGroup::kInput},
+    {"reading the input", "", OptionGroup::kCsvInput},
     {"random rounds", "rounds seed sample timeout failing-input"},
 };
 
-// Items that no heading names come last, under `other`.
+std::vector<std::string_view> NamesUnder(const Heading& heading) {
+  std::vector<std::string_view> names = Split(heading.names, ' ');
+  const size_t first = names.size();
+  std::map<size_t, std::string_view> placed;  // by index in `names`
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.group != heading.group) continue;
+    if (row.traits.help_position == 0)
+      names.push_back(row.option.name);
+    else
+      placed[first + row.traits.help_position - 1] = row.option.name;
+  }
+  for (const auto& [index, name] : placed)
+    names.insert(names.begin() + static_cast<ptrdiff_t>(std::min(index, names.size())), name);
+  return names;
+}
+
+// Adjacent headings with one title are merged. Items under no heading come last, under `other`.
 template <class T>
 std::vector<HelpGroup<T>> Arrange(std::vector<T> items, std::span<const Heading> headings,
                                   std::string_view other) {
   std::vector<HelpGroup<T>> groups;
   for (const Heading& heading : headings) {
-    HelpGroup<T> group{heading.title, {}};
-    for (const std::string_view name : Split(heading.names, ' ')) {
+    for (const std::string_view name : NamesUnder(heading)) {
       const auto item = std::find_if(items.begin(), items.end(),
                                      [&](const T& each) { return each.name == name; });
       if (item == items.end()) continue;
-      group.members.push_back(*item);
+      if (groups.empty() || groups.back().title != heading.title)
+        groups.push_back({heading.title, {}});
+      groups.back().members.push_back(*item);
       items.erase(item);
     }
-    if (!group.members.empty()) groups.push_back(std::move(group));
   }
   if (!items.empty()) groups.push_back({other, std::move(items)});
   return groups;

@@ -8,20 +8,8 @@
 
 namespace mr::submit {
 
-namespace {
-
-// Whether a stronger layer overrides only the names that it gives, not the whole list.
-bool IsMergedByName(std::string_view name) {
-  const std::span<const JobOption> rows = JobOptions();
-  return std::any_of(rows.begin(), rows.end(), [&](const JobOption& row) {
-    return row.option.name == name && row.option.kind == OptionKind::kPairs;
-  });
-}
-
-}  // namespace
-
 void Settings::AddWeaker(std::string_view name, Setting setting) {
-  AddBelow(name, std::move(setting), IsMergedByName(name));
+  AddBelow(name, std::move(setting), /*by_name=*/TakesPairs(name));
 }
 
 void Settings::AddLayer(std::map<std::string, Setting> layer) {

@@ -19,29 +19,23 @@ namespace {
 constexpr uint32_t kRoundsDefault = 100;
 constexpr uint32_t kRoundsMax = 100'000;
 
-// Sets of keys are written as for IsChoice().
-constexpr std::string_view kKeysOfPairs = "param|file|env|labels";
-constexpr std::string_view kKeysOfInputs = "input|inputs";
-constexpr std::string_view kKeysOfPaths =
-    "input-list|input-list0|param-file|ship|ship-archive|ship-unwatched|job-dir|copy-dir";
-// A stage does not inherit these from the command.
-constexpr std::string_view kKeysNotInherited =
-    "input|inputs|input-list|input-list0|param|param-file|name|plugin";
-constexpr std::string_view kKeysOfResult =
-    "output-format|compress-output|reducers|layout|partition-by";
-// With these, a job would misread an input that they do not describe.
-constexpr std::string_view kKeysOfInputFormat =
-    "input-format|input-compression|columns|skip-header|where";
+constexpr std::string_view kKeysOfInputs = "input|inputs";  // as for IsChoice()
+
+// A key without a row is one that only job files have, or a setting of the client.
+StageScope ScopeOfKey(std::string_view key) {
+  if (const JobOption* const row = FindJobOption(key)) return row->job.scope;
+  return IsChoice("inputs|plugin", key) ? StageScope::kNotInherited : StageScope::kAllStages;
+}
 
 // Why a stage cannot have this option of `run`; empty if it can.
 std::string_view WhyNoStageKey(std::string_view key) {
   if (key == "output")
     return "the last stage writes to -o OUT, and the others to the work directory. Remove the key";
-  if (IsChoice("then|then-param|then-reducers|keep-stages", key))
+  if (ScopeOfKey(key) == StageScope::kChainOnly)
     return "it is for chains. Add another stage, with input = [\"@THIS_STAGE\"]";
-  if (IsChoice("spec|like|resume|reuse|detach", key))
+  if (ScopeOfKey(key) == StageScope::kJobOnly)
     return "it is for a single job of mrsubmit run. Remove the key";
-  if (IsChoice("overwrite|wait-timeout|on-interrupt|tie|open|local|echo|dry-run", key))
+  if (ScopeOfKey(key) == StageScope::kPipeline)
     return "it applies to the whole pipeline. Give it on the command line";
   return "";
 }
@@ -56,7 +50,7 @@ LabelledValue SplitLabel(std::string_view key, std::string_view text) {
   if (equals == text.npos || equals == 0) return {"", text};
   const std::string_view label = text.substr(0, equals), value = text.substr(equals + 1);
   const bool is_tag = IsChoice(kKeysOfInputs, key) && IsPlainWord(label) && value.starts_with('@');
-  if (is_tag || IsChoice(kKeysOfPairs, key)) return {std::string(label), value};
+  if (is_tag || TakesPairs(key)) return {std::string(label), value};
   return {"", text};
 }
 
@@ -309,7 +303,7 @@ class StageTableReader {
     MR_ASSIGN_OR_RETURN(std::string value, TextOf(node, reference));
     if (key == "plugin") {
       MR_ASSIGN_OR_RETURN(value, FindPluginOfStage(node, reference, value));
-    } else if (key == "file" || IsChoice(kKeysOfPaths, key)) {
+    } else if (const JobOption* row = FindJobOption(key); row != nullptr && row->traits.is_path) {
       if (value.empty() && reference.kind == Reference::Kind::kParam) return nothing;
       value = Anchored(reference, value);
     }
@@ -365,7 +359,7 @@ class StageTableReader {
       const bool is_table = node.kind == TomlNode::Kind::kTable;
       if (const std::string_view why = WhyNoStageKey(key); !why.empty())
         return Wrong(node, StrCat("a stage cannot have '", key, "': ", why));
-      if (is_table && (IsChoice(kKeysOfPairs, key) || key == "input"))
+      if (is_table && (TakesPairs(key) || key == "input"))
         return Wrong(node, StrCat(key, " is a list: write ", key, " = [\"NAME=VALUE\"]"));
       if (key == "params") {
         if (!is_table) return Wrong(node, "params is a table: write params = { NAME = VALUE }");
@@ -397,26 +391,25 @@ class StageTableReader {
 
   // Adds the options of the command that apply to `job`, below the stage's own.
   Status Inherit(const StageJob& job, Settings& settings) const {
+    using enum StageScope;
     const auto is_output = [](const StageInput& input) { return input.output.has_value(); };
     const bool reads_stages = std::ranges::any_of(job.inputs, is_output);
     const bool reads_files = NamesInputs(settings) || !std::ranges::all_of(job.inputs, is_output);
     // The stage's own keys describe the input of its first round.
     if (!reads_files && (replaced_ == "input" || replaced_.starts_with("input/"))) {
-      for (const std::string_view key : Split(kKeysOfInputFormat, '|')) settings.Remove(key);
-      for (const char* key : {"csv-separator", "csv-null", "decimal-comma", "date-format"})
-        settings.Remove(key);
+      for (const JobOption& row : JobOptions()) {
+        if (row.job.scope == kFormatStages || row.job.scope == kCsvStages)
+          settings.Remove(row.option.name);
+      }
     }
     for (const auto& [key, setting] : scope_.settings.values()) {
-      if (IsChoice(kKeysNotInherited, key)) continue;
-      const std::string_view name = key;
-      const auto row = std::ranges::find_if(
-          JobOptions(), [&](const JobOption& each) { return each.option.name == name; });
-      const bool is_for_files = row != JobOptions().end() && row->job.first_stage_only;
-      if (IsChoice(kKeysOfResult, key) ? !is_last() : is_for_files && !reads_files) continue;
+      const StageScope stages = ScopeOfKey(key);
+      if (stages == kNotInherited || (stages == kLastStage && !is_last())) continue;
+      if (DescribesFiles(stages) && !reads_files) continue;
       // The conditions of the command and of the stage must all hold, unless the stage has `[]`.
       if (key == "where" && settings.Has(key) && settings.All(key).empty()) continue;
       const bool is_replaced = settings.Has(key) && key != "where";
-      if (IsChoice(kKeysOfInputFormat, key) && reads_stages && !is_replaced) {
+      if (stages == kFormatStages && reads_stages && !is_replaced) {
         return RefuseAt(OriginOfKey(stage_, "input"), stage_.name,
                         StrCat("--", key,
                                " describes input files, but this stage also reads another stage. "
@@ -430,7 +423,7 @@ class StageTableReader {
         for (std::string& own : settings.All(key)) both.values.push_back(std::move(own));
         settings.Replace(key, std::move(both));
       }
-      // These two are for the stages that can follow them.
+      // --split-size and --combiner on apply only to stages that support them.
       if (key == "split-size" && settings.Flag("per-file")) continue;
       if (key == "combiner" && scope_.settings.Get(key) == "on") continue;
       settings.AddWeaker(key, setting);

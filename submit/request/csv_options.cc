@@ -6,10 +6,11 @@
 #include <vector>
 
 #include "common/base/strings.h"
-#include "common/json/json.h"
+#include "common/json/spec.h"
 #include "common/options/input_format.h"
 #include "common/output/labels.h"
 #include "common/wire/tables.h"
+#include "submit/request/job_request.h"
 #include "submit/request/table_job.h"
 
 namespace mr::submit {
@@ -37,10 +38,8 @@ bool MayReadFormat(const PluginJob& job, std::string_view letters) {
 }  // namespace
 
 Status ReadCsvOptions(const Settings& settings, wire::JobConfig& config) {
-  config.csv_separator = settings.Get("csv-separator");
-  config.csv_null = settings.Get("csv-null");
-  config.decimal_comma = settings.Flag("decimal-comma");
-  config.date_format = settings.Get("date-format");
+  MR_RETURN_IF_ERROR(ReadJobFields(settings, "cat", config));
+  config.decimal_comma = settings.Flag("decimal-comma");  // unlike other flags, [] means off
   if (const Result<char> separator = CsvSeparatorOf(config); !separator)
     return Fail(separator.error());
   const reading::Spelling spelling{config.csv_null, config.decimal_comma, config.date_format};
@@ -88,11 +87,10 @@ Status CheckCsvSpellingApplies(const PluginJob& job, const wire::JobSpec& spec) 
 void PassOnCsvOptions(const wire::JobConfig& writer, const PluginJob& job,
                       wire::JobConfig& config) {
   if (!ReadsRows(job) && config.column.empty()) return;
-  if (config.csv_separator.empty()) config.csv_separator = writer.csv_separator;
-  if (config.csv_null.empty()) config.csv_null = writer.csv_null;
-  if (MayReadFormat(job, kNumberFormatLetters)) config.decimal_comma |= writer.decimal_comma;
-  if (config.date_format.empty() && MayReadFormat(job, kTimeFormatLetters))
-    config.date_format = writer.date_format;
+  Json options = CsvOptionsJson(writer);
+  if (!MayReadFormat(job, kNumberFormatLetters)) options.erase("decimal_comma");
+  if (!MayReadFormat(job, kTimeFormatLetters)) options.erase("date_format");
+  ApplyCsvOptions(options, config);
 }
 
 }  // namespace mr::submit

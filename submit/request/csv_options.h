@@ -10,7 +10,7 @@
 
 namespace mr::submit {
 
-// Copies the options to `config`, and checks them.
+// Copies all options for reading tables (those that `cat` takes) to `config`, and checks these four.
 Status ReadCsvOptions(const Settings& settings, wire::JobConfig& config);
 
 // One of the last three options, which say how values are spelled. Empty if `config` has none.

@@ -175,23 +175,6 @@ Status CheckNoDetachedValue(Env& env, const Settings& settings,
   return {};
 }
 
-// Copies numbers, words and flags into the configuration. Paths and pairs have rules of their own.
-Status ReadNumbers(const Settings& settings, wire::JobConfig& config) {
-  for (const JobOption& row : JobOptions()) {
-    const Option& option = row.option;
-    if (!settings.Has(option.name) || !NumberOf(row, config)) continue;
-    std::string text = settings.Get(option.name);
-    if (option.kind == OptionKind::kOptionalValue) {
-      const std::optional<std::string> given = OptionalValue(settings, option.name);
-      if (!given) continue;
-      text = given->empty() ? std::string(option.default_value) : *given;
-    }
-    const Status set = SetNumber(row, text, config);
-    if (!set) return settings.Wrong(option.name, set.error().text);
-  }
-  return {};
-}
-
 // Call it after the numbers and the labels have been read.
 Status ReadSizingOptions(const Settings& settings, RunOptions& options) {
   options.split_given = settings.Get("split-size", "auto") != "auto";
@@ -321,6 +304,27 @@ bool NamesInputs(const Settings& settings) {
                      [&](std::string_view name) { return settings.Has(name); });
 }
 
+Status ReadJobFields(const Settings& settings, std::string_view command, wire::JobConfig& config) {
+  for (const JobOption& row : JobOptions()) {
+    const Option& option = row.option;
+    if (!settings.Has(option.name) || !row.IsTakenBy(command) || row.traits.is_path) continue;
+    std::string text = settings.Get(option.name);
+    const JobField field = row.FieldIn(config);
+    if (const auto* single = std::get_if<std::string*>(&field)) **single = text;
+    if (const auto* list = std::get_if<std::vector<std::string>*>(&field))
+      **list = settings.All(option.name);
+    if (!NumberOf(row, config)) continue;
+    if (option.kind == OptionKind::kOptionalValue) {
+      const std::optional<std::string> given = OptionalValue(settings, option.name);
+      if (!given) continue;
+      text = given->empty() ? std::string(option.default_value) : *given;
+    }
+    const Status set = SetNumber(row, text, config);
+    if (!set) return settings.Wrong(option.name, set.error().text);
+  }
+  return {};
+}
+
 Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
                                   const std::vector<std::string>& arguments) {
   RunOptions options;
@@ -333,7 +337,7 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   MR_RETURN_IF_ERROR(ReadInputs(env, settings, arguments, options));
   options.output = settings.Get("output");
   options.params = settings.All("param");
-  MR_RETURN_IF_ERROR(ReadNumbers(settings, options.config));
+  MR_RETURN_IF_ERROR(ReadJobFields(settings, "run", options.config));
   MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("isolation").option));
   options.combiner = settings.Get("combiner", "auto");
   options.output_format = settings.Get("output-format");
@@ -342,18 +346,14 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   MR_ASSIGN_OR_RETURN(options.then, ReadStages(settings));
   MR_RETURN_IF_ERROR(CheckCombinations(options));
   wire::JobConfig& config = options.config;
-  config.name = settings.Get("name");
   if (settings.Has("input-format")) {
     MR_RETURN_IF_ERROR(ParseInputFormat(settings.Get("input-format"), config));
     options.input_format_given = true;
   }
-  config.column = settings.Get("columns");
-  config.partition_by = settings.Get("partition-by");
   if (!config.partition_by.empty()) config.dataset_layout = true;
   MR_RETURN_IF_ERROR(ReadCsvOptions(settings, config));
   MR_ASSIGN_OR_RETURN(options.input_compression,
                       ParseInputCompression(settings.Get("input-compression")));
-  config.where = settings.All("where");
   MR_RETURN_IF_ERROR(where::ParseConditions(config.where));
   if (options.output != "-") {
     MR_ASSIGN_OR_RETURN(config.output_dir, OfOption("output", OutputPath(options.output)));
@@ -401,7 +401,7 @@ std::map<std::string, Setting> SettingsOf(const wire::JobSpec& spec, const std::
   }
   set("input", inputs);
   for (const JobOption& row : JobOptions()) {
-    if (row.job.like) set(row.option.name, TextsOf(row, config));
+    if (row.traits.like) set(row.option.name, TextsOf(row, config));
   }
   if (is_broadcast) set("reducers", {"auto"});
   set("name", {WithoutStage(config)});

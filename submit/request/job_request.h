@@ -35,6 +35,9 @@ struct StageOptions {
 inline constexpr std::string_view kInputOptions[] = {"input", "input-list", "input-list0"};
 bool NamesInputs(const Settings& settings);
 
+// Copies the job options that `command` takes to `config`. Paths and pairs have rules of their own.
+Status ReadJobFields(const Settings& settings, std::string_view command, wire::JobConfig& config);
+
 // The options of `run`, converted and checked against their bounds.
 struct RunOptions {
   std::string plugin;  // PLUGIN[:JOB]; may be empty with --like

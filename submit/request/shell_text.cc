@@ -32,7 +32,8 @@ std::string RestOfChain(const Settings& settings, const RunOptions& whole, uint3
     if (says_where) text += OptionWords(option, settings.All(option.name));
   }
   for (const JobOption& row : JobOptions()) {
-    if (row.job.stages) text += OptionWords(row.option, settings.All(row.option.name));
+    if (row.first_stage_only() || row.traits.chain == InChain::kNotRepeated) continue;
+    text += OptionWords(row.option, settings.All(row.option.name));
   }
   text += StrCat(" ", ShellWord(StageRunOptions(whole, stage).plugin), " ", ShellWord(input),
                  " -o ", ShellWord(output), StageText(whole.then[stage - 2]));

@@ -50,7 +50,7 @@ Json OptionsJson(const wire::JobSpec& spec) {
       options[name] = setting.values.front();
   }
   for (const JobOption& row : JobOptions()) {
-    if (row.job.like) continue;
+    if (row.traits.like) continue;
     for (const std::string& text : TextsOf(row, spec.config))
       options[std::string(row.option.name)] = text;
   }

@@ -23,7 +23,8 @@ namespace {
 // Compares the generated files whose names begin with `prefix`.
 void Compare(std::string_view prefix) {
   int compared = 0;
-  for (const docgen::MadeFile& file : docgen::ReferenceFiles(MR_PLUGIN_DIR "/wordcount.so")) {
+  for (const docgen::MadeFile& file :
+       docgen::ReferenceFiles(MR_SOURCE_DIR, MR_PLUGIN_DIR "/wordcount.so")) {
     if (!file.name.starts_with(prefix)) continue;
     std::ostringstream written;
     written << std::ifstream(std::filesystem::path(MR_SOURCE_DIR) / file.name).rdbuf();
@@ -37,6 +38,8 @@ void Compare(std::string_view prefix) {
 TEST(ReferencePages, EqualTheTables) { Compare("docs/reference/"); }
 
 TEST(ExampleConfiguration, EqualsTheTables) { Compare("packaging/mr.toml"); }
+
+TEST(PythonOptions, EqualTheTables) { Compare("apps/sdk/python/"); }
 
 // Every text in the sources below `folder` that matches the group in `pattern`.
 std::set<std::string> Mentioned(const std::string& folder, const std::regex& pattern) {

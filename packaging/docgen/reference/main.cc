@@ -1,4 +1,4 @@
-// mr-docgen-reference SOURCES WORDCOUNT.so: rewrites docs/reference and packaging/mr.toml. It is
+// mr-docgen-reference SOURCES WORDCOUNT.so: rewrites the generated files in the sources. It is
 // separate from mr-docgen so that an installation does not have to compile the JSON examples.
 #include "common/base/output.h"
 #include "common/base/strings.h"
@@ -10,7 +10,7 @@ int main(int argc, char** argv) {
     mr::PrintError("usage: mr-docgen-reference SOURCES WORDCOUNT.so\n");
     return 2;
   }
-  for (const mr::docgen::MadeFile& file : mr::docgen::ReferenceFiles(argv[2])) {
+  for (const mr::docgen::MadeFile& file : mr::docgen::ReferenceFiles(argv[1], argv[2])) {
     const mr::Status written =
         mr::ReplaceFile(mr::PosixEnv(), mr::JoinPath(argv[1], file.name), file.text);
     if (written) continue;

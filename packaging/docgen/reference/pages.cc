@@ -1,12 +1,16 @@
 #include "packaging/docgen/reference/pages.h"
 
+#include <algorithm>
+#include <map>
 #include <span>
 #include <sstream>
 
 #include "common/base/exit_codes.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/daemon/config_table.h"
 #include "common/daemon/daemon_options.h"
+#include "common/io/env.h"
 #include "common/options/job_options.h"
 #include "common/wire/engine_counters.h"
 #include "coordinator/server/server_options.h"
@@ -63,12 +67,52 @@ not inherit the options marked *first stage only*.
     text += StrCat("\n## ", Capitalised(group.title), "\n",
                    Head({"option", "default", "values", "JSON", "first stage only", "meaning"}));
     for (const Option& option : group.members) {
-      const JobColumns& job = JobOptionNamed(option.name).job;
-      text += Row({NamesOf(option), Code(option.default_value), ValuesOf(option), Code(job.json),
-                   job.first_stage_only ? "yes" : "", Plain(option.help)});
+      const JobOption& row = JobOptionNamed(option.name);
+      text += Row({NamesOf(option), Code(option.default_value), ValuesOf(option),
+                   Code(row.job.json), row.first_stage_only() ? "yes" : "", Plain(option.help)});
     }
   }
   return text;
+}
+
+std::string_view PythonTypeOf(const Option& option) {
+  const Unit unit = option.range.unit;
+  const bool may_stand_alone = option.kind == OptionKind::kOptionalValue;
+  if (option.kind == OptionKind::kFlag) return "bool";
+  if (option.name == "param") return "Mapping[str, object]";
+  if (IsChoice("FILE|DIR", option.value)) return "Path";
+  if (option.repeats() || IsChoice("partition-by|until", option.name)) return "Several";
+  if (unit == Unit::kMilliseconds || option.value.ends_with('%')) return "float | str";
+  if (unit == Unit::kPercent || unit == Unit::kGpus) return "float";
+  if (unit == Unit::kCount && option.choices.empty() && !may_stand_alone) return "int";
+  if (unit != Unit::kNone) return "int | str";
+  return may_stand_alone || IsChoice(option.choices, "off") ? "bool | str" : "str";
+}
+
+// The typed signature of Python's make(), with the keywords after its marker replaced.
+MadeFile PythonOptions(const std::string& sources) {
+  const std::string name = "apps/sdk/python/millrace/_client/_options.py";
+  constexpr std::string_view kMarker = "# Made by packaging/docgen from here on; do not edit.\n";
+  std::map<std::string, std::string_view> types;
+  for (const auto& options :
+       {submit::GlobalOptions(), submit::FindCommand(submit::Commands(), "run")->options,
+        submit::FindCommand(submit::Commands(), "make")->options}) {
+    for (const Option& option : options) {
+      // make() refuses the first four, and has its own parameters for the others.
+      if (IsChoice("detach|json|help|version|output|progress|where", option.name)) continue;
+      for (std::string keyword : {std::string(option.name), std::string(option.alias)}) {
+        std::ranges::replace(keyword, '-', '_');
+        if (!keyword.empty()) types[keyword] = PythonTypeOf(option);
+      }
+    }
+  }
+  const std::string old = ReadWholeFile(PosixEnv(), JoinPath(sources, name), 1u << 20).value_or("");
+  const size_t begin = old.find(kMarker), end = old.find(") -> Result:", begin);
+  CHECK(end != std::string::npos) << name << " lacks the line " << kMarker;
+  std::string text = old.substr(0, begin + kMarker.size());
+  for (const auto& [keyword, type] : types)
+    text += StrCat("    ", keyword, ": ", type, " | None = None,\n");
+  return {name, text + old.substr(end)};
 }
 
 std::string DaemonTable(const std::vector<DaemonOption>& rows) {
@@ -321,9 +365,10 @@ MadeFile FileOf(const Page& page) {
 
 }  // namespace
 
-std::vector<MadeFile> ReferenceFiles(const std::string& wordcount) {
+std::vector<MadeFile> ReferenceFiles(const std::string& sources, const std::string& wordcount) {
   const std::vector<Page> pages = Pages(wordcount);
   std::vector<MadeFile> files{{"packaging/mr.toml", ExampleConfig()},
+                              PythonOptions(sources),
                               FileOf({"README", "Reference", "", IndexPage(pages)})};
   for (const Page& page : pages) files.push_back(FileOf(page));
   return files;

@@ -1,4 +1,4 @@
-// The generated files that are checked in: docs/reference and packaging/mr.toml.
+// The generated files that are checked in: docs/reference, packaging/mr.toml and _options.py.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace mr::docgen {
 
-// The names are relative to the root of the sources. `wordcount` is the path of that plugin.
-std::vector<MadeFile> ReferenceFiles(const std::string& wordcount);
+// The names are relative to the directory `sources`. `wordcount` is the path of that plugin.
+std::vector<MadeFile> ReferenceFiles(const std::string& sources, const std::string& wordcount);
 
 // What both daemons serve at /metrics, with at least one sample of each metric.
 std::string ServedMetrics();

@@ -8,11 +8,16 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/strings.h"
+#include "common/json/spec.h"
 #include "common/options/job_command.h"
 #include "common/options/toml_text.h"
+#include "common/wire/protocol.h"
 #include "coordinator/core/state/split_planner.h"
 #include "submit/commands/commands.h"
+#include "submit/pipeline/pipeline_file.h"
 #include "submit/request/job_request.h"
+#include "submit/request/shell_text.h"
+#include "submit/request/table_tool.h"
 #include "submit/views/job_toml.h"
 #include "submit/views/json_views.h"
 #include "test/unit/submit/temporary_tree.h"
@@ -52,9 +57,14 @@ class TheTable : public testing::Test {
         {"job-dir", tree_.root()},   {"input-format", "fixed:12"},
         {"columns", "text"},         {"csv-null", "NA"},
         {"date-format", "%d.%m.%Y"}, {"copy-dir", tree_.root()},
-        {"partition-by", "lang"},    {"where", "n=5"}};
+        {"partition-by", "lang"},    {"where", "n=5"},
+        {"csv-separator", ":"}};
     if (const auto text = texts.find(row.option.name); text != texts.end()) return text->second;
-    if (!NumberOf(row, {})) return "";
+    if (row.job.field == nullptr) return "";
+    if (!NumberOf(row, {})) {
+      ADD_FAILURE() << "add a value for --" << row.option.name << " to `texts`";
+      return "";
+    }
     if (row.option.kind == OptionKind::kFlag) return "true";
     const Range& range = row.option.range;
     if (range.unit != Unit::kNone) return FormatNumber(range.unit, range.min + 7);
@@ -72,7 +82,7 @@ class TheTable : public testing::Test {
   wire::JobSpec SpecWithout(const Option& option) {
     Settings settings;
     if (option.name == "per-file") settings.AddWeaker("reducers", Setting{{"0"}, ""});
-    reads_rows_ = IsChoice("csv-null|decimal-comma|date-format|where", option.name);
+    reads_rows_ = JobOptionNamed(option.name).IsTakenBy("cat");
     writes_rows_ = option.name == "partition-by";
     return SpecOf(settings);
   }
@@ -88,6 +98,15 @@ class TheTable : public testing::Test {
     const auto parsed = ParseCommandLine(Commands(), words);
     EXPECT_TRUE(parsed.has_value()) << parsed.error().text;
     return parsed ? parsed->settings : Settings();
+  }
+
+  // A pipeline whose stage a reads the command's input. `rest` continues the table of that stage.
+  Result<Pipeline> PipelineOf(Settings settings, const std::string& rest) const {
+    settings.AddWeaker("output", Setting{{"/else"}, ""});
+    tree_.Write("p.so", "x");
+    const std::string path =
+        tree_.Write("p.toml", "[stage.a]\nplugin = 'p.so'\ninput = ['@input']\n" + rest);
+    return ReadPipeline(PosixEnv(), settings, {path, file_}, tree_.root());
   }
 
   const TemporaryTree tree_;
@@ -168,7 +187,7 @@ TEST_F(TheTable, EveryOptionOfTheJob_IsShownAndTakenOver) {
 
     // `run` accepts the values again, through --like, and through --spec with the output of
     // `describe --spec`.
-    if (!row.job.like) continue;
+    if (!row.traits.like) continue;
     Settings like, file;
     like.AddLayer(SettingsOf(spec, "j1"));
     EXPECT_EQ(SpecOf(like), spec);
@@ -197,11 +216,11 @@ bool SetRaw(const JobOption& row, uint64_t number, wire::JobConfig& config) {
   std::visit(
       [&](auto field) {
         if constexpr (!std::is_same_v<decltype(field), std::monostate>) {
-          using Value = std::remove_cvref_t<decltype(config.*field)>;
-          if constexpr (std::is_integral_v<Value>) config.*field = static_cast<Value>(number);
+          using Value = std::remove_cvref_t<decltype(*field)>;
+          if constexpr (std::is_integral_v<Value>) *field = static_cast<Value>(number);
         }
       },
-      row.job.field);
+      row.FieldIn(config));
   return NumberOf(row, config) == number;
 }
 
@@ -236,12 +255,12 @@ TEST_F(TheTable, FirstStageOnly_DecidesWhatLaterStagesInherit) {
     const std::string value = OtherValue(row);
     if (value.empty()) continue;
     const wire::JobConfig other = SpecOf(Typed(row.option, value)).config;
-    EXPECT_EQ(WithoutFirstStageOptions(other) == plain, row.job.first_stage_only)
+    EXPECT_EQ(WithoutFirstStageOptions(other) == plain, row.first_stage_only())
         << "--" << row.option.name;
   }
   for (const char* name :
        {"input-format", "skip-header", "csv-separator", "growing-inputs", "splits-per-file"})
-    EXPECT_TRUE(JobOptionNamed(name).job.first_stage_only) << name;
+    EXPECT_TRUE(JobOptionNamed(name).first_stage_only()) << name;
 }
 
 TEST_F(TheTable, OnlyWhatMapsSee_DecidesWhatResumeReuses) {
@@ -252,6 +271,124 @@ TEST_F(TheTable, OnlyWhatMapsSee_DecidesWhatResumeReuses) {
     const wire::JobConfig other = SpecOf(Typed(row.option, value)).config;
     EXPECT_EQ(OnlyWhatMapsSee(other) == OnlyWhatMapsSee(plain), !row.job.maps)
         << "--" << row.option.name;
+  }
+}
+
+TEST_F(TheTable, Commands_AcceptTheOption_AndTableCommandsReadIt) {
+  for (const JobOption& row : JobOptions()) {
+    const std::string flag = StrCat("--", row.option.name), value = OtherValue(row);
+    SCOPED_TRACE(flag);
+    const auto accepts = [&](std::string_view command) {
+      const std::string word = row.option.needs_value() ? flag + "=1" : flag;
+      return ParseCommandLine(Commands(), {std::string(command), "x", word}).has_value();
+    };
+    for (const std::string_view command : Split(row.traits.commands, '|'))
+      EXPECT_TRUE(accepts(command)) << command;
+    for (const char* command : {"make", "attach"})
+      EXPECT_EQ(accepts(command), row.IsTakenBy(command)) << command;
+    if (value.empty() || row.job.field == nullptr) continue;
+    const wire::JobConfig read = TableSettings(Typed(row.option, value)).value();
+    for (const char* command : {"cat", "describe"})
+      EXPECT_EQ(read != TableSettings({}).value(), row.IsTakenBy(command)) << command;
+  }
+}
+
+TEST_F(TheTable, Scope_DecidesWhichStagesGetTheOption) {
+  using enum StageScope;
+  const std::string second = "[stage.b]\nplugin = 'p.so'\ninput = ";
+  for (const JobOption& row : JobOptions()) {
+    const std::string name(row.option.name), value = OtherValue(row);
+    SCOPED_TRACE(name);
+    const StageScope scope = row.job.scope;
+    const auto own = PipelineOf(
+        {}, StrCat(name, " = '", value, "'\nrepeat = { replaces = 'input', at-most = 2 }"));
+    const bool is_refused = !own && own.error().text.find("cannot have") != std::string::npos;
+    EXPECT_EQ(is_refused, scope == kPipeline || scope == kChainOnly || scope == kJobOnly);
+    // Parameters reach the configuration only with the plugin's description.
+    if (is_refused || value.empty() || name == "param") continue;
+    const auto has_it = [&](const StageJob& job) {
+      return TextsOf(row, job.options.config) == std::vector{value};
+    };
+    ASSERT_TRUE(own.has_value()) << own.error().text;
+    EXPECT_TRUE(has_it(own->stages[0].job));
+    EXPECT_EQ(has_it(own->stages[0].repeat->later), scope != kCsvStages && scope != kFormatStages);
+
+    const Settings given = Typed(row.option, value);
+    const Pipeline two = PipelineOf(given, second + "['@a']").value();
+    EXPECT_EQ(has_it(two.stages[0].job), scope != kLastStage && scope != kNotInherited);
+    EXPECT_EQ(has_it(two.stages[1].job), scope == kLastStage || scope == kAllStages);
+    EXPECT_EQ(PipelineOf(given, second + "['@a', '@input']").has_value(), scope != kFormatStages);
+  }
+}
+
+TEST_F(TheTable, Paths_AreRelativeToThePipelineFile) {
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.scope >= StageScope::kPipeline || row.option.name == "input") continue;
+    const char* const value = row.option.kind == OptionKind::kPairs ? "a=absent" : "absent";
+    const auto read = PipelineOf({}, StrCat(row.option.name, " = '", value, "'"));
+    std::string seen = read ? "" : read.error().text;
+    if (read) {
+      const RunOptions& options = read->stages[0].job.options;
+      seen = Join(TextsOf(row, options.config), " ");
+      for (const auto& shipped : options.files) seen += shipped.path;
+    }
+    EXPECT_EQ(seen.find(tree_.Path("absent")) != std::string::npos, row.traits.is_path)
+        << row.option.name << ": " << seen;
+  }
+}
+
+TEST_F(TheTable, Chain_DecidesWhatTheRestOfAChainRepeats) {
+  RunOptions chain;
+  chain.then.push_back({"next.so", {}, {}});
+  const std::string plain = RestOfChain({}, chain, 2, "in", "out");
+  for (const JobOption& row : JobOptions()) {
+    EXPECT_EQ(RestOfChain(Typed(row.option, "1"), chain, 2, "in", "out") != plain,
+              row.traits.chain == InChain::kByScope && !DescribesFiles(row.job.scope))
+        << row.option.name;
+  }
+}
+
+TEST_F(TheTable, CsvOptions_SurviveInAReceipt) {
+  EXPECT_EQ(CsvOptionsJson({}).dump(),
+            R"({"separator":"","null":"","decimal_comma":false,"date_format":""})");
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.scope != StageScope::kCsvStages) continue;
+    const wire::JobConfig written = TableSettings(Typed(row.option, OtherValue(row))).value();
+    wire::JobConfig read;
+    ApplyCsvOptions(CsvOptionsJson(written), read);
+    ApplyCsvOptions(CsvOptionsJson({}), read);  // must not override
+    EXPECT_EQ(TextsOf(row, read), std::vector{OtherValue(row)}) << row.option.name;
+  }
+}
+
+// The position on the wire of the field that the option sets.
+size_t WireIndexOf(const JobOption& row) {
+  wire::JobConfig config;
+  const void* const field = std::visit(
+      [](auto each) -> const void* {
+        if constexpr (std::is_pointer_v<decltype(each)>) return each;
+        return nullptr;
+      },
+      row.FieldIn(config));
+  const std::vector<const void*> fields =
+      MrVisit(config, [](const auto&... each) { return std::vector<const void*>{&each...}; });
+  return static_cast<size_t>(std::ranges::find(fields, field) - fields.begin());
+}
+
+TEST_F(TheTable, Protocol_IsTheVersionThatAddedTheField) {
+  const std::string_view names = MrFieldNames(wire::JobConfig());
+  const size_t count = Split(names, ',').size();
+  EXPECT_EQ(ProtocolOfOptions({}).minor, 0u);
+  for (const JobOption& row : JobOptions()) {
+    // --row-group-size matters only for output in Parquet, which needs the same version.
+    if (row.job.field == nullptr || row.option.name == "row-group-size") continue;
+    SpecWithout(row.option);
+    const ProtocolNeed need = ProtocolOfOptions(SpecOf(Typed(row.option, OtherValue(row))).config);
+    ASSERT_LT(WireIndexOf(row), count);
+    uint32_t minor = 0;
+    while (wire::FieldsAt(minor, "JobConfig", names, count) <= WireIndexOf(row)) ++minor;
+    EXPECT_EQ(need.minor, minor) << row.option.name;
+    EXPECT_EQ(need.feature.empty(), need.minor == 0) << row.option.name;
   }
 }
 

@@ -80,7 +80,6 @@ TEST_F(Recipes, EveryOption_SaysWhetherItShapesTheOutput) {
   for (const JobOption& row : JobOptions()) {
     const std::string name(row.option.name);
     SCOPED_TRACE(name);
-    ASSERT_NE(row.job.shapes, ShapesOutput::kUnanswered) << "set JobColumns::shapes";
     EXPECT_EQ(row.job.shapes == ShapesOutput::kByContent, by_content.contains(name));
     if (row.job.shapes == ShapesOutput::kByContent) continue;
     std::map<std::string, std::string> given = {{name, Another(row.option)}};
@@ -117,15 +116,14 @@ TEST_F(Recipes, EveryFieldOfAJob_HasAnOptionOrAnAnswerHere) {
                                               "row_step",
                                               "kept_name",
                                               "kept_plugin"};
-  const wire::JobConfig config;
+  wire::JobConfig config;
   std::set<const void*> with_option;
   for (const JobOption& row : JobOptions()) {
     std::visit(
         [&](auto field) {
-          if constexpr (!std::is_same_v<decltype(field), std::monostate>)
-            with_option.insert(&(config.*field));
+          if constexpr (!std::is_same_v<decltype(field), std::monostate>) with_option.insert(field);
         },
-        row.job.field);
+        row.FieldIn(config));
   }
   const std::vector<const void*> fields =
       MrVisit(config, [](const auto&... each) { return std::vector<const void*>{&each...}; });

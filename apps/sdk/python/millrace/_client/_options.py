@@ -1,7 +1,7 @@
 """make() as type checkers and editors see it; nothing imports this file at run time.
 
-The options are those of 'mrsubmit run' and 'mrsubmit make', and the global ones. A test compares
-them. Older type checkers do not understand a TypedDict for **options.
+The options are those of 'mrsubmit run' and 'mrsubmit make', and the global ones.
+Older type checkers do not understand a TypedDict for **options.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ def make(
     files: Mapping[str, Path] | None = None,
     python: Path | None = None,
     where: str | Iterable[str] | None = None,
+    # Made by packaging/docgen from here on; do not edit.
     audit: bool | str | None = None,
     backup: bool | str | None = None,
     backup_factor: float | None = None,
