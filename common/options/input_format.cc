@@ -208,11 +208,11 @@ bool IsCuttable(wire::Compression compression, InputFormat format) {
 }
 
 InputFormat FormatOfFile(const wire::JobConfig& config, std::string_view path) {
-  if (wire::ReadsFilesAsRows(config)) return InputFormat::kWhole;
-  if (wire::IsCsvTable(config, path)) return InputFormat::kCsv;
-  // The content decides how a web archive is read, but splits are planned without it.
-  return wire::ReadsTables(config) && wire::IsNamedWarc(path) ? InputFormat::kWhole
-                                                              : config.input_format;
+  if (!wire::ReadsTables(config)) return config.input_format;
+  // The content decides how a table is read, but splits are planned without it.
+  const std::optional<wire::FileFormat> format = wire::ExpectedFormat(config, path);
+  if (format == wire::FileFormat::kWholeFile || wire::IsStream(format)) return InputFormat::kWhole;
+  return format == wire::FileFormat::kCsv ? InputFormat::kCsv : config.input_format;
 }
 
 // Each task confirms the first row of the next one. So none may be given up, and their numbers must

@@ -11,9 +11,8 @@
 
 namespace mr {
 
-// What the engine knows about a format without reading a file. To add a format, add its enumerator
-// in common/wire/job.h, a row in input_format.cc, and a reader to the switch in
-// worker/input/record_reader.cc.
+// What the engine knows about a format without reading a file. worker/input/formats.h has the
+// readers, and common/wire/table_formats.h the file formats behind kRows.
 struct InputFormatRow {
   enum class Records : uint8_t {
     kNone,  // one call of map() gets the file
@@ -59,6 +58,10 @@ inline bool HasRecords(wire::InputFormat format) {
 }
 inline bool IsText(wire::InputFormat format) {
   return FormatRow(format).records == InputFormatRow::Records::kText;
+}
+// Whether the job gets plain lines, so that --columns and --split-lines apply.
+inline bool IsLineFormat(wire::InputFormat format) {
+  return format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks;
 }
 // The byte sequences that end a record, the usual one first. Empty unless the format is text.
 std::vector<std::string> RecordEnds(const wire::JobConfig& config);

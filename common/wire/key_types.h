@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "common/wire/contract.h"
+#include "common/wire/python_jobs.h"
 
 namespace mr::wire {
 
@@ -16,7 +17,7 @@ inline bool IsStreamingJob(std::string_view job_name) {
 inline std::string KeyTypeOf(const JobConfig& config) {
   if (config.job_name == "stream_by_fields") return "ordered";
   std::string type = TermOf(config.plugin_build, term::kKeys);
-  if (config.plugin_name != "python.so") return type;
+  if (!IsPythonJob(config)) return type;
   // The plugin names the layout of its keys in its contract, on which stored jobs depend.
   if (type == "tuple<bytes1,string>") return "python";
   return type == "tuple<tuple<bytes1,string>,uint32>" ? "tuple<python,uint32>" : type;

@@ -4,7 +4,6 @@
 #include <cctype>
 
 #include "common/base/content.h"
-#include "common/base/strings.h"
 
 namespace mr::wire {
 namespace {
@@ -20,11 +19,9 @@ std::string_view WithoutCompressionSuffix(std::string_view path) {
   return path;
 }
 
-}  // namespace
-
-std::string_view CsvSuffixOf(std::string_view path) {
-  path = WithoutCompressionSuffix(path);
-  for (const std::string_view suffix : {".csv", ".tsv"}) {
+// The entry of `suffixes` with which `path` ends, in any case; empty if there is none.
+std::string_view MatchSuffix(std::string_view path, const auto& suffixes) {
+  for (const std::string_view suffix : suffixes) {
     const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
     if (path.size() >= suffix.size() &&
         std::ranges::equal(path.substr(path.size() - suffix.size()), suffix, {}, lower))
@@ -33,14 +30,26 @@ std::string_view CsvSuffixOf(std::string_view path) {
   return {};
 }
 
-bool IsNamedJson(std::string_view path) {
-  const std::string name = Lowercase(WithoutCompressionSuffix(path));
-  return name.ends_with(".jsonl") || name.ends_with(".json") || name.ends_with(".ndjson");
+}  // namespace
+
+std::string_view CsvSuffixOf(std::string_view path) {
+  return MatchSuffix(WithoutCompressionSuffix(path), TraitsOf(FileFormat::kCsv).suffixes);
 }
 
-bool IsNamedWarc(std::string_view path) {
-  const std::string name = Lowercase(WithoutCompressionSuffix(path));
-  return name.ends_with(".warc") || name.ends_with(".wet") || name.ends_with(".wat");
+std::optional<FileFormat> FormatByName(std::string_view path) {
+  path = WithoutCompressionSuffix(path);
+  for (const TableFormat& row : kTableFormats) {
+    if (!MatchSuffix(path, row.suffixes).empty() || !MatchSuffix(path, row.weak_suffixes).empty())
+      return row.format;
+  }
+  return std::nullopt;
+}
+
+std::optional<FileFormat> StreamFormatOf(std::string_view head) {
+  for (const TableFormat& row : kTableFormats) {
+    if (IsStream(row.format) && head.starts_with(row.magic)) return row.format;
+  }
+  return std::nullopt;
 }
 
 }  // namespace mr::wire

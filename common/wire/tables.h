@@ -7,11 +7,11 @@
 
 #include "common/wire/job.h"
 #include "common/wire/partition_path.h"
+#include "common/wire/table_formats.h"
 
 namespace mr::wire {
 
-// Whether the job reads columns of its inputs. A table is a CSV file if IsCsvTable() says so.
-// Otherwise its content decides between Parquet and JSON lines.
+// Whether the job reads columns of its inputs.
 inline bool ReadsTables(const JobConfig& config) {
   return config.input_format == InputFormat::kRows || !config.column.empty();
 }
@@ -30,14 +30,20 @@ inline bool SplitsByRows(const JobConfig& config) {
 // otherwise empty.
 std::string_view CsvSuffixOf(std::string_view path);
 
-// Whether the name ends with .jsonl, .json or .ndjson, in the same way.
-bool IsNamedJson(std::string_view path);
-// Whether it ends with .warc, .wet or .wat, in the same way.
-bool IsNamedWarc(std::string_view path);
+// The format that has the name's suffix, which is found in the same way.
+std::optional<FileFormat> FormatByName(std::string_view path);
+// The format with RowLayout::kStream whose magic bytes begin `head`.
+std::optional<FileFormat> StreamFormatOf(std::string_view head);
+
+// The format of a table according to the job's options, or else to its name. kCsv and kWholeFile
+// are final; otherwise the content decides when the file is opened.
+inline std::optional<FileFormat> ExpectedFormat(const JobConfig& config, std::string_view path) {
+  if (ReadsFilesAsRows(config)) return FileFormat::kWholeFile;
+  return config.all_csv ? FileFormat::kCsv : FormatByName(path);
+}
 
 inline bool IsCsvTable(const JobConfig& config, std::string_view path) {
-  return ReadsTables(config) && !config.files_as_rows &&
-         (config.all_csv || !CsvSuffixOf(path).empty());
+  return ReadsTables(config) && ExpectedFormat(config, path) == FileFormat::kCsv;
 }
 
 // Whether the rows that a job reads from a table are exactly those of the file: no condition takes

@@ -4,7 +4,7 @@
 
 #include "common/base/location.h"
 #include "common/base/strings.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/io/marked_directory.h"
 #include "common/output/names.h"
 #include "common/output/receipt_tables.h"
@@ -50,8 +50,7 @@ Result<std::vector<wire::InputFile>> TableFilesBelow(Env& env, const std::string
   if (!files && files.error().code == ErrorCode::kUnsupported) return files;
   std::vector<wire::InputFile> stored, text;
   for (const wire::InputFile& file : files.value_or(std::vector<wire::InputFile>())) {
-    if (!file.table.empty() || file.path.ends_with(".parquet") ||
-        IsWarcFile(env, file.path).value_or(false)) {
+    if (!file.table.empty() || file.path.ends_with(".parquet") || IsStreamTable(env, file.path)) {
       stored.push_back(file);
     } else if (!RowSuffixOf(file.path).empty() && (filter != nullptr || !file.partition.empty())) {
       text.push_back(file);

@@ -3,7 +3,7 @@
 #include "common/base/content.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/wire/tables.h"
 #include "submit/commands/commands.h"
 #include "submit/request/input_selection.h"
@@ -132,27 +132,22 @@ bool NamesTables(const Invocation& invocation, const std::string& text) {
       !wire::CsvSuffixOf(text).empty() || ExpectedContent(text).kind != ContentKind::kPlain ||
       IsParquetFile(env, text))
     return true;
-  const auto file = env.OpenForRead(text);
-  if (!file) return false;
-  std::string head(kContentHeadBytes, '\0');
-  head.resize((*file)->ReadAt(0, head).value_or(0));
+  std::string head = ReadStoredHead(env, text).value_or("");
   const ContentKind kind = JudgeContent(head).kind;
   if (head.starts_with(kUtf8Mark)) head.erase(0, kUtf8Mark.size());
-  return Trim(head).starts_with('{') || BeginsAsWarc(head) ||
+  return Trim(head).starts_with('{') || wire::StreamFormatOf(head) ||
          (kind != ContentKind::kPlain && kind != ContentKind::kOther);
 }
 
 // `described`: an element of DescribeTables().
 std::string DescribedTableText(const Json& described) {
-  const std::string format = described.value("format", "");
+  const auto* const row = std::ranges::find(wire::kTableFormats, described.value("format", ""),
+                                            &wire::TableFormat::name);
+  const auto format = row != wire::kTableFormats.end() ? row->format : wire::FileFormat::kJsonLines;
   const auto files = described.value("files", uint64_t{1});
-  std::string text =
-      StrCat(Printable(described.value("path", ""), 4096),
-             files > 1 ? StrCat(" and ", FormatCounted(files - 1, "more file")) : "", ": ",
-             format == "parquet" ? "Parquet"
-             : format == "csv"   ? "CSV"
-             : format == "warc"  ? "WARC"
-                                 : "JSON lines");
+  std::string text = StrCat(Printable(described.value("path", ""), 4096),
+                            files > 1 ? StrCat(" and ", FormatCounted(files - 1, "more file")) : "",
+                            ": ", wire::TraitsOf(format).title);
   if (const Json& rows = described["rows"]; rows.is_number())
     text += StrCat(", ", FormatCounted(rows.get<uint64_t>(), "row"));
   if (const Json& groups = described["row_groups"]; groups.is_number())
@@ -161,7 +156,7 @@ std::string DescribedTableText(const Json& described) {
   if (const Json& writer = described["created_by"]; writer.is_string())
     text += StrCat("written by ", Printable(writer.get<std::string>()), "\n");
   if (described["columns"].empty()) return text + "it has no columns\n";
-  if (format == "jsonl" || format == "csv") text += "the types are inferred from the first rows\n";
+  if (wire::HasTextRows(format)) text += "the types are inferred from the first rows\n";
   Table columns({{"COLUMN"}, {"NULLS"}, {"TYPE"}});
   for (const Json& column : described["columns"]) {
     columns.Add({column.value("name", ""), column.value("nullable", false) ? "allowed" : "no",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/wire/python_jobs.h"
 #include "submit/commands/commands.h"
 #include "submit/local/run_directory.h"
 #include "submit/replay/debugger.h"
@@ -174,7 +175,7 @@ Status CheckForValgrind(Env& env, const Capsule& capsule) {
 int Debug(Invocation& in, const Choices& choices, Capsule& capsule) {
   const std::optional<wire::Failure>& failure = capsule.order.failure;
   const std::string& plugin = capsule.order.assignment.config.plugin_name;
-  if (choices.tool == Tool::kPdb && BaseName(plugin) != "python.so") {
+  if (choices.tool == Tool::kPdb && !wire::IsPythonJob(capsule.order.assignment.config)) {
     return UsageStop(in, StrCat("--pdb is for Python jobs, but this task belongs to ", plugin,
                                 "; for a plugin, use --gdb"));
   }

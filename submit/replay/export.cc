@@ -9,7 +9,7 @@
 #include "common/base/clock.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/io/paths.h"
 #include "common/json/views.h"
 #include "common/options/input_format.h"
@@ -72,15 +72,14 @@ std::optional<uint64_t> EndOfLastRecord(const wire::CapsuleOrder& order, const w
 Result<InputRange> NeededBytes(Env& env, const wire::CapsuleOrder& order,
                                const wire::Split& split) {
   const wire::JobConfig& config = order.assignment.config;
-  // Parquet needs its footer, which refers to all of the file. In WARC, a row is known only by its
-  // number.
+  // Parquet needs its footer, which refers to all of the file. In a stream, a row is known only
+  // by its number.
   if (!IsCut(split, config) ||
-      (wire::ReadsTables(config) &&
-       (IsParquetFile(env, split.file.path) || IsWarcFile(env, split.file).value_or(false))))
+      (wire::ReadsTables(config) && (IsParquetFile(env, split.file.path) ||
+                                     IsStreamTable(env, split.file.path, split.file.compression))))
     return InputRange{0, split.file.size_bytes};
   // CSV needs the layout from the beginning of the file, and a row may end in any later line.
-  const bool is_csv =
-      config.input_format == wire::InputFormat::kCsv || wire::IsCsvTable(config, split.file.path);
+  const bool is_csv = FormatOfFile(config, split.file.path) == wire::InputFormat::kCsv;
   uint64_t end = is_csv ? split.file.size_bytes : split.end;
   // The size of a column's value says nothing about the end of its row.
   if (config.column.empty()) end = EndOfLastRecord(order, split).value_or(end);

@@ -6,26 +6,15 @@
 
 #include "common/base/strings.h"
 #include "common/wire/gpus.h"
+#include "common/wire/python_jobs.h"
 #include "common/wire/tables.h"
 #include "submit/request/table_tool.h"
 
 namespace mr::submit {
 namespace {
 
-// The jobs of python.so that only read the input for --inline have no interpreter.
-bool RunsPython(const wire::JobConfig& config) {
-  return config.params.contains("mr_columns") && config.params.contains("python");
-}
-
-// 0 if the job has no batch size.
-uint32_t BatchRowsOf(const wire::JobConfig& config) {
-  const auto size = config.params.find("mr_batch_size");
-  if (size == config.params.end() || !RunsPython(config)) return 0;
-  return ParseAs<uint32_t>(size->second).value_or(0);
-}
-
 bool HasSlowRecords(const wire::JobConfig& config) {
-  return config.gpu_milli > 0 || BatchRowsOf(config) > 0;
+  return config.gpu_milli > 0 || wire::BatchRowsOf(config) > 0;
 }
 
 }  // namespace
@@ -50,7 +39,7 @@ void DescribeRecords(const wire::JobConfig& config, ClusterSize cluster, bool ex
                      SizingFacts& facts) {
   using RecordCost = SizingFacts::RecordCost;
   facts.files_as_rows = wire::ReadsFilesAsRows(config);
-  facts.batch_rows = std::max(BatchRowsOf(config), 1u);
+  facts.batch_rows = std::max(wire::BatchRowsOf(config), 1u);
   facts.slow_slots = facts.slots;
   if (config.max_running > 0) facts.slow_slots = std::min(facts.slow_slots, config.max_running);
   if (config.gpu_milli > 0 && cluster.gpus > 0 && !expects_slots) {
@@ -61,7 +50,7 @@ void DescribeRecords(const wire::JobConfig& config, ClusterSize cluster, bool ex
   const bool knows_slots = expects_slots || cluster.slots > 0;
   if (HasSlowRecords(config))
     facts.record_cost = RecordCost::kSlow;
-  else if (RunsPython(config) && wire::ReadsTables(config) && knows_slots)
+  else if (wire::RunsPython(config) && wire::ReadsTables(config) && knows_slots)
     facts.record_cost = RecordCost::kUnknown;
   // The offsets of a column's values would depend on the splits.
   const bool keeps_offsets = !config.column.empty() && facts.record_cost == RecordCost::kCheap;

@@ -31,10 +31,6 @@ tl::unexpected<Error> WrongTableOption(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
-bool HasLines(wire::InputFormat format) {
-  return format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks;
-}
-
 // The rules of TypesMatch() in worker/table/convert.cc, for the types that plugins can declare.
 bool DeclaredFormatsMatch(std::string_view written, std::string_view declared) {
   if (IsIntegerFormat(written) || written.starts_with("d:"))
@@ -184,7 +180,7 @@ Status SetTableInput(const PluginJob& job, wire::JobConfig& config) {
         ReadsRows(job) ? " reads rows: leave the option out, or use csv for CSV files of any name"
                        : " declares no columns. Choose a text column with --columns NAME instead"));
   }
-  if (has_column && (!HasLines(config.input_format) || job.input_format == "csv")) {
+  if (has_column && (!IsLineFormat(config.input_format) || job.input_format == "csv")) {
     return WrongTableOption(
         StrCat("--columns is for jobs that read lines or blocks, but the input format of job ",
                job.name, " is ", job.input_format == "csv" ? "csv" : InputFormatText(config)));
@@ -198,7 +194,7 @@ Status SetTableInput(const PluginJob& job, wire::JobConfig& config) {
   if (!config.where.empty() && !wire::ReadsTables(config)) {
     return WrongTableOption(
         StrCat("--where selects rows of tables, but job ", job.name, " reads no columns. ",
-               HasLines(config.input_format) && job.input_format != "csv"
+               IsLineFormat(config.input_format) && job.input_format != "csv"
                    ? "Choose a text column with --columns NAME, or declare columns in the job"
                    : "Declare columns in the job"));
   }
@@ -245,14 +241,17 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
 }
 
 bool KeepJsonLines(const RunOptions& options, const PluginJob& job, wire::JobSpec& spec) {
-  const auto declared = std::ranges::find(job.params, "mr_json", &ParamInfo::name);
+  const auto declared =
+      std::ranges::find(job.params, std::string(wire::kJsonParam), &ParamInfo::name);
   if (declared == job.params.end() || declared->default_value != "keep") return false;
   wire::JobConfig& config = spec.config;
-  const auto is_json = [](const wire::InputFile& file) { return wire::IsNamedJson(file.path); };
+  const auto is_json = [](const wire::InputFile& file) {
+    return wire::FormatByName(file.path) == wire::FileFormat::kJsonLines;
+  };
   const bool keeps = (options.output_format.empty() || options.output_format == "jsonl") &&
                      config.partition_by.empty() && !config.all_csv && !spec.inputs.empty() &&
                      std::ranges::all_of(spec.inputs, is_json);
-  config.params["mr_json"] = keeps ? "text" : "keep";
+  config.params[wire::kJsonParam] = keeps ? "text" : "keep";
   if (!keeps) return false;
   config.output_format = wire::OutputFormat::kJsonLines;
   config.infers_output_schema = true;
@@ -325,7 +324,7 @@ Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
                                                  wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
   TableCheck all;
-  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(config, kLookupsParam));
+  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(config, wire::kLookupsParam));
   for (const auto& [name, request] : requests) {
     const auto checked = CheckRequestedSideTable(env, name, request, config);
     if (!checked) return Fail(SideTableRefusal(name, checked.error()));

@@ -42,8 +42,8 @@ bool KeyColumnsCanMatch(const Json& left, const Json& right) {
 Result<std::vector<Json>> KeyColumnsIn(const Json& schema, const TableRequest& request) {
   const Json& columns = schema.at("columns");
   std::vector<Json> key;
-  if (!request.contains("mr_key") || columns.empty()) return key;
-  for (const std::string_view name : mr::Split(request.at("mr_key"), ',')) {
+  if (columns.empty()) return key;
+  for (const std::string_view name : wire::ReadRequestOf(request).key) {
     const auto found = std::find_if(columns.begin(), columns.end(), [name](const Json& column) {
       return column.value("name", "") == name;
     });
@@ -102,7 +102,7 @@ Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobConfi
 }
 
 Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec& spec) {
-  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(spec.config, kTagsParam));
+  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(spec.config, wire::kTagsParam));
   if (requests.empty()) return CheckTables(spec, "");
   PluginJob tagged = job;
   tagged.name = spec.config.name;

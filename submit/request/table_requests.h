@@ -1,5 +1,5 @@
 // The tables of a job that names them in parameters, because its plugin runs any Python class.
-// worker/table/input_schema.h describes these parameters, and the schemas that are decided.
+// common/wire/read_request.h describes these parameters.
 #pragma once
 
 #include <map>
@@ -7,15 +7,14 @@
 
 #include "common/base/result.h"
 #include "common/wire/job.h"
+#include "common/wire/read_request.h"
 #include "submit/request/plugin/plugin_info.h"
 #include "submit/request/table_tool.h"
 
 namespace mr::submit {
 
-inline constexpr char kTagsParam[] = "mr_tags", kLookupsParam[] = "mr_lookups";
-
 inline bool HasColumnsByTag(const wire::JobConfig& config) {
-  return config.params.contains(kTagsParam) && !config.params.at(kTagsParam).empty();
+  return config.params.contains(wire::kTagsParam) && !config.params.at(wire::kTagsParam).empty();
 }
 
 using TableRequest = std::map<std::string, std::string>;  // the parameters for one table

@@ -12,7 +12,7 @@
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/codec/byte_source.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/io/read_only_env.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
@@ -38,7 +38,7 @@ uint64_t PartNumber(const std::string& name) {
 // The name of a job's part decides, because a job may write any bytes.
 bool IsPrintedAsRows(Env& env, const std::string& path) {
   if (!OutputOfFile(BaseName(path)).empty()) return path.ends_with(".parquet");
-  return IsParquetFile(env, path) || IsWarcFile(env, path).value_or(false);
+  return IsParquetFile(env, path) || IsStreamTable(env, path);
 }
 
 // mrtask finds out the size, and only if it gets as far as this file.
@@ -94,9 +94,7 @@ class PartsAheadEnv final : public ReadOnlyEnv {
     MR_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, base().OpenForRead(path));
     MR_ASSIGN_OR_RETURN(FileStat stat, file->Stat());
     if (stat.size_bytes > kFetchedBytesMax) return file;
-    std::string content(stat.size_bytes, '\0');
-    MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, content));
-    content.resize(got);
+    MR_ASSIGN_OR_RETURN(std::string content, ReadStoredHead(*file, stat.size_bytes));
     return std::make_unique<FetchedFile>(path, std::move(stat), std::move(content));
   }
 

@@ -288,16 +288,15 @@ std::string BuildNote(const wire::PluginBuild& build) {
   return notes.empty() ? "" : StrCat(" (", Join(notes, ", "), ")");
 }
 
-// python.so runs all of them, so its own names and its build say nothing to their authors.
-bool IsPythonJob(const wire::JobView& job) { return job.plugin_name == "python.so"; }
-
 std::string WhereLine(const wire::JobView& job, const wire::Failure& failure,
                       const ReportContext& context) {
   std::string text;
   if (!failure.function.empty()) {
+    // One plugin runs all Python jobs, so its names and its build say nothing to their authors.
     const std::string owner =
-        IsPythonJob(job) ? StrCat(job.name, ", in Python")
-                         : StrCat(job.job_name, ", ", job.plugin_name, BuildNote(context.build));
+        wire::IsPythonPlugin(job.plugin_name)
+            ? StrCat(job.name, ", in Python")
+            : StrCat(job.job_name, ", ", job.plugin_name, BuildNote(context.build));
     text = StrCat(Label("in"), wire::ShownFunction(failure.function, context.maps_batches),
                   "() of job ", owner, "\n");
   }
@@ -359,7 +358,7 @@ std::string ReplayLine(const wire::JobView& job) {
   const bool reduce = task.phase == Phase::kReduce;
   std::string text = StrCat("mrsubmit replay ", ToString(task), "    repeat the failure here");
   // gdb would not follow into the child of a Python job, or into the commands of a streaming job.
-  if (IsPythonJob(job))
+  if (wire::IsPythonPlugin(job.plugin_name))
     text += "; --pdb stops at an exception";
   else if (!wire::IsStreamingJob(job.job_name))
     text += failure.at_record ? "; --gdb stops before it" : "; add --gdb to debug it";
@@ -408,7 +407,7 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
                          reduce ? " -P reduce=" : " -P map=", "COMMAND -o ", OutputOf(job),
                          "    again, with a fixed command\n");
   }
-  if (IsPythonJob(job)) {
+  if (wire::IsPythonPlugin(job.plugin_name)) {
     text += "after a fix, run the script or the cell again\n";
   } else {
     text += job.kept_maps > 0 ? ResumeLine(job, " PLUGIN")

@@ -12,11 +12,6 @@
 
 namespace mr::worker {
 
-// Whether the job's code runs in an interpreter, which is a child of the task process.
-inline bool HasInterpreter(const wire::JobConfig& config) {
-  return config.plugin_name == "python.so";
-}
-
 // What the task's control group says about its end.
 struct GroupVerdict {
   bool out_of_memory = false;  // the system has killed the task and its children for that

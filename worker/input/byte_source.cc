@@ -6,6 +6,7 @@
 
 #include "common/base/content.h"
 #include "common/base/strings.h"
+#include "common/codec/file_head.h"
 #include "common/store/listed_input.h"
 #include "common/wire/file_cuts.h"
 #include "worker/input/same_input.h"
@@ -18,10 +19,9 @@ constexpr size_t kHeadBytes = 4096;  // for DecoderBytes
 // Detects the compression. mrsubmit leaves this to the worker if there are too many files, because
 // each one costs a round trip on a network disk.
 Result<wire::Compression> LookInto(const ReadableFile& file, uint64_t size) {
-  char head_bytes[kContentHeadBytes], tail_bytes[kContentTailBytes];
-  std::string_view head, tail;
-  MR_ASSIGN_OR_RETURN(const size_t head_size, file.ReadAt(0, head_bytes));
-  head = {head_bytes, head_size};
+  MR_ASSIGN_OR_RETURN(const std::string head, ReadStoredHead(file));
+  char tail_bytes[kContentTailBytes];
+  std::string_view tail;
   if (NeedsTail(head) && size >= kContentTailBytes) {
     MR_ASSIGN_OR_RETURN(const size_t tail_size, file.ReadAt(size - kContentTailBytes, tail_bytes));
     tail = {tail_bytes, tail_size};
@@ -77,9 +77,7 @@ uint64_t DecoderBytesOf(Env& env, const std::vector<wire::Split>& splits) {
   if (largest == splits.end() || largest->file.compression == wire::Compression::kNone) return 0;
   const auto file = OpenAsListed(env, largest->file);
   if (!file) return 0;
-  std::string head(kHeadBytes, '\0');
-  head.resize((*file)->ReadAt(0, head).value_or(0));
-  return DecoderBytes(largest->file.compression, head);
+  return DecoderBytes(largest->file.compression, ReadStoredHead(**file, kHeadBytes).value_or(""));
 }
 
 }  // namespace mr::worker

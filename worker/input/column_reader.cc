@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
-#include "worker/input/table_formats.h"
 
 namespace mr::worker {
 namespace {

@@ -10,7 +10,7 @@
 #include "common/base/strings.h"
 #include "common/store/listed_input.h"
 #include "worker/input/csv_row.h"
-#include "worker/input/readers.h"
+#include "worker/input/formats.h"
 #include "worker/input/same_input.h"
 #include "worker/input/text_reader.h"
 
@@ -39,13 +39,12 @@ Result<uint64_t> GuessRowAt(const ReadableFile& file, uint64_t size, uint64_t cu
 
 class CsvReader final : public TextReader {
  public:
-  CsvReader(std::unique_ptr<InputBuffer> buffer, RecordRange range, uint64_t split_bytes,
-            uint32_t header, char separator, const wire::RowBounds& bounds)
-      : TextReader(std::move(buffer), range, 0),
-        split_bytes_(split_bytes),
-        separator_(separator),
-        header_(header) {
-    row_bounds_ = bounds;
+  explicit CsvReader(RecordInput& input)
+      : TextReader(input, 0),
+        split_bytes_(input.split_bytes),
+        separator_(input.separator),
+        header_(input.header) {
+    row_bounds_ = input.bounds;
   }
 
   Result<bool> Next(Batch& batch) override {
@@ -119,11 +118,8 @@ class CsvReader final : public TextReader {
 
 }  // namespace
 
-std::unique_ptr<RecordReader> MakeCsvReader(std::unique_ptr<InputBuffer> buffer, RecordRange range,
-                                            uint64_t split_bytes, uint32_t header, char separator,
-                                            const wire::RowBounds& bounds) {
-  return std::make_unique<CsvReader>(std::move(buffer), range, split_bytes, header, separator,
-                                     bounds);
+std::unique_ptr<RecordReader> OpenCsv(RecordInput& input) {
+  return std::make_unique<CsvReader>(input);
 }
 
 Result<wire::RowBounds> GuessRowBounds(Env& env, const wire::Split& split, char separator,

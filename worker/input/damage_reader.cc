@@ -7,16 +7,15 @@
 
 #include "common/base/content.h"
 #include "common/base/strings.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/store/listed_input.h"
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/same_input.h"
-#include "worker/input/table_formats.h"
 #include "worker/input/table_reader.h"
 #include "worker/table/parquet/parquet_file.h"
-#include "worker/table/warc_records.h"
 
 namespace mr::worker {
 namespace {
@@ -29,14 +28,17 @@ bool IsPlaceholderPage(std::string_view head) {
 }
 
 // Why a file is not what its name promises; empty if it may be. `head` is decompressed.
-std::string_view WhyContentIsWrong(const std::string& path, std::string_view head) {
+std::string WhyContentIsWrong(const std::string& path, std::string_view head) {
   const ContentKind kind = JudgeContent(head).kind;
   if (kind != ContentKind::kPlain && kind != ContentKind::kOther) return "is compressed twice";
   const std::string name = Lowercase(BaseName(path));
-  const auto has = [&](std::string_view part) { return name.find(part) != name.npos; };
-  // A plain .wat may be WebAssembly.
-  if (wire::IsNamedWarc(path) && (has(".warc") || has(".wet")) && !BeginsAsWarc(head))
-    return head.empty() ? "is empty" : "does not begin with a WARC record";
+  const auto has = [&](std::string_view part) { return name.rfind(part) < name.size(); };
+  if (const auto named = wire::FormatByName(path); named && wire::IsStream(named)) {
+    const wire::TableFormat& row = wire::TraitsOf(*named);
+    // A plain .wat may be WebAssembly.
+    if ((std::ranges::any_of(row.suffixes, has) || has(".wet")) && !head.starts_with(row.magic))
+      return head.empty() ? "is empty" : StrCat("does not begin with a ", row.title, " record");
+  }
   const bool is_text_table = has(".jsonl") || has(".ndjson") || !wire::CsvSuffixOf(path).empty();
   return is_text_table && IsPlaceholderPage(head) ? "is not what its name says" : "";
 }
@@ -54,7 +56,7 @@ class DamageReader final : public RecordReader {
     batch = {&records_};
     if (!records_.empty()) return false;
     const Result<bool> more = opened_ ? ReadPiece() : OpenFile();
-    if (source_of_bytes_) batch.input_bytes = source_of_bytes_->raw_bytes();
+    batch.input_bytes = source_of_bytes_ ? source_of_bytes_->raw_bytes() : last_rows_.input_bytes;
     if (more) return more;
     // A file with a feature that we lack is not damaged, and the job may not need that column.
     const ErrorCode code = more.error().code;
@@ -78,9 +80,7 @@ class DamageReader final : public RecordReader {
     MR_ASSIGN_OR_RETURN(opened_, OpenAsListed(env_, file_));
     MR_ASSIGN_OR_RETURN(const FileStat stat, opened_->Stat());
     MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(file_, *opened_, stat, may_grow_file_));
-    std::string head(kContentHeadBytes, '\0');
-    MR_ASSIGN_OR_RETURN(const size_t got, opened_->ReadAt(0, head));
-    head.resize(got);
+    MR_ASSIGN_OR_RETURN(std::string head, ReadStoredHead(*opened_));
     // Text may begin with the same letters.
     if (head.starts_with("PAR1") && (HasParquetSuffix(file_.path) || head.find('\0') != head.npos))
       return OpenParquet(size);
@@ -101,19 +101,22 @@ class DamageReader final : public RecordReader {
     if (is_compressed) {
       MR_ASSIGN_OR_RETURN(head, ReadContentHead(env_, file_));
     }
-    if (const std::string_view why = WhyContentIsWrong(file_.path, head); !why.empty())
+    if (const std::string why = WhyContentIsWrong(file_.path, head); !why.empty())
       return Fail(ErrorCode::kDataLoss, StrCat(file_.path, " ", why));
-    const bool is_warc = BeginsAsWarc(head);
-    if (!is_compressed && !is_warc) return false;
+    if (const auto stream = wire::StreamFormatOf(head)) return OpenStream(*stream, stat);
+    if (!is_compressed) return false;
     MR_ASSIGN_OR_RETURN(source_of_bytes_, OpenByteSource(env_, file_, 0, CheckInput::kNo));
-    if (is_warc) {
-      warc_ = table::WarcParser::Create({.path = file_.path,
-                                         .is_compressed = source_of_bytes_->is_decoder(),
-                                         .remedy = {},
-                                         .wants_body = false,
-                                         .wants_text = false},
-                                        [this] { return ReadBytes(); });
-    }
+    return true;
+  }
+
+  Result<bool> OpenStream(table::FileFormat format, const FileStat& stat) {
+    wire::Split split{file_, 0, stat.size_bytes};
+    split.file.sample_hash = 0;  // OpenFile() has checked it
+    if (may_grow_file_) split.file.mtime_ns = 0;
+    TableOpener* const open = kTableOpeners[static_cast<size_t>(format)];
+    MR_ASSIGN_OR_RETURN(rows_,
+                        open({env_, split, {}, {}, format, ParquetReaderShare(task_bytes_)}));
+    MR_RETURN_IF_ERROR(SelectNoColumns(*rows_));
     return true;
   }
 
@@ -129,10 +132,11 @@ class DamageReader final : public RecordReader {
   // False at the end of the file.
   Result<bool> ReadPiece() {
     if (parquet_) return ReadParquet();
-    if (!warc_) return ReadBytes().map([](std::string_view bytes) { return !bytes.empty(); });
-    std::vector<table::BadRow> bad;  // a bad record does not hide the others
-    MR_ASSIGN_OR_RETURN(const ArrowArray* const rows, warc_->Next(table::kBatchRowsMax, bad));
-    return rows != nullptr;
+    if (rows_) return rows_->Next(last_rows_);  // a bad row does not hide the others
+    constexpr size_t kPieceBytes = 256u << 10;
+    piece_.resize(kPieceBytes + kSlackBytes);
+    MR_ASSIGN_OR_RETURN(const size_t got, source_of_bytes_->Read({piece_.data(), kPieceBytes}));
+    return got > 0;
   }
 
   Result<bool> ReadParquet() {
@@ -145,13 +149,6 @@ class DamageReader final : public RecordReader {
     return true;
   }
 
-  Result<std::string_view> ReadBytes() {
-    constexpr size_t kPieceBytes = 256u << 10;
-    piece_.resize(kPieceBytes + kSlackBytes);
-    MR_ASSIGN_OR_RETURN(const size_t got, source_of_bytes_->Read({piece_.data(), kPieceBytes}));
-    return std::string_view(piece_.data(), got);
-  }
-
   Env& env_;
   wire::InputFile file_;
   const uint64_t task_bytes_;
@@ -161,7 +158,8 @@ class DamageReader final : public RecordReader {
   size_t next_group_ = 0;
   std::unique_ptr<ByteSource> source_of_bytes_;
   std::string piece_;
-  std::unique_ptr<table::WarcParser> warc_;
+  std::unique_ptr<TableReader> rows_;
+  Batch last_rows_;
   std::string reason_;
   std::vector<mr_bytes> records_;  // the reason, once there is one
 };

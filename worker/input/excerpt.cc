@@ -30,9 +30,8 @@ std::string ReadUpTo(ByteSource& source, size_t count) {
 }
 
 // Leaves out the body and the text, which need not be decoded then.
-std::string WarcRowAt(TableReader& reader, uint64_t row) {
-  const table::Column none = table::Column::Of("", "+s", false);
-  if (!reader.Select({.declared = &none})) return "";
+std::string StreamRowAt(TableReader& reader, uint64_t row) {
+  if (!SelectNoColumns(reader)) return "";
   const auto deadline = std::chrono::steady_clock::now() + kTimeMax;
   for (RecordReader::Batch batch;
        std::chrono::steady_clock::now() < deadline && reader.Next(batch).value_or(false);) {
@@ -85,7 +84,7 @@ std::string ExcerptAt(Env& env, const wire::InputFile& file, uint64_t offset, si
 
 std::string ParquetRowAt(Env& env, const wire::InputFile& file, uint64_t row) {
   const auto opened = TableReader::Open(env, {file, 0, 0}, wire::JobConfig());
-  if (opened && (*opened)->format() == table::FileFormat::kWarc) return WarcRowAt(**opened, row);
+  if (opened && wire::IsStream((*opened)->format())) return StreamRowAt(**opened, row);
   table::ParquetReader* const reader = opened ? (*opened)->parquet() : nullptr;
   if (reader == nullptr || !reader->Select(nullptr)) return "";
   const auto groups = reader->row_groups();

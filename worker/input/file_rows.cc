@@ -9,9 +9,9 @@
 
 #include "common/base/strings.h"
 #include "common/store/listed_input.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/same_input.h"
-#include "worker/input/table_formats.h"
 #include "worker/table/convert.h"
 
 namespace mr::worker {
@@ -45,13 +45,11 @@ struct SingleValue {
 
 class FileRows final : public TableReader {
  public:
-  FileRows(Env& env, const wire::Split& split, const wire::JobConfig& config)
-      : TableReader(split.file.path, table::FileFormat::kWholeFile),
-        env_(env),
-        split_(split),
+  explicit FileRows(const TableInput& input)
+      : TableReader(input),
         content_bytes_max_(
-            std::min(config.task_memory_bytes / kFileContentDivisor, kRecordBytesMax)),
-        is_pending_(split.begin == 0),
+            std::min(input.config.task_memory_bytes / kFileContentDivisor, kRecordBytesMax)),
+        is_pending_(split_.begin == 0),
         padded_path_(path_ + std::string(kSlackBytes, '\0')) {
     path_column_.children.pop_back();
   }
@@ -66,10 +64,8 @@ class FileRows final : public TableReader {
  private:
   Status Prepare(const table::Column& required, bool /*stores_all*/) override {
     MR_RETURN_IF_ERROR(table::MatchColumns(required, all_columns_, path_));
-    MR_ASSIGN_OR_RETURN(selection_,
-                        table::RowSelection::Create(conditions_, partition_, all_columns_, path_));
-    MR_ASSIGN_OR_RETURN(converter_, table::BatchConverter::Create(columns(), all_columns_, path_));
-    if (selection_) selection_->Begin(all_columns_);
+    MR_RETURN_IF_ERROR(BindConditions(all_columns_));
+    MR_RETURN_IF_ERROR(BeginConversion(all_columns_));
     if (!is_pending_) return {};
     if (selection_ && selection_->excludes_file()) {
       is_pending_ = false;
@@ -127,9 +123,8 @@ class FileRows final : public TableReader {
     // A file that --where leaves out by its path is no error, however large it is.
     std::vector<table::BadRow> unreadable;
     if (!why_bad_.empty() && TestsContent()) unreadable.push_back({0, why_bad_});
-    if (selection_) KeepSelected(*selection_, batch, unreadable);
+    Convert(batch, unreadable, bad);
     if (batch.records->empty()) return true;
-    batch.rows = converter_->Convert(batch.stored, bad);
     if (!why_bad_.empty()) bad = {table::BadRow{0, why_bad_}};
     batch.stored.n_children = 1;  // messages show the row without its content
     return true;
@@ -139,15 +134,11 @@ class FileRows final : public TableReader {
     return selection_ && selection_->WithTestedColumns(path_column_).Find("content") != nullptr;
   }
 
-  Env& env_;
-  const wire::Split split_;
   const uint64_t content_bytes_max_;
   bool is_pending_;  // the split has the row, and ReadRows() has not returned it yet
   const std::string padded_path_;
   const table::Column all_columns_ = FileRowColumns();
   table::Column path_column_ = all_columns_;
-  std::unique_ptr<table::RowSelection> selection_;  // null if the row passes
-  std::unique_ptr<table::BatchConverter> converter_;
   std::unique_ptr<ReadableFile> file_;  // null unless the content is read
   std::string why_bad_;
   std::unique_ptr<char[]> content_;
@@ -159,9 +150,8 @@ class FileRows final : public TableReader {
 
 }  // namespace
 
-std::unique_ptr<TableReader> MakeFileRows(Env& env, const wire::Split& split,
-                                          const wire::JobConfig& config) {
-  return std::make_unique<FileRows>(env, split, config);
+Result<std::unique_ptr<TableReader>> OpenFileRows(const TableInput& input) {
+  return std::make_unique<FileRows>(input);
 }
 
 }  // namespace mr::worker

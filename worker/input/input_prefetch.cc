@@ -11,8 +11,8 @@
 #include "common/wire/check_job.h"
 #include "common/wire/file_cuts.h"
 #include "common/wire/tables.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
-#include "worker/input/table_formats.h"
 
 namespace mr::worker {
 namespace {
@@ -71,7 +71,7 @@ void InputPrefetch::Enter(size_t index, const std::function<void(const wire::Spl
     if (!prefetcher_->Open(inspected_)->ReadAt(0, magic)) continue;
     if (BeginsAsParquet({magic.data(), magic.size()})) {
       rehearse(split);
-    } else if (SpansFile(split)) {  // the later splits of a web archive read nothing
+    } else if (SpansFile(split)) {  // the later splits of a stream format read nothing
       AddText(inspected_);
     }
   }
@@ -103,8 +103,9 @@ InputPrefetch::Pattern InputPrefetch::PatternOf(const wire::Split& split) const 
   };
   if (config_.input_format == wire::InputFormat::kFile || wire::IsCheckJob(config_))
     return fits(file.size_bytes) ? Pattern::kFrontToBack : Pattern::kAnywhere;
-  if (!wire::ReadsTables(config_) || IsNamedText(config_, file.path) || fits(kWholeTableBytesMax))
-    return Pattern::kFrontToBack;
+  if (!wire::ReadsTables(config_) || fits(kWholeTableBytesMax)) return Pattern::kFrontToBack;
+  const auto format = wire::ExpectedFormat(config_, file.path);
+  if (wire::HasTextRows(format) || wire::IsStream(format)) return Pattern::kFrontToBack;
   return Pattern::kByContent;
 }
 

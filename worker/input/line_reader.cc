@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "worker/input/bit_positions.h"
-#include "worker/input/readers.h"
+#include "worker/input/formats.h"
 #include "worker/input/text_reader.h"
 
 namespace mr::worker {
@@ -15,11 +15,9 @@ namespace {
 
 class LineReader final : public TextReader {
  public:
-  LineReader(std::unique_ptr<InputBuffer> buffer, RecordRange range, uint32_t header)
-      : TextReader(std::move(buffer), range, header), is_line_(true) {}
-  LineReader(std::unique_ptr<InputBuffer> buffer, RecordRange range, uint32_t header,
-             std::string delimiter)
-      : TextReader(std::move(buffer), range, header, std::move(delimiter)), is_line_(false) {}
+  explicit LineReader(RecordInput& input) : TextReader(input, input.header), is_line_(true) {}
+  LineReader(RecordInput& input, std::string delimiter)
+      : TextReader(input, input.header, std::move(delimiter)), is_line_(false) {}
 
   Result<bool> Next(Batch& batch) override {
     records_.clear();
@@ -135,20 +133,16 @@ class BlockReader final : public TextReader {
 
 }  // namespace
 
-std::unique_ptr<RecordReader> MakeLineReader(std::unique_ptr<InputBuffer> buffer, RecordRange range,
-                                             uint32_t header) {
-  return std::make_unique<LineReader>(std::move(buffer), range, header);
+std::unique_ptr<RecordReader> OpenLines(RecordInput& input) {
+  return std::make_unique<LineReader>(input);
 }
 
-std::unique_ptr<RecordReader> MakeDelimitedReader(std::unique_ptr<InputBuffer> buffer,
-                                                  RecordRange range, uint32_t header,
-                                                  std::string delimiter) {
-  return std::make_unique<LineReader>(std::move(buffer), range, header, std::move(delimiter));
+std::unique_ptr<RecordReader> OpenDelimited(RecordInput& input) {
+  return std::make_unique<LineReader>(input, input.config.delimiter);
 }
 
-std::unique_ptr<RecordReader> MakeBlockReader(std::unique_ptr<InputBuffer> buffer,
-                                              RecordRange range, uint32_t header) {
-  return std::make_unique<BlockReader>(std::move(buffer), range, header);
+std::unique_ptr<RecordReader> OpenBlocks(RecordInput& input) {
+  return std::make_unique<BlockReader>(input, input.header);
 }
 
 }  // namespace mr::worker

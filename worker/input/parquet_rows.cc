@@ -1,6 +1,5 @@
 // Reads the row groups of a Parquet file that begin in a split, or the split's share of the rows.
 #include <algorithm>
-#include <array>
 #include <map>
 #include <memory>
 #include <span>
@@ -12,12 +11,13 @@
 #include "common/base/location.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/codec/file_head.h"
 #include "common/store/listed_input.h"
+#include "worker/input/formats.h"
 #include "worker/input/forwarding_file.h"
 #include "worker/input/lake_file.h"
 #include "worker/input/row_division.h"
 #include "worker/input/same_input.h"
-#include "worker/input/table_formats.h"
 #include "worker/table/convert.h"
 
 namespace mr::worker {
@@ -87,21 +87,19 @@ bool IsDividedByRows(const table::ParquetReader& reader, uint64_t size_bytes,
 class ParquetRows final : public TableReader {
  public:
   ParquetRows(std::unique_ptr<ReadableFile> file, std::unique_ptr<table::ParquetReader> reader,
-              const wire::Split& split, const wire::JobConfig& config)
-      : TableReader(split.file.path, table::FileFormat::kParquet),
-        input_(split.file),
-        split_bytes_(split.end - split.begin),
-        file_(std::move(file)),
-        reader_(std::move(reader)) {
+              const TableInput& input)
+      : TableReader(input), file_(std::move(file)), reader_(std::move(reader)) {
     const std::span<const table::RowGroup> all = reader_->row_groups();
-    const bool is_divided = IsDividedByRows(*reader_, input_.size_bytes, config);
+    const bool is_divided = IsDividedByRows(*reader_, split_.file.size_bytes, input.config);
     if (is_divided) {
-      const RowDivision division(input_.size_bytes, reader_->row_count(), config.row_step);
-      begin_row_ = division.RowAt(split.begin);
-      end_row_ = division.RowAt(split.end);
+      const RowDivision division(split_.file.size_bytes, reader_->row_count(),
+                                 input.config.row_step);
+      begin_row_ = division.RowAt(split_.begin);
+      end_row_ = division.RowAt(split_.end);
     }
     for (size_t i = 0; i < all.size(); ++i) {
-      const bool has_first_byte = all[i].first_byte >= split.begin && all[i].first_byte < split.end;
+      const bool has_first_byte =
+          all[i].first_byte >= split_.begin && all[i].first_byte < split_.end;
       if (is_divided ? OwnRowsOf(all[i]) > 0 : has_first_byte) groups_.push_back(i);
     }
   }
@@ -110,7 +108,7 @@ class ParquetRows final : public TableReader {
   Result<table::Column> FindColumns() override { return reader_->columns(); }
 
   Result<std::vector<table::RowGroup>> SelectedRowGroups() override {
-    MR_RETURN_IF_ERROR(BindConditions());
+    if (!reader_->is_placeholder()) MR_RETURN_IF_ERROR(BindConditions(reader_->columns()));
     std::vector<table::RowGroup> selected;
     for (size_t i = 0; i < reader_->row_groups().size(); ++i) {
       MR_ASSIGN_OR_RETURN(const bool is_selected, IsSelected(i));
@@ -153,16 +151,14 @@ class ParquetRows final : public TableReader {
     const bool has_rows = !reader_->is_placeholder();
     // Compares with all columns, so that the error lists them.
     if (has_rows) MR_RETURN_IF_ERROR(table::MatchColumns(required, reader_->columns(), path_));
-    MR_RETURN_IF_ERROR(BindConditions());
+    if (has_rows) MR_RETURN_IF_ERROR(BindConditions(reader_->columns()));
     table::Column wanted = has_rows ? columns() : table::Column::Of("", "+s", false);
     if (selection_) wanted = selection_->WithTestedColumns(std::move(wanted));
     MR_RETURN_IF_ERROR(stores_all ? reader_->SelectForCopy() : reader_->Select(&wanted));
     source_file_.schema = &reader_->selected_schema();
     if (!has_rows) return {};
-    MR_ASSIGN_OR_RETURN(converter_,
-                        table::BatchConverter::Create(columns(), reader_->selected(), path_));
+    MR_RETURN_IF_ERROR(BeginConversion(reader_->selected()));
     stored_columns_ = table::AsReadBy(columns(), reader_->selected());
-    if (selection_) selection_->Begin(reader_->selected());
     MR_RETURN_IF_ERROR(SkipUnselectedGroups());
     // An announcement would also fetch the pages behind the last row of the split.
     if (groups_.size() == 1 && rows_total_ < reader_->row_groups()[groups_[0]].rows) return {};
@@ -171,13 +167,6 @@ class ParquetRows final : public TableReader {
       first = EnterRun(first);
       reader_->AnnounceFrom(group);
     }
-    return {};
-  }
-
-  Status BindConditions() {
-    if (reader_->is_placeholder()) return {};
-    MR_ASSIGN_OR_RETURN(selection_, table::RowSelection::Create(conditions_, partition_,
-                                                                reader_->columns(), path_));
     return {};
   }
 
@@ -224,7 +213,7 @@ class ParquetRows final : public TableReader {
 
   Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
     const Result<const ArrowArray*> stored = NextStored();
-    if (!stored) return ExplainReadError(input_, stored.error());
+    if (!stored) return ExplainReadError(stored.error());
     const auto count = static_cast<size_t>(*stored == nullptr ? 0 : (*stored)->length);
     batch = {PlacesOfRows(count), next_row_, split_bytes_};
     if (*stored == nullptr) return false;
@@ -232,8 +221,7 @@ class ParquetRows final : public TableReader {
     batch.stored = **stored;
     batch.dictionary_epoch = dictionary_epoch_;
     batch.stored_columns = &stored_columns_;
-    if (selection_) KeepSelected(*selection_, batch, bad);
-    if (!batch.records->empty()) batch.rows = converter_->Convert(batch.stored, bad);
+    Convert(batch, bad, bad);
     next_row_ += count;
     rows_done_ += count;
     if (rows_done_ < rows_total_)
@@ -258,12 +246,9 @@ class ParquetRows final : public TableReader {
     }
   }
 
-  const wire::InputFile input_;
-  const uint64_t split_bytes_;
+  const uint64_t split_bytes_ = split_.end - split_.begin;
   const std::unique_ptr<ReadableFile> file_;
   const std::unique_ptr<table::ParquetReader> reader_;
-  std::unique_ptr<table::BatchConverter> converter_;
-  std::unique_ptr<table::RowSelection> selection_;  // null if all rows pass
   table::Column stored_columns_;
   // The rows of the split, from 0, if the file is divided by rows. Otherwise they exclude none.
   uint64_t begin_row_ = 0;
@@ -283,23 +268,20 @@ bool HasCachedFooter(const std::string& path) {
   return last_footer.path == path && last_footer.reads.size() > 1;  // the first read is the head
 }
 
-Result<std::unique_ptr<TableReader>> OpenParquetRows(Env& env, const wire::Split& split,
-                                                     const wire::JobConfig& config,
-                                                     table::MemoryShare memory) {
+Result<std::unique_ptr<TableReader>> OpenParquetRows(const TableInput& input) {
+  const auto& [env, split, config, request, format, memory] = input;
   MR_ASSIGN_OR_RETURN(auto opened, OpenAsListed(env, split.file));
   MR_ASSIGN_OR_RETURN(const FileStat stat, opened->Stat());
   auto file = std::make_unique<FooterCachingFile>(std::move(opened), split.file.path, stat,
                                                   memory.bytes() / 16);
-  std::array<char, 4> head{};
-  MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, head));
-  const std::string_view magic(head.data(), got);
+  MR_ASSIGN_OR_RETURN(const std::string magic, ReadStoredHead(*file, 4));
   // PARE begins an encrypted file, or perhaps a title above JSON lines.
   if (magic != "PAR1" && (magic != "PARE" || config.skip_header > 0)) return nullptr;
   MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, stat, false));
   MR_ASSIGN_OR_RETURN(auto reader, table::ParquetReader::Open(*file, size, memory));
   file->EndOpening();
   MR_ASSIGN_OR_RETURN(reader, ReadInTableSchema(std::move(reader), split.file, config));
-  return std::make_unique<ParquetRows>(std::move(file), std::move(reader), split, config);
+  return std::make_unique<ParquetRows>(std::move(file), std::move(reader), input);
 }
 
 }  // namespace mr::worker

@@ -9,7 +9,7 @@
 #include "common/options/input_format.h"
 #include "common/wire/check_job.h"
 #include "worker/input/damage_reader.h"
-#include "worker/input/readers.h"
+#include "worker/input/formats.h"
 #include "worker/input/same_input.h"
 #include "worker/table/json_rows.h"
 
@@ -18,8 +18,8 @@ namespace {
 
 class WholeReader final : public RecordReader {
  public:
-  WholeReader(std::unique_ptr<InputBuffer> buffer, uint64_t split_bytes)
-      : buffer_(std::move(buffer)), split_bytes_(split_bytes) {}
+  explicit WholeReader(RecordInput& input)
+      : buffer_(std::move(input.buffer)), split_bytes_(input.split_bytes) {}
 
   Result<bool> Next(Batch& batch) override {
     records_.clear();
@@ -44,9 +44,11 @@ class WholeReader final : public RecordReader {
 
 class FixedReader final : public RecordReader {
  public:
-  FixedReader(std::unique_ptr<InputBuffer> buffer, RecordRange range, uint64_t record_bytes,
-              uint32_t header)
-      : buffer_(std::move(buffer)), range_(range), record_bytes_(record_bytes), header_(header) {}
+  explicit FixedReader(RecordInput& input)
+      : buffer_(std::move(input.buffer)),
+        range_(input.range),
+        record_bytes_(input.config.record_bytes),
+        header_(input.header) {}
 
   Result<bool> Next(Batch& batch) override {
     records_.clear();
@@ -130,11 +132,7 @@ bool IsUncut(const wire::InputFile& file, const wire::JobConfig& config) {
   return !config.split_csv || file.compression != wire::Compression::kNone;
 }
 
-Result<char> SeparatorOrComma(const wire::JobConfig& config) {
-  return CsvSeparatorOf(config).map([](char given) { return given != 0 ? given : ','; });
-}
-
-// Where reading must start to find the first record of the split (readers.h).
+// Where reading must start to find the first record of the split (formats.h).
 uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::JobConfig& config) {
   if (file.compression != wire::Compression::kNone) return begin;
   const InputFormatRow& format = FormatRow(config.input_format);
@@ -150,40 +148,15 @@ uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::Jo
   return format.end == InputFormatRow::End::kBlankLine && start < kUtf8Mark.size() ? 0 : start;
 }
 
-// The reader for this format.
-Result<std::unique_ptr<RecordReader>> Make(std::unique_ptr<InputBuffer> buffer, RecordRange range,
-                                           const wire::Split& split, const wire::JobConfig& config,
-                                           const wire::RowBounds& bounds) {
-  // If the beginning of the data is known, reading starts there.
-  const bool has_header = split.begin == 0 && split.file.data_begin == 0;
-  const uint32_t header = has_header ? config.skip_header : 0;
-  const uint64_t split_bytes = split.end - split.begin;
-  switch (config.input_format) {
-    case wire::InputFormat::kLines:
-      return MakeLineReader(std::move(buffer), range, header);
-    case wire::InputFormat::kBlocks:
-      return MakeBlockReader(std::move(buffer), range, header);
-    case wire::InputFormat::kDelimited:
-      return MakeDelimitedReader(std::move(buffer), range, header, config.delimiter);
-    case wire::InputFormat::kStanzas:
-      return MakeStanzaReader(std::move(buffer), range, header);
-    case wire::InputFormat::kFixed:
-      return std::make_unique<FixedReader>(std::move(buffer), range, config.record_bytes, header);
-    case wire::InputFormat::kWhole:
-      return std::make_unique<WholeReader>(std::move(buffer), split_bytes);
-    case wire::InputFormat::kCsv: {
-      MR_ASSIGN_OR_RETURN(const char separator, SeparatorOrComma(config));
-      return MakeCsvReader(std::move(buffer), range, split_bytes, header, separator, bounds);
-    }
-    case wire::InputFormat::kFile:
-    case wire::InputFormat::kRows:
-      break;
-  }
-  return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config),
-                                              " does not read ", split.file.path, " in records"));
+}  // namespace
+
+std::unique_ptr<RecordReader> OpenWhole(RecordInput& input) {
+  return std::make_unique<WholeReader>(input);
 }
 
-}  // namespace
+std::unique_ptr<RecordReader> OpenFixed(RecordInput& input) {
+  return std::make_unique<FixedReader>(input);
+}
 
 uint64_t ConsumedBytes(InputBuffer& buffer, RecordRange range) {
   if (range.end == kToTheEnd) return buffer.source().raw_bytes();
@@ -229,8 +202,10 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
   const CheckInput check = config.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
   const bool uncut = IsUncut(split.file, config);
   wire::RowBounds bounds;
-  if (format == wire::InputFormat::kCsv && !uncut) {
-    MR_ASSIGN_OR_RETURN(const char separator, SeparatorOrComma(config));
+  const bool is_csv = format == wire::InputFormat::kCsv;
+  MR_ASSIGN_OR_RETURN(char separator, is_csv ? CsvSeparatorOf(config) : Result<char>('\0'));
+  if (separator == 0) separator = ',';
+  if (is_csv && !uncut) {
     MR_ASSIGN_OR_RETURN(bounds, GuessRowBounds(env, split, separator, check));
   }
   const uint64_t begin = std::clamp(std::max(data_begin, bounds.first), split.begin, split.end);
@@ -264,7 +239,16 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
   const ByteSource* const file = source.get();
   auto buffer =
       std::make_unique<InputBuffer>(std::move(source), compressed ? 0 : start, buffer_end);
-  MR_ASSIGN_OR_RETURN(auto reader, Make(std::move(buffer), range, split, config, bounds));
+  const auto index = static_cast<size_t>(format);
+  if (index >= kRecordOpeners.size() || kRecordOpeners[index] == nullptr) {
+    return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config),
+                                                " does not read ", split.file.path, " in records"));
+  }
+  // If the beginning of the data is known, reading starts there.
+  const uint32_t header = split.begin == 0 && data_begin == 0 ? config.skip_header : 0;
+  const uint64_t split_bytes = split.end - split.begin;
+  RecordInput input{std::move(buffer), range, split_bytes, header, config, separator, bounds};
+  std::unique_ptr<RecordReader> reader = kRecordOpeners[index](input);
   reader->source_ = file;
   reader->may_grow_ = config.growing_inputs;
   reader->has_open_end_ = end.is_open;

@@ -14,8 +14,8 @@
 #include "common/options/input_format.h"
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
-#include "worker/input/table_formats.h"
 #include "worker/table/column_params.h"
 #include "worker/table/job_schemas.h"
 

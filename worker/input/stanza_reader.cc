@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "worker/input/readers.h"
+#include "worker/input/formats.h"
 #include "worker/input/text_reader.h"
 
 namespace mr::worker {
@@ -26,8 +26,7 @@ size_t UnifyLineEnds(char* text, size_t size) {
 
 class StanzaReader final : public TextReader {
  public:
-  StanzaReader(std::unique_ptr<InputBuffer> buffer, RecordRange range, uint32_t header)
-      : TextReader(std::move(buffer), range, 0), header_(header) {}
+  explicit StanzaReader(RecordInput& input) : TextReader(input, 0), header_(input.header) {}
 
   Result<bool> Next(Batch& batch) override {
     records_.clear();
@@ -101,9 +100,8 @@ class StanzaReader final : public TextReader {
 
 }  // namespace
 
-std::unique_ptr<RecordReader> MakeStanzaReader(std::unique_ptr<InputBuffer> buffer,
-                                               RecordRange range, uint32_t header) {
-  return std::make_unique<StanzaReader>(std::move(buffer), range, header);
+std::unique_ptr<RecordReader> OpenStanzas(RecordInput& input) {
+  return std::make_unique<StanzaReader>(input);
 }
 
 }  // namespace mr::worker

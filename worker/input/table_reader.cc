@@ -9,12 +9,11 @@
 #include "common/base/location.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
-#include "worker/input/table_formats.h"
-#include "worker/table/convert.h"
 #include "worker/table/text/text_columns.h"
 
 namespace mr::worker {
@@ -23,15 +22,6 @@ namespace {
 bool BeginsAsJsonObject(std::string_view head) {
   if (head.starts_with(kUtf8Mark)) head.remove_prefix(kUtf8Mark.size());
   return Trim(head).starts_with('{');
-}
-
-// The first bytes of a file as it is stored.
-Result<std::string> ReadStoredHead(Env& env, const std::string& path) {
-  MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(path));
-  std::string head(kContentHeadBytes, '\0');
-  MR_ASSIGN_OR_RETURN(const size_t got, file->ReadAt(0, head));
-  head.resize(got);
-  return head;
 }
 
 // Says what a file with the name of Parquet has instead.
@@ -55,40 +45,38 @@ tl::unexpected<Error> MisnamedParquetError(Env& env, const std::string& path) {
                      is_compressed ? ". Decompress it" : ". Write it again, or rename it"));
 }
 
-Result<std::unique_ptr<TableReader>> OpenByFormat(Env& env, const wire::Split& split,
-                                                  const wire::JobConfig& config,
-                                                  std::optional<uint64_t> task_bytes) {
-  const std::string& path = split.file.path;
-  if (wire::ReadsFilesAsRows(config)) return MakeFileRows(env, split, config);
-  if (config.all_csv || !wire::CsvSuffixOf(path).empty())
-    return OpenTextRows(env, split, config, table::FileFormat::kCsv);
-  if (MayBeUncompressed(split.file)) {
-    const table::MemoryShare memory =
-        ParquetReaderShare(task_bytes.value_or(config.task_memory_bytes));
-    MR_ASSIGN_OR_RETURN(auto reader, OpenParquetRows(env, split, config, memory));
-    if (reader != nullptr) return reader;
-  }
-  if (HasParquetSuffix(path)) return MisnamedParquetError(env, path);
-  MR_ASSIGN_OR_RETURN(const bool is_warc, IsWarcFile(env, split.file));
-  if (is_warc) return MakeWarcRows(env, split, config);
-  if (wire::IsNamedWarc(path)) {
-    MR_ASSIGN_OR_RETURN(const std::string head, ReadContentHead(env, split.file));
-    if (head.empty()) return MakeWarcRows(env, split, config);
-    // As JSON lines, all of it would be bad records.
-    if (!BeginsAsJsonObject(head)) {
-      return Fail(ErrorCode::kDataLoss,
-                  StrCat(path, " is not WARC, though its name says so: it begins with '",
-                         Printable(head, 20), "' instead of 'WARC/'. Copy it again, or rename it"));
+// The format of a file that is neither CSV nor Parquet. `named`: the format of its suffix.
+Result<table::FileFormat> RecogniseContent(Env& env, const wire::InputFile& file,
+                                           table::FileFormat named) {
+  if (HasParquetSuffix(file.path)) return MisnamedParquetError(env, file.path);
+  MR_ASSIGN_OR_RETURN(const auto stream, FindStreamFormat(env, file.path, file.compression));
+  if (stream || !wire::IsStream(named)) return stream.value_or(table::FileFormat::kJsonLines);
+  MR_ASSIGN_OR_RETURN(const std::string head, ReadContentHead(env, file));
+  if (head.empty()) return named;
+  if (BeginsAsJsonObject(head)) return table::FileFormat::kJsonLines;
+  // As JSON lines, all of it would be bad records.
+  const wire::TableFormat& row = wire::TraitsOf(named);
+  return Fail(
+      ErrorCode::kDataLoss,
+      StrCat(file.path, " is not ", row.title, ", though its name says so: it begins with '",
+             Printable(head, 20), "' instead of '", row.magic, "'. Copy it again, or rename it"));
+}
+
+// `input` has the expected format, which the content may override.
+Result<std::unique_ptr<TableReader>> OpenByFormat(TableInput input) {
+  const table::FileFormat expected = input.format;
+  if (expected != table::FileFormat::kCsv && expected != table::FileFormat::kWholeFile) {
+    if (MayBeUncompressed(input.split.file)) {
+      input.format = table::FileFormat::kParquet;
+      MR_ASSIGN_OR_RETURN(auto reader, OpenParquetRows(input));
+      if (reader != nullptr) return reader;
     }
+    MR_ASSIGN_OR_RETURN(input.format, RecogniseContent(input.env, input.split.file, expected));
   }
-  return OpenTextRows(env, split, config, table::FileFormat::kJsonLines);
+  return kTableOpeners[static_cast<size_t>(input.format)](input);
 }
 
 }  // namespace
-
-bool IsNamedText(const wire::JobConfig& config, std::string_view path) {
-  return wire::IsCsvTable(config, path) || wire::IsNamedJson(path) || wire::IsNamedWarc(path);
-}
 
 Result<std::string> ReadContentHead(Env& env, const wire::InputFile& file) {
   MR_ASSIGN_OR_RETURN(const auto source, OpenByteSource(env, file, 0, CheckInput::kNo));
@@ -103,20 +91,15 @@ Result<std::string> ReadContentHead(Env& env, const wire::InputFile& file) {
   return head;
 }
 
-tl::unexpected<Error> CompressedParquetError(const std::string& path) {
-  return Fail(ErrorCode::kInvalidArgument,
-              StrCat(path,
-                     " is a Parquet file that was compressed as a whole, so its footer cannot be "
-                     "found. Decompress it: Parquet compresses its own pages"));
-}
-
 Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Split& split,
                                                        const wire::JobConfig& config,
                                                        std::optional<uint64_t> task_bytes) {
-  MR_ASSIGN_OR_RETURN(auto reader, OpenByFormat(env, split, config, task_bytes));
-  // A stage of a pipeline may exempt the inputs of one tag from the conditions.
-  const auto exempt = config.params.find("mr_where_exempt");
-  if (split.file.tag.empty() || exempt == config.params.end() || exempt->second != split.file.tag) {
+  const wire::ReadRequest request = wire::ReadRequestOf(config.params);
+  const auto format =
+      wire::ExpectedFormat(config, split.file.path).value_or(table::FileFormat::kJsonLines);
+  const auto memory = ParquetReaderShare(task_bytes.value_or(config.task_memory_bytes));
+  MR_ASSIGN_OR_RETURN(auto reader, OpenByFormat({env, split, config, request, format, memory}));
+  if (split.file.tag.empty() || split.file.tag != request.unfiltered_tag) {
     MR_ASSIGN_OR_RETURN(reader->conditions_, where::ParseConditions(config.where));
   }
   if (!split.file.partition.empty()) {
@@ -126,7 +109,7 @@ Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Spl
   }
   reader->job_schema_text_ = table::SchemaTextOfInput(config.input_schema, split.file.tag);
   if (config.input_schema.empty()) {
-    MR_ASSIGN_OR_RETURN(reader->request_, table::ColumnRequest::Of(config.params));
+    MR_ASSIGN_OR_RETURN(reader->request_, table::ColumnRequest::Of(request));
   }
   return reader;
 }
@@ -195,9 +178,8 @@ const std::vector<mr_bytes>* TableReader::PlacesOfRows(size_t count) {
   return &places_;
 }
 
-tl::unexpected<Error> TableReader::ExplainReadError(const wire::InputFile& file,
-                                                    const Error& error) const {
-  const Status same = CheckUnchanged(file);
+tl::unexpected<Error> TableReader::ExplainReadError(const Error& error) const {
+  const Status same = CheckUnchanged(split_.file);
   const bool has_changed = !same && same.error().code == ErrorCode::kInvalidArgument;
   return Fail(has_changed ? same.error() : error);
 }
@@ -216,11 +198,25 @@ void TableReader::KeepRecords(std::span<const uint32_t> indexes, Batch& batch) {
   batch.records = &kept_;
 }
 
-void TableReader::KeepSelected(table::RowSelection& selection, Batch& batch,
-                               std::vector<table::BadRow>& unreadable) {
-  const ArrowArray selected = selection.Apply(batch.stored, unreadable);
-  batch.stored = selected;
-  KeepRecords(selection.rows(), batch);
+Status TableReader::BindConditions(const table::Column& all) {
+  MR_ASSIGN_OR_RETURN(selection_, table::RowSelection::Create(conditions_, partition_, all, path_));
+  return {};
+}
+
+Status TableReader::BeginConversion(const table::Column& stored) {
+  MR_ASSIGN_OR_RETURN(converter_, table::BatchConverter::Create(columns_, stored, path_));
+  if (selection_) selection_->Begin(stored);
+  return {};
+}
+
+void TableReader::Convert(Batch& batch, std::vector<table::BadRow>& unreadable,
+                          std::vector<table::BadRow>& bad) {
+  if (selection_) {
+    const ArrowArray selected = selection_->Apply(batch.stored, unreadable);
+    batch.stored = selected;
+    KeepRecords(selection_->rows(), batch);
+  }
+  if (!batch.records->empty()) batch.rows = converter_->Convert(batch.stored, bad);
 }
 
 Result<table::Column> TableReader::ColumnsOfJob() {
@@ -345,20 +341,24 @@ Result<bool> TableReader::Next(Batch& batch) {
   return true;
 }
 
+Status SelectNoColumns(TableReader& reader) {
+  static const table::Column kNone = table::Column::Of("", "+s", false);
+  return reader.Select({.declared = &kNone});
+}
+
 bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
                      const wire::JobConfig& config) {
   if (!wire::ReadsTables(config)) return false;
-  if (wire::ReadsFilesAsRows(config)) return true;  // their reader gets the same share
   return std::ranges::any_of(splits, [&](const wire::Split& split) {
     const std::string& path = split.file.path;
-    if (wire::IsCsvTable(config, path) || wire::IsNamedJson(path)) return false;
-    if (wire::IsNamedWarc(path)) return true;
+    const auto format = wire::ExpectedFormat(config, path);
+    if (format && format != table::FileFormat::kParquet) return !wire::HasTextRows(format);
     // To look into each object would take as long as the task.
     if (PlaceOf(path) != Scheme::kFile) return true;
     if (MayBeUncompressed(split.file) &&
         (HasParquetSuffix(path) || BeginsAsParquet(ReadStoredHead(env, path).value_or(""))))
       return true;
-    return IsWarcFile(env, split.file).value_or(false);  // its reader gets the same share
+    return IsStreamTable(env, path, split.file.compression);
   });
 }
 

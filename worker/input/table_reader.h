@@ -1,5 +1,4 @@
-// Reads the rows of a table, which is a file of Parquet, JSON lines, CSV or WARC. With
-// JobConfig::files_as_rows, any file is a table of one row.
+// Reads the rows of a table in any format of common/wire/table_formats.h.
 #pragma once
 
 #include <cstddef>
@@ -8,11 +7,11 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "worker/input/record_reader.h"
 #include "worker/table/column_sources.h"
+#include "worker/table/convert.h"
 #include "worker/table/input_schema.h"
 #include "worker/table/parquet/parquet_file.h"
 #include "worker/table/row_selection.h"
@@ -32,6 +31,17 @@ inline constexpr uint64_t kInferenceBytes = 1u << 20;
 // The part of a task's memory that a reader of Parquet may use.
 inline table::MemoryShare ParquetReaderShare(uint64_t task_bytes) { return {task_bytes, 2}; }
 
+// What the reader of a format is created from. Only `env` must outlive the reader.
+struct TableInput {
+  Env& env;
+  const wire::Split& split;
+  const wire::JobConfig& config;
+  const wire::ReadRequest& request;
+  table::FileFormat format;
+  // Limits on a row follow from `config` instead, so that the same rows are bad on every worker.
+  table::MemoryShare memory;
+};
+
 // Call Select() once, and then Next(). A batch has a record for each row, as mr_abi.h describes
 // them, and at most table::kBatchRowsMax rows or table::kBatchBytesMax bytes. It may be empty. A
 // bad row is a batch of its own (Batch::why_bad). The head of a CSV file is not a row.
@@ -43,7 +53,7 @@ inline table::MemoryShare ParquetReaderShare(uint64_t task_bytes) { return {task
 // JobConfig::divided_group_bytes applies. Further errors of Next(): those of table::ParquetReader.
 class TableReader : public RecordReader {
  public:
-  // The file is CSV if wire::IsCsvTable() says so; otherwise its content decides. Reads the footer
+  // wire::ExpectedFormat() explains how the format of the file is recognised. Reads the footer
   // of a Parquet file, and the head of a CSV file. For a whole file, pass {file, 0, size_bytes};
   // Compression::kAuto is fine. `env` must outlive the reader. `task_bytes`: the task's memory, if
   // it is less than JobConfig::task_memory_bytes.
@@ -100,8 +110,8 @@ class TableReader : public RecordReader {
   const table::SourceFile* source_file() const final { return &source_file_; }
 
  protected:
-  TableReader(std::string path, table::FileFormat format) : path_(std::move(path)) {
-    source_file_.format = format;
+  explicit TableReader(const TableInput& input) : env_(input.env), split_(input.split) {
+    source_file_.format = input.format;
   }
 
   // The columns among which Select() finds those of the job; their types do not matter. None if
@@ -115,22 +125,29 @@ class TableReader : public RecordReader {
   // For ReadRows(), if rows are not text: a record of one byte for each row, so that the offset of
   // a row is its number. Valid until the next call.
   const std::vector<mr_bytes>* PlacesOfRows(size_t count);
-  // For an error of reading `file`. A file that is being overwritten looks damaged, so a change
+  // For an error of reading the file. A file that is being overwritten looks damaged, so a change
   // takes precedence.
-  tl::unexpected<Error> ExplainReadError(const wire::InputFile& file, const Error& error) const;
+  tl::unexpected<Error> ExplainReadError(const Error& error) const;
 
   // For ReadRows(): keeps only these records of the batch, which has no `rows` yet. The list is
   // ascending, and must outlive the batch.
   void KeepRecords(std::span<const uint32_t> indexes, Batch& batch);
-  // The same for the rows of Batch::stored that pass.
-  void KeepSelected(table::RowSelection& selection, Batch& batch,
-                    std::vector<table::BadRow>& unreadable);
 
-  const std::string path_;
+  // For formats without text rows. Prepare() binds the conditions to all columns of the file, and
+  // then names the columns of Batch::stored. ReadRows() converts the rows that pass to Batch::rows.
+  Status BindConditions(const table::Column& all);
+  Status BeginConversion(const table::Column& stored);
+  void Convert(Batch& batch, std::vector<table::BadRow>& unreadable,
+               std::vector<table::BadRow>& bad);
+
+  Env& env_;
+  const wire::Split split_;
+  const std::string& path_ = split_.file.path;
   std::vector<where::Condition> conditions_;
   std::vector<wire::PartitionValue> partition_;
   // For Prepare(). Only for JSON lines, columns() includes them.
   std::vector<table::GivenColumn> given_;
+  std::unique_ptr<table::RowSelection> selection_;  // of BindConditions(); null if all rows pass
   Unselected unselected_;
   table::SourceFile source_file_;
   // For Prepare(), if the columns are those of JobConfig::input_schema. Its table is columns().
@@ -143,6 +160,7 @@ class TableReader : public RecordReader {
   Status TakeGivenColumns();
   void AddGivenColumns();
 
+  std::unique_ptr<table::BatchConverter> converter_;
   table::Column partition_types_;
   bool reads_partition_ = true;  // false if the job is known to have no use for it
   std::string partition_json_;
@@ -163,8 +181,11 @@ class TableReader : public RecordReader {
   std::vector<mr_bytes> part_;
 };
 
-// Whether one of the splits of a job may be of a Parquet or WARC file. Opens only local files
-// whose names do not tell.
+// For a caller that needs only the places of the rows, or their text.
+Status SelectNoColumns(TableReader& reader);
+
+// Whether a split may be of a format without text rows, whose reader gets ParquetReaderShare().
+// Opens only local files whose names do not tell.
 bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
                      const wire::JobConfig& config);
 

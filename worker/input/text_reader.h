@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "worker/input/readers.h"
+#include "worker/input/formats.h"
 
 namespace mr::worker {
 
@@ -53,12 +53,11 @@ class DelimiterFinder {
 class TextReader : public RecordReader {
  public:
   // Leaves out the first `header` records, if the range begins with the file's data.
-  TextReader(std::unique_ptr<InputBuffer> buffer, RecordRange range, uint32_t header,
-             std::string delimiter = "\n")
-      : buffer_(std::move(buffer)),
-        range_(range),
+  TextReader(RecordInput& input, uint32_t header, std::string delimiter = "\n")
+      : buffer_(std::move(input.buffer)),
+        range_(input.range),
         finder_(*buffer_, std::move(delimiter)),
-        at_record_(buffer_->offset() == range.begin),
+        at_record_(buffer_->offset() == range_.begin),
         header_(at_record_ ? header : 0) {}
 
  protected:

@@ -11,9 +11,9 @@
 #include "common/base/strings.h"
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/row_reader.h"
-#include "worker/input/table_formats.h"
 #include "worker/table/input_warnings.h"
 #include "worker/table/text/exact_values.h"
 #include "worker/table/text/line_selection.h"
@@ -23,17 +23,17 @@ namespace mr::worker {
 namespace {
 
 // The configuration of a job that would get the same rows as text.
-wire::JobConfig ConfigForRowText(const wire::JobConfig& config, table::FileFormat format,
-                                 std::string_view path) {
+wire::JobConfig ConfigForRowText(const TableInput& input) {
+  const wire::JobConfig& config = input.config;
   wire::JobConfig reading;
-  const bool is_csv = format == table::FileFormat::kCsv;
+  const bool is_csv = input.format == table::FileFormat::kCsv;
   reading.input_format = is_csv ? wire::InputFormat::kCsv : wire::InputFormat::kLines;
   reading.skip_header = config.skip_header;
   reading.growing_inputs = config.growing_inputs;
   reading.split_csv = config.split_csv;
   reading.csv_separator = config.csv_separator;
   table::CsvSpelling::Of(config).CopyTo(reading);
-  if (reading.csv_separator.empty() && wire::CsvSuffixOf(path) == ".tsv")
+  if (reading.csv_separator.empty() && wire::CsvSuffixOf(input.split.file.path) == ".tsv")
     reading.csv_separator = "\t";
   return reading;
 }
@@ -47,14 +47,8 @@ bool DecompressesToParquet(Env& env, const wire::InputFile& file) {
 
 class TextRows final : public TableReader {
  public:
-  TextRows(Env& env, const wire::Split& split, wire::JobConfig reading, table::FileFormat format,
-           TableLines lines)
-      : TableReader(split.file.path, format),
-        env_(env),
-        file_(split.file),
-        ends_file_(split.end >= split.file.size_bytes),
-        reading_(std::move(reading)),
-        lines_(std::move(lines)) {
+  TextRows(const TableInput& input, wire::JobConfig reading, TableLines lines)
+      : TableReader(input), reading_(std::move(reading)), lines_(std::move(lines)) {
     source_file_.head = lines_.head_line;
     source_file_.csv = &lines_.csv;
   }
@@ -64,7 +58,7 @@ class TextRows final : public TableReader {
   Result<table::Column> FindColumns() override {
     wire::JobConfig reading = reading_;
     reading.split_csv = true;  // so that reading ends with the sample
-    const wire::Split start{file_, 0, std::min(file_.size_bytes, kInferenceBytes)};
+    const wire::Split start{split_.file, 0, std::min(split_.file.size_bytes, kInferenceBytes)};
     MR_ASSIGN_OR_RETURN(const TableLines lines, OpenTableLines(env_, start, reading));
     std::vector<std::string> sample;
     Batch batch;
@@ -108,7 +102,7 @@ class TextRows final : public TableReader {
       return Fail(ErrorCode::kInvalidArgument,
                   StrCat(path_, " is text, but ", readable.error().text, " for text"));
     }
-    MR_ASSIGN_OR_RETURN(selection_,
+    MR_ASSIGN_OR_RETURN(line_selection_,
                         table::LineSelection::Create(conditions_, partition_, csv_layout(), path_));
     if (!is_csv()) {
       parser_ = job_schema_ ? TextColumns::ForJson(*job_schema_) : TextColumns::ForJson(columns());
@@ -123,17 +117,20 @@ class TextRows final : public TableReader {
   }
 
   tl::unexpected<Error> RefuseRowAt(uint64_t offset, std::string_view why) const {
-    const uint64_t line = LineNumberAt(env_, file_, offset);
+    const uint64_t line = LineNumberAt(env_, split_.file, offset);
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat(path_, line > 0 ? StrCat(" line ", FormatCount(line)) : "", ", ", why));
   }
 
   Result<bool> ReadLines(RecordReader& reader, Batch& batch) {
     Result<bool> more = reader.Next(batch);
-    if (!more && more.error().code == ErrorCode::kInvalidArgument &&
-        DecompressesToParquet(env_, file_))
-      return CompressedParquetError(path_);
-    return more;
+    if (more || more.error().code != ErrorCode::kInvalidArgument ||
+        !DecompressesToParquet(env_, split_.file))
+      return more;
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat(path_,
+                       " is a Parquet file that was compressed as a whole, so its footer cannot be "
+                       "found. Decompress it: Parquet compresses its own pages"));
   }
 
   Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
@@ -159,8 +156,9 @@ class TextRows final : public TableReader {
     if (count > 1 && last.size > table::kBatchBytesMax - kBatchBytes) --count;
     batch = count == line_count_ ? read_ : read_.Slice(next_line_, count, rows_);
     next_line_ += count;
-    if (selection_) {
-      if (const std::optional<table::BadRow> doubt = selection_->Apply(*batch.records, selected_))
+    if (line_selection_) {
+      if (const std::optional<table::BadRow> doubt =
+              line_selection_->Apply(*batch.records, selected_))
         return RefuseRowAt(batch.OffsetOf(doubt->index), doubt->why);
       has_parsed_last_ = !selected_.empty() && selected_.back() + 1 == count;
       KeepRecords(selected_, batch);
@@ -172,9 +170,7 @@ class TextRows final : public TableReader {
     return true;
   }
 
-  Env& env_;
-  const wire::InputFile file_;
-  const bool ends_file_;
+  const bool ends_file_ = split_.end >= split_.file.size_bytes;
   const wire::JobConfig reading_;
   const TableLines lines_;
   std::unique_ptr<table::TextColumns> parser_;
@@ -182,19 +178,17 @@ class TextRows final : public TableReader {
   size_t line_count_ = 0;
   size_t next_line_ = 0;  // the first one of read_ that is not parsed yet
   std::vector<mr_bytes> rows_;
-  std::unique_ptr<table::LineSelection> selection_;  // null if all rows pass
+  std::unique_ptr<table::LineSelection> line_selection_;  // null if all rows pass
   std::vector<uint32_t> selected_;
-  bool has_parsed_last_ = true;  // the last row that was read has passed selection_
+  bool has_parsed_last_ = true;  // the last row that was read has passed line_selection_
 };
 
 }  // namespace
 
-Result<std::unique_ptr<TableReader>> OpenTextRows(Env& env, const wire::Split& split,
-                                                  const wire::JobConfig& config,
-                                                  table::FileFormat format) {
-  wire::JobConfig reading = ConfigForRowText(config, format, split.file.path);
-  MR_ASSIGN_OR_RETURN(TableLines lines, OpenTableLines(env, split, reading));
-  return std::make_unique<TextRows>(env, split, std::move(reading), format, std::move(lines));
+Result<std::unique_ptr<TableReader>> OpenTextRows(const TableInput& input) {
+  wire::JobConfig reading = ConfigForRowText(input);
+  MR_ASSIGN_OR_RETURN(TableLines lines, OpenTableLines(input.env, input.split, reading));
+  return std::make_unique<TextRows>(input, std::move(reading), std::move(lines));
 }
 
 }  // namespace mr::worker

@@ -8,8 +8,8 @@
 
 #include "common/base/strings.h"
 #include "worker/input/byte_source.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
-#include "worker/input/table_formats.h"
 #include "worker/table/convert.h"
 #include "worker/table/warc_records.h"
 
@@ -31,13 +31,11 @@ Result<std::string_view> NextWarcPiece(InputBuffer& buffer) {
 
 class WarcRows final : public TableReader {
  public:
-  WarcRows(Env& env, const wire::Split& split, const wire::JobConfig& config)
-      : TableReader(split.file.path, table::FileFormat::kWarc),
-        env_(env),
-        split_(split),
-        body_bytes_max_(std::min(config.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)),
-        omits_info_(config.params.contains("mr_warcinfo") &&
-                    config.params.at("mr_warcinfo") == "omit") {}
+  explicit WarcRows(const TableInput& input)
+      : TableReader(input),
+        body_bytes_max_(
+            std::min(input.config.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)),
+        omits_info_(input.request.omits_metadata) {}
 
   Result<table::Column> FindColumns() override { return table::WarcColumns(); }
 
@@ -48,8 +46,7 @@ class WarcRows final : public TableReader {
  private:
   Status Prepare(const table::Column& required, bool stores_all) override {
     MR_RETURN_IF_ERROR(table::MatchColumns(required, table::WarcColumns(), path_));
-    MR_ASSIGN_OR_RETURN(selection_, table::RowSelection::Create(conditions_, partition_,
-                                                                table::WarcColumns(), path_));
+    MR_RETURN_IF_ERROR(BindConditions(table::WarcColumns()));
     const table::Column wanted = selection_ ? selection_->WithTestedColumns(required) : required;
     if (split_.begin == 0 && !(selection_ && selection_->excludes_file())) {
       const table::Column* const text = required.Find("text");
@@ -71,9 +68,7 @@ class WarcRows final : public TableReader {
          .fills_url = refuses_null("url"),
          .omits_info = omits_info_ || refuses_null("text")},
         [this] { return buffer_ ? NextWarcPiece(*buffer_) : std::string_view(); });
-    MR_ASSIGN_OR_RETURN(converter_,
-                        table::BatchConverter::Create(columns(), parser_->columns(), path_));
-    if (selection_) selection_->Begin(parser_->columns());
+    MR_RETURN_IF_ERROR(BeginConversion(parser_->columns()));
     stored_schema_ = std::make_unique<table::ExportedSchema>(parser_->columns());
     source_file_.schema = &stored_schema_->get();
     return {};
@@ -99,7 +94,7 @@ class WarcRows final : public TableReader {
   Result<bool> ReadRows(Batch& batch, std::vector<table::BadRow>& bad) override {
     std::vector<table::BadRow> unreadable;
     const Result<const ArrowArray*> stored = parser_->Next(table::kBatchRowsMax, unreadable);
-    if (!stored) return ExplainReadError(split_.file, stored.error());
+    if (!stored) return ExplainReadError(stored.error());
     const auto count = static_cast<size_t>(*stored == nullptr ? 0 : (*stored)->length);
     batch = {PlacesOfRows(count), parser_->first_record(), split_.end - split_.begin};
     if (*stored == nullptr) return false;
@@ -107,8 +102,7 @@ class WarcRows final : public TableReader {
     batch.first_row = parser_->first_record() + 1;
     batch.stored = **stored;
     batch.stored_columns = &parser_->columns();
-    if (selection_) KeepSelected(*selection_, batch, unreadable);
-    if (!batch.records->empty()) batch.rows = converter_->Convert(batch.stored, bad);
+    Convert(batch, unreadable, bad);
     for (table::BadRow& row : unreadable) {
       if (!bad.empty() && bad.back().index == row.index) bad.pop_back();
       bad.push_back(std::move(row));
@@ -116,22 +110,17 @@ class WarcRows final : public TableReader {
     return true;
   }
 
-  Env& env_;
-  const wire::Split split_;
   const uint64_t body_bytes_max_;
   const bool omits_info_;  // for a job that reads any columns, and so cannot require `text`
   std::unique_ptr<InputBuffer> buffer_;  // null if the split has no rows
   std::unique_ptr<table::WarcParser> parser_;
-  std::unique_ptr<table::BatchConverter> converter_;
-  std::unique_ptr<table::RowSelection> selection_;  // null if all rows pass
   std::unique_ptr<table::ExportedSchema> stored_schema_;
 };
 
 }  // namespace
 
-std::unique_ptr<TableReader> MakeWarcRows(Env& env, const wire::Split& split,
-                                          const wire::JobConfig& config) {
-  return std::make_unique<WarcRows>(env, split, config);
+Result<std::unique_ptr<TableReader>> OpenWarcRows(const TableInput& input) {
+  return std::make_unique<WarcRows>(input);
 }
 
 }  // namespace mr::worker

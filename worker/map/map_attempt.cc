@@ -89,8 +89,7 @@ Attempted<void> MapAttempt::CheckConfig() const {
     return BadParameter(StrCat("job \"", name, "\" reads ", input,
                                ", which does not fit --input-format ", InputFormatText(config_)));
   }
-  if (!config_.column.empty() && config_.input_format != wire::InputFormat::kLines &&
-      config_.input_format != wire::InputFormat::kBlocks) {
+  if (!config_.column.empty() && !IsLineFormat(config_.input_format)) {
     return BadParameter(StrCat("--columns is for jobs that read lines or blocks, but job \"", name,
                                "\" has --input-format ", InputFormatText(config_)));
   }

@@ -47,21 +47,10 @@ std::string InnerSchemaText(const std::string& all, const char* group, const std
 
 }  // namespace
 
-Result<ColumnRequest> ColumnRequest::Of(const std::map<std::string, std::string>& params) {
-  const auto value_of = [&params](const std::string& name) {
-    const auto found = params.find(name);
-    return found == params.end() ? std::string_view() : std::string_view(found->second);
-  };
-  ColumnRequest request;
-  if (const std::string_view names = value_of("mr_columns"); !names.empty()) {
-    for (const std::string_view name : Split(names, ',')) request.names.emplace_back(name);
-  }
-  if (const std::string_view types = value_of("mr_types"); !types.empty()) {
-    MR_ASSIGN_OR_RETURN(request.declared, SchemaFromText(types));
-  }
-  request.prints_others = value_of("mr_json") == "whole";
-  request.reads_json_text = request.prints_others || value_of("mr_json") == "text";
-  request.takes_mixed_text = value_of("mr_mixed") == "text";
+Result<ColumnRequest> ColumnRequest::Of(const wire::ReadRequest& read) {
+  ColumnRequest request{read};
+  if (read.types.empty()) return request;
+  MR_ASSIGN_OR_RETURN(request.declared, SchemaFromText(read.types));
   return request;
 }
 

@@ -1,42 +1,28 @@
 // The one schema with which all tasks read, if the job's plugin declares no columns.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/wire/read_request.h"
 #include "worker/table/schema.h"
 #include "worker/table/source_rows.h"
 
 namespace mr::table {
 
-// What such a job says about its columns when it is submitted. It has these parameters:
-//   mr_columns  the names, with commas between them; empty for all
-//   mr_types    the types of some columns, as in schema_text.h; also see the formats below
-//   mr_json     "text": rows of JSON lines have no columns, because the job reads their records.
-//               "whole": the same, and the job only prints the columns that mr_types does not list.
-//   mr_mixed    "text": the job may convert fields itself, so it gets a column of CSV with numbers
-//               and words as text, with a warning. Otherwise, it is refused if it names one.
-//               It also gets floats that may be versions or lose digits, with a warning.
-// Two more are objects of JSON, which give such parameters for each of several tables:
-//   mr_tags     by the tag of the inputs. A join adds mr_key, a list like mr_columns.
-//   mr_lookups  by the name of a side file
-struct ColumnRequest {
+// A read request with its types parsed. They may use the formats below.
+struct ColumnRequest : wire::ReadRequest {
   static constexpr std::string_view kInferredFormat = "n";
   static constexpr std::string_view kAnyTimestampFormat = "tsu:?";  // with or without a zone
   static constexpr std::string_view kAnyDecimalFormat = "d:?";      // of any scale
 
-  // Errors: kInvalidArgument if mr_types is malformed.
-  static Result<ColumnRequest> Of(const std::map<std::string, std::string>& params);
+  // Errors: kInvalidArgument if the types are malformed.
+  static Result<ColumnRequest> Of(const wire::ReadRequest& read);
 
-  std::vector<std::string> names;
   Column declared = Column::Of("", "+s", false);
-  bool reads_json_text = false;
-  bool prints_others = false;
-  bool takes_mixed_text = false;
 };
 
 // How a column's type was inferred. A value of CSV or JSON that it would change fails the job.

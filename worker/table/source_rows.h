@@ -1,23 +1,18 @@
 // The rows of an input file as it has them, for a job that keeps some of them (mr_sink.keep).
 #pragma once
 
-#include <cstdint>
 #include <span>
 #include <string_view>
 
 #include "common/abi/mr_abi.h"
+#include "common/wire/table_formats.h"
 
 namespace mr::table {
 
 struct CsvLayout;
 
-enum class FileFormat : uint8_t { kParquet, kJsonLines, kCsv, kWarc, kWholeFile };
-
-// Whether a row of this format is a line of text. Otherwise, it exists only as columns, is known by
-// its number, and is kept as Parquet.
-constexpr bool HasTextRows(FileFormat format) {
-  return format == FileFormat::kJsonLines || format == FileFormat::kCsv;
-}
+using wire::FileFormat;
+using wire::HasTextRows;
 
 // The same for all rows of a file. Valid as long as its reader.
 struct SourceFile {

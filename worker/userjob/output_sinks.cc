@@ -12,6 +12,7 @@
 #include "common/wire/key_types.h"
 #include "common/wire/output_name.h"
 #include "common/wire/partition_path.h"
+#include "common/wire/read_request.h"
 #include "common/wire/tables.h"
 #include "worker/output/output_layout.h"
 #include "worker/output/part_writer.h"
@@ -161,9 +162,9 @@ Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
   if (writes_rows_ && job.output_schema != nullptr) return BeginBatches(main_, *job.output_schema);
   if (IsPartitioned(main_)) return Succeeded();
   // A job that gets JSON lines as text may pass them on without making columns of them.
-  if (const auto json = config.params.find("mr_json");
-      writes_rows_ && format == wire::OutputFormat::kJsonLines && json != config.params.end() &&
-      json->second == "text")
+  const wire::ReadRequest request = wire::ReadRequestOf(config.params);
+  if (writes_rows_ && format == wire::OutputFormat::kJsonLines && request.reads_json_text &&
+      !request.prints_others)
     main_.content = Content::kUndecided;
   return Open(main_, writes_rows_ ? format_of_batches_ : format_of_bytes_);
 }

@@ -228,9 +228,7 @@ Status CheckRangeBounds(const wire::JobConfig& config) {
 // mrsubmit has checked most of this in its own words. These checks are for other clients.
 Status CheckTableFields(const wire::JobConfig& config) {
   using enum wire::Compression;
-  const bool reads_lines = config.input_format == wire::InputFormat::kLines ||
-                           config.input_format == wire::InputFormat::kBlocks;
-  if (!config.column.empty() && !reads_lines) {
+  if (!config.column.empty() && !IsLineFormat(config.input_format)) {
     return Reject(StrCat("--columns gives a job lines or blocks, but this job reads ",
                          InputFormatText(config), "; leave it out"));
   }

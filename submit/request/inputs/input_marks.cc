@@ -9,6 +9,7 @@
 #include "common/base/content.h"
 #include "common/base/location.h"
 #include "common/base/strings.h"
+#include "common/codec/file_head.h"
 #include "common/io/file_sample.h"
 #include "common/options/input_format.h"
 #include "common/options/sizing.h"
@@ -45,12 +46,7 @@ Result<uint64_t> FindDataBegin(const ReadableFile& file, uint64_t size,
   if (FormatRow(config.input_format).end == InputFormatRow::End::kFixedSize)
     return unless_empty(std::min(size / config.record_bytes, count) * config.record_bytes);
   const std::string end = RecordEnds(config).front();
-  const auto read = [&](uint64_t bytes) -> Result<std::string> {
-    std::string text(std::min(size, bytes), '\0');
-    MR_ASSIGN_OR_RETURN(const size_t length, file.ReadAt(0, text));
-    text.resize(length);
-    return text;
-  };
+  const auto read = [&](uint64_t bytes) { return ReadStoredHead(file, std::min(size, bytes)); };
   MR_ASSIGN_OR_RETURN(std::string head, read(kUsualHeaderBytes));
   // Parquet has no header to skip, and its first row group follows the four bytes of its mark.
   if (wire::ReadsTables(config) && BeginsAsParquet(head)) return unless_empty(4);
@@ -88,9 +84,7 @@ size_t ThinLineCuts(std::vector<wire::InputFile>& files) {
 // doubled as often as necessary to keep the number of tasks within its limits.
 Status FindLineCuts(Env& env, wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  const bool has_lines = config.input_format == wire::InputFormat::kLines ||
-                         config.input_format == wire::InputFormat::kBlocks;
-  if (!has_lines || config.skip_header > 0) {
+  if (!IsLineFormat(config.input_format) || config.skip_header > 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 "--split-lines needs --input-format lines or blocks, and no --skip-header");
   }

@@ -11,7 +11,7 @@
 #include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
-#include "common/codec/warc_file.h"
+#include "common/codec/file_head.h"
 #include "common/io/marked_directory.h"
 #include "common/output/request_threads.h"
 #include "common/output/side_table.h"
@@ -30,10 +30,9 @@ constexpr size_t kOddHeadBytes = 64u << 10;
 
 // Why the file does not seem to be a table; empty if it may be one.
 std::string_view WhyNoTable(Env& env, const wire::InputFile& file) {
-  std::string head(kOddHeadBytes, '\0');
   const auto opened = OpenAsListed(env, file);
-  head.resize(opened ? (*opened)->ReadAt(0, head).value_or(0) : 0);
-  if (BeginsAsParquet(head) || BeginsAsWarc(head)) return "";
+  const std::string head = opened ? ReadStoredHead(**opened, kOddHeadBytes).value_or("") : "";
+  if (BeginsAsParquet(head) || wire::StreamFormatOf(head)) return "";
   const ContentKind kind = JudgeContent(head).kind;
   if (kind != ContentKind::kPlain && kind != ContentKind::kOther) return "";
   const std::string_view text =
@@ -167,8 +166,8 @@ void WarnOfTables(Env& env, const SortedFiles& sorted, const std::vector<std::st
 // among its parts of Parquet.
 bool IsEmptyAmongParquet(const wire::InputFile& odd, const SortedFiles& sorted) {
   const std::string& table = sorted.first_tables.at(odd.tag)->path;
-  return odd.size_bytes == 0 && !wire::IsNamedWarc(odd.path) &&
-         (HasParquetSuffix(table) || wire::IsNamedWarc(table));
+  return odd.size_bytes == 0 && !wire::IsStream(wire::FormatByName(odd.path)) &&
+         (HasParquetSuffix(table) || wire::IsStream(wire::FormatByName(table)));
 }
 
 // The names in `directory` that begin with '_'; in a store, those of one page.
@@ -228,8 +227,10 @@ void WarnOfHiddenFiles(Env& env, const std::vector<wire::InputFile>& files,
 
 std::string_view RowSuffixOf(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
-  for (const std::string_view suffix : {".parquet", ".jsonl", ".ndjson", ".csv", ".tsv", ".warc"}) {
-    if (const size_t at = name.rfind(suffix); at != name.npos) return name.substr(at);
+  for (const wire::TableFormat& format : wire::kTableFormats) {
+    for (const std::string_view suffix : format.suffixes) {
+      if (const size_t at = name.rfind(suffix); at < name.size()) return name.substr(at);
+    }
   }
   return {};
 }

@@ -38,7 +38,7 @@ mr_test(unit_worker_map
   DEPS mr_worker_map mr_worker_reduce mr_test_c_jobs mr_test_support mr::sdk)
 mr_compile_alone(unit_worker_map map/csv_job.cc)
 mr_compile_alone(unit_worker_map map/fold_jobs.cc)
-mr_test(unit_worker_map_tables SOURCES input/prefetch_test.cc input/side_reader_test.cc
+mr_test(unit_worker_map_tables SOURCES input/format_table_test.cc input/prefetch_test.cc input/side_reader_test.cc
     map/held_records_test.cc map/table_input_test.cc
   DEPS mr_worker_map mr_test_c_jobs mr_test_support mr_common_gzip)
 if(TARGET parquet_module)

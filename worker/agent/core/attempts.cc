@@ -380,7 +380,7 @@ void Attempts::On(const TaskDied& event) {
       death.memory_limit_bytes = slot.memory_limit_bytes;
       death.memory_asked_bytes = slot.config->memory_limit_bytes;
       // The task process has only waited for the interpreter, whose own stack is in the log.
-      if (slot.kill_reason && death.phase != MR_PHASE_NONE && HasInterpreter(*slot.config))
+      if (slot.kill_reason && death.phase != MR_PHASE_NONE && wire::IsPythonJob(*slot.config))
         death.stack.clear();
       outcome.failure = FailureOfDeath(death, slot.kill_reason, wire::MapsBatches(*slot.config));
       AddGroupText(*slot.config, *outcome.failure);
@@ -442,7 +442,7 @@ void Attempts::CheckTasks() {
     const int64_t limit_ms = slot.config->task_timeout_ms;
     if (limit_ms > 0 && now_.mono - slot.progressed_at >= milliseconds(limit_ms)) {
       const char* const advice =
-          HasInterpreter(*slot.config)
+          wire::IsPythonJob(*slot.config)
               ? ". If a model or a batch takes so long, raise this limit, or call self.status() "
                 "while it works"
               : "";

@@ -12,6 +12,7 @@
 #include "common/base/strings.h"
 #include "common/socket/tls_stream.h"
 #include "common/wire/codec.h"
+#include "common/wire/python_jobs.h"
 #include "worker/diagnosis/death.h"
 #include "worker/process/key_board.h"
 #include "worker/process/limits.h"
@@ -161,7 +162,7 @@ Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& 
     if (!run->assignment.job_key.empty()) PreloadTls();
     keys = KeyBoard(link.TakeDescriptor());
     if (run->same_config) run->assignment.config = std::move(config);
-    if (HasInterpreter(run->assignment.config)) AskInterpreterForStackOnQuit();
+    if (wire::IsPythonJob(run->assignment.config)) AskInterpreterForStackOnQuit();
     wire::AttemptOutcome outcome = ready ? runner.Run(run->assignment, run->scratch)
                                          : Refuse(run->assignment, worker, ready.error().text);
     config = std::move(run->assignment.config);

@@ -102,8 +102,8 @@ bool AppendConvertedRow(const TableReader& reader, const RecordReader::Batch& ba
       text.append(table::BytesAt(values, position)).append(EndOfValue(config));
     return true;
   }
-  // A record of a web archive may be unreadable, and the test host would accept its empty values.
-  if (is_bad && reader.format() == table::FileFormat::kWarc) return false;
+  // A record of a stream may be unreadable, and the test host would accept its empty values.
+  if (is_bad && wire::IsStream(reader.format())) return false;
   // With the values that the file has, a bad row is bad in the test host too.
   const bool has_own_form = reader.format() == table::FileFormat::kJsonLines ||
                             ((is_bad || keeps_rows) && batch.stored_columns != nullptr);

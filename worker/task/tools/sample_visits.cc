@@ -102,7 +102,7 @@ Result<std::vector<SampleVisit>> VisitsOfFile(Env& env, const wire::JobConfig& c
       return VisitsOfRowGroups(first, MergeProbes(probes), groups);
     }
     const bool is_cut = probes.size() > 1 || front.split.end - front.split.begin < file.size_bytes;
-    if (reader->format() == table::FileFormat::kWarc && is_cut)
+    if (wire::IsStream(reader->format()) && is_cut)
       return std::vector{VisitOfProbe(first, MergeProbes(probes))};
   }
   std::vector<SampleVisit> visits;

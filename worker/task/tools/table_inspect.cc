@@ -11,9 +11,9 @@
 #include "common/options/sizing.h"
 #include "common/output/request_threads.h"
 #include "common/wire/tables.h"
+#include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/row_division.h"
-#include "worker/input/table_formats.h"
 #include "worker/plugin/describe.h"
 #include "worker/table/column_sources.h"
 #include "worker/table/convert.h"
@@ -331,7 +331,8 @@ Result<table::DecidedSchema> DecideFromSample(const TableFiles& tables,
 }
 
 Result<Json> DecideColumns(const TableFiles& tables, const Json& sample) {
-  MR_ASSIGN_OR_RETURN(auto request, table::ColumnRequest::Of(tables.config.params));
+  MR_ASSIGN_OR_RETURN(auto request,
+                      table::ColumnRequest::Of(wire::ReadRequestOf(tables.config.params)));
   const bool has_all_files = sample.value("has_all_files", true);
   const RecordedColumns recorded = FindRecordedColumns(tables, request);
   DeclareRecordedCsv(tables, recorded, request);
@@ -441,7 +442,7 @@ Result<DescribedTable> DescribeTableFile(const TableFiles& tables, size_t index)
     described.row_groups = parquet->row_groups().size();
     described.created_by = parquet->created_by();
     described.columns = parquet->columns();
-  } else if (described.format == FileFormat::kWarc) {
+  } else if (wire::IsStream(described.format)) {
     MR_ASSIGN_OR_RETURN(described.columns, reader->FindColumns());
   } else if (index < kDescribedTextFiles) {
     MR_RETURN_IF_ERROR(DescribeText(tables, index, *reader, sample_bytes, described));
@@ -500,8 +501,7 @@ Json DescribedTableJson(DescribedTable& described, std::string_view name) {
       described.partition_columns);
   Json json;
   json["path"] = described.path;
-  const bool is_warc = described.format == FileFormat::kWarc;
-  json["format"] = is_parquet ? "parquet" : is_json ? "jsonl" : is_warc ? "warc" : "csv";
+  json["format"] = wire::TraitsOf(described.format.value_or(FileFormat::kCsv)).name;
   json["files"] = described.files;
   json["size_bytes"] = described.size_bytes;
   json["rows"] = described.rows ? Json(*described.rows) : Json();
@@ -523,11 +523,6 @@ Result<std::unique_ptr<TableReader>> TableFiles::Open(size_t index, uint64_t byt
     file.etag = stat.etag;
   }
   return TableReader::Open(env, {file, 0, std::min(bytes, file.size_bytes)}, config);
-}
-
-Status SelectNoColumns(TableReader& reader) {
-  static const table::Column kNone = table::Column::Of("", "+s", false);
-  return reader.Select({.declared = &kNone});
 }
 
 Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared) {

@@ -23,9 +23,6 @@ struct TableFiles {
   std::vector<wire::InputFile> files;
 };
 
-// For a caller that needs only the places of the rows, or their text.
-Status SelectNoColumns(TableReader& reader);
-
 // Compares the files with config.column, or else with `declared`: "input_columns" of
 // DescribeJson(). Returns {"warnings": [...], "parquet_bytes", "reads_partitions"}. Errors:
 // kInvalidArgument for the first file that does not fit; those of TableReader.
@@ -43,8 +40,7 @@ Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared
 Result<Json> MeasureRows(const TableFiles& tables);
 
 // Returns {"tables": [...]}, with an object for the files of each format and set of columns:
-//   {"path" (of the first one), "format": "parquet" | "jsonl" | "csv" | "warc", "files",
-//    "size_bytes",
+//   {"path" (of the first one), "format": wire::TableFormat::name, "files", "size_bytes",
 //    "rows", "row_groups", "created_by" (null if unknown), "columns", "struct"}
 // Among several files, leaves out those that are not tables. `name`: of the struct. With
 // JobConfig::where, it counts the rows that pass.

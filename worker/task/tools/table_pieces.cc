@@ -154,7 +154,7 @@ class TextSchema {
     for (const Column& column : read.children) {
       if (const Column* const own = all_.Find(Adopt(column))) declared.children.push_back(*own);
     }
-    json.config.params["mr_types"] = table::SchemaToText(declared);
+    json.config.params[wire::kTypesParam] = table::SchemaToText(declared);
     // Any row may have a further member. A job that reads all columns finds it, or fails.
     MR_ASSIGN_OR_RETURN(const Column members, ReadAsAJob(json, {}));
     add(members);
@@ -194,7 +194,7 @@ class TextSchema {
   static Result<Column> ReadAsAJob(const TableFiles& texts, std::span<const std::string> names) {
     constexpr size_t kSampledFilesMax = 300;
     TableFiles job = texts;
-    job.config.params["mr_columns"] = Join(std::vector(names.begin(), names.end()), ",");
+    job.config.params[wire::kColumnsParam] = Join(std::vector(names.begin(), names.end()), ",");
     job.files.resize(std::min(job.files.size(), kSampledFilesMax));
     const Json request{{"has_all_files", job.files.size() == texts.files.size()}};
     MR_ASSIGN_OR_RETURN(const Json report, CheckTableFiles(job, DumpJson(request)));

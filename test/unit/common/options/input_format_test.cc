@@ -73,11 +73,11 @@ TEST(InputFormat, OptionsThatNeedRecords) {
 
 TEST(TableNames, RotationNumber_FollowsTheCompression) {
   EXPECT_EQ(wire::CsvSuffixOf("/in/x.csv.gz.1"), ".csv");
-  EXPECT_TRUE(wire::IsNamedJson("/in/x.JSONL.gz"));
-  EXPECT_TRUE(wire::IsNamedJson("/in/x.jsonl.gz.1"));
-  EXPECT_FALSE(wire::IsNamedJson("/in/x.log.gz.1"));
-  EXPECT_TRUE(wire::IsNamedWarc("/in/x.warc.WET.gz.1"));
-  EXPECT_FALSE(wire::IsNamedWarc("/in/x.warc.paths.gz"));
+  EXPECT_EQ(wire::FormatByName("/in/x.JSONL.gz"), wire::FileFormat::kJsonLines);
+  EXPECT_EQ(wire::FormatByName("/in/x.jsonl.gz.1"), wire::FileFormat::kJsonLines);
+  EXPECT_EQ(wire::FormatByName("/in/x.log.gz.1"), std::nullopt);
+  EXPECT_EQ(wire::FormatByName("/in/x.warc.WET.gz.1"), wire::FileFormat::kWarc);
+  EXPECT_EQ(wire::FormatByName("/in/x.warc.paths.gz"), std::nullopt);
 }
 
 }  // namespace
