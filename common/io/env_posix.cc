@@ -278,7 +278,7 @@ struct Modes {
 
 // Without this check, a URL would become a directory called "s3:".
 Status CheckIsLocal(const std::string& path) {
-  if (PlaceOf(path) == Scheme::kFile) return {};
+  if (IsLocalPath(path)) return {};
   return Fail(ErrorCode::kUnsupported, StrCat("cannot create ", path, " in a file system"));
 }
 

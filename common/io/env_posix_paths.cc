@@ -84,11 +84,11 @@ Result<std::string> AbsolutePath(std::string_view path) {
 
 Result<std::string> DataPath(std::string_view path) {
   MR_ASSIGN_OR_RETURN(std::string place, ParseDataPath(path));
-  return PlaceOf(place) == Scheme::kFile ? AbsolutePath(path) : place;
+  return IsLocalPath(place) ? AbsolutePath(path) : place;
 }
 
 Result<std::string> FollowLinks(const std::string& path) {
-  if (PlaceOf(path) != Scheme::kFile) return path;  // stores have no links
+  if (!IsLocalPath(path)) return path;  // stores have no links
   const std::unique_ptr<char, decltype(&std::free)> real(::realpath(path.c_str(), nullptr),
                                                          &std::free);
   if (real == nullptr) return FailErrno(errno, StrCat("cannot look up ", path));

@@ -137,7 +137,7 @@ namespace {
 
 // The size of "/" or "hdfs://HOST:PORT/" at the front of the path.
 size_t RootBytes(std::string_view path) {
-  if (PlaceOf(path) == Scheme::kFile) return path.starts_with('/') ? 1 : 0;
+  if (IsLocalPath(path)) return path.starts_with('/') ? 1 : 0;
   size_t slash = path.find('/');
   for (int i = 0; i < 2 && slash != std::string_view::npos; ++i) slash = path.find('/', slash + 1);
   return slash == std::string_view::npos ? path.size() : slash + 1;

@@ -16,7 +16,7 @@ constexpr size_t kReadBytes = 1u << 20;
 Result<wire::OutputFile> SumOf(Env& env, const std::string& path,
                                const std::function<void(uint64_t bytes)>& on_read) {
   MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(path));
-  if (PlaceOf(path) != Scheme::kFile) {  // one request for each read would be slow
+  if (!IsLocalPath(path)) {  // one request for each read would be slow
     file->AdviseSequential();
     file->AdviseWillNeed(0, kMaxInputBytes);
   }

@@ -35,7 +35,7 @@ std::vector<std::string> ExpandPartitions(Env& env, const std::string& out,
 }
 
 bool LeadsThroughLink(Env& env, const std::string& out, std::string_view name) {
-  if (PlaceOf(out) != Scheme::kFile) return false;
+  if (!IsLocalPath(out)) return false;
   for (size_t end = name.find('/'); end != name.npos; end = name.find('/', end + 1)) {
     if (env.Stat(JoinPath(out, name.substr(0, end))).value_or(FileStat()).is_link) return true;
   }

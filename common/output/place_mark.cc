@@ -18,7 +18,7 @@ constexpr std::string_view kText =
 }  // namespace
 
 std::string LeavePlaceMark(Env& env, const std::string& output_dir, MarkOwner owner) {
-  if (PlaceOf(output_dir) != Scheme::kFile) return "";
+  if (!IsLocalPath(output_dir)) return "";
   std::string directory = output_dir;
   Result<FileStat> stat = env.Stat(directory);
   while (!stat && stat.error().code == ErrorCode::kNotFound && directory != "/") {
@@ -55,7 +55,7 @@ void RemovePlaceMark(Env& env, const wire::JobConfig& config) {
 }
 
 void RemoveLostPlaceMarks(Env& env, const std::string& output_dir) {
-  if (PlaceOf(output_dir) != Scheme::kFile) return;
+  if (!IsLocalPath(output_dir)) return;
   for (const std::string& name :
        env.ListDirectory(output_dir).value_or(std::vector<std::string>())) {
     if (!name.starts_with(kPlaceMarkPrefix)) continue;

@@ -69,8 +69,7 @@ struct CapsuleOutcome {
 // capsule.
 inline void ResolvePaths(const std::string& directory, CapsuleOrder& order) {
   const auto resolve = [&](std::string& path) {
-    if (!path.empty() && path.front() != '/' && PlaceOf(path) == Scheme::kFile)
-      path = directory + "/" + path;
+    if (!path.empty() && path.front() != '/' && IsLocalPath(path)) path = directory + "/" + path;
   };
   JobConfig& config = order.assignment.config;
   for (auto& [name, path] : config.side_files) resolve(path);

@@ -75,9 +75,8 @@ Result<PrintedFiles> FindPrintedFiles(const Invocation& invocation, const std::s
       OutputParts(env, output.directory, output.part, settings.Get("named", kMainOutput));
   // An output may have been converted into a table, whose log then decides.
   LakeTableFinder lakes;
-  const bool is_lake = PlaceOf(place.path) == Scheme::kFile
-                           ? FindLakeName(env, lakes, place.path).has_value()
-                           : IsIcebergMetadata(place.path);
+  const bool is_lake = IsLocalPath(place.path) ? FindLakeName(env, lakes, place.path).has_value()
+                                               : IsIcebergMetadata(place.path);
   const bool has_none =
       parts ? parts->empty() || is_lake : parts.error().code == ErrorCode::kNotFound;
   const auto list =

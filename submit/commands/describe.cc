@@ -120,8 +120,7 @@ int DescribeJob(Invocation& invocation, const std::string& text) {
 // Whatever is not recognised counts as a plugin, whose errors explain more.
 bool NamesTables(const Invocation& invocation, const std::string& text) {
   const Settings& settings = invocation.settings;
-  if (settings.Has("input-format") || settings.Has("where") || PlaceOf(text) != Scheme::kFile)
-    return true;
+  if (settings.Has("input-format") || settings.Has("where") || !IsLocalPath(text)) return true;
   Env& env = invocation.env;
   const Result<FileStat> stat = env.Stat(text);
   // A project's directory may have the name of an installed plugin.

@@ -73,9 +73,8 @@ int DoctorCommand(Invocation& invocation) {
     examination.Run(check);
   if (!settings.Flag("local")) CheckCluster(invocation, examination);
   for (const std::string& directory : directories)
-    examination.Run(PlaceOf(directory) == Scheme::kFile
-                        ? SharedPathCheck(invocation.env, settings, directory)
-                        : StoreCheck(invocation.env, directory));
+    examination.Run(IsLocalPath(directory) ? SharedPathCheck(invocation.env, settings, directory)
+                                           : StoreCheck(invocation.env, directory));
   return examination.End();
 }
 

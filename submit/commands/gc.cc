@@ -78,7 +78,7 @@ struct Sweep {
 
 // A mark is in the nearest directory that existed when its job was submitted.
 void FindMarks(Env& env, const std::string& argument, Sweep& sweep) {
-  if (PlaceOf(argument) != Scheme::kFile) return;
+  if (!IsLocalPath(argument)) return;
   for (std::string directory = argument; directory != "/"; directory = ParentPath(directory)) {
     for (const std::string& name :
          env.ListDirectory(directory).value_or(std::vector<std::string>())) {

@@ -66,9 +66,8 @@ Status CheckOnlyFiles(const wire::JobSpec& spec) {
   std::vector<std::string> paths;
   for (const wire::InputFile& input : spec.inputs) paths.push_back(input.path);
   for (const auto& [name, path] : spec.config.side_files) paths.push_back(path);
-  const auto remote = std::find_if(paths.begin(), paths.end(), [](const std::string& path) {
-    return PlaceOf(path) != Scheme::kFile;
-  });
+  const auto remote = std::find_if(paths.begin(), paths.end(),
+                                   [](const std::string& path) { return !IsLocalPath(path); });
   if (remote == paths.end()) return {};
   return Fail(
       ErrorCode::kInvalidArgument,

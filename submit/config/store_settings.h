@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "common/options/option.h"
-#include "common/store/store_env.h"
 #include "common/wire/job.h"
 #include "common/wire/store.h"
 #include "submit/config/config_files.h"

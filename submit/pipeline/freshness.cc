@@ -13,6 +13,7 @@
 #include "common/json/views.h"
 #include "common/output/labels.h"
 #include "common/wire/join_params.h"
+#include "common/wire/read_request.h"
 #include "submit/errors/error_codes.h"
 #include "submit/pipeline/file_marks.h"
 
@@ -47,10 +48,12 @@ std::string WhyParamsDiffer(const Receipt& receipt, const Recipe& recipe) {
   std::vector<std::string> names;
   if (receipt.run) names = DifferingNames(receipt.run->config.params, recipe.params);
   std::erase(names, std::string(wire::kHotKeysParam));  // no recipe has its value
-  // The Python SDK derives these from the job's class (worker/table/input_schema.h).
-  const size_t of_columns = std::erase(names, "mr_columns") + std::erase(names, "mr_types") +
-                            std::erase(names, "mr_tags") + std::erase(names, "mr_lookups");
-  const size_t of_reading = std::erase(names, "mr_json") + std::erase(names, "mr_mixed");
+  // The Python SDK derives these from the job's class.
+  const size_t of_columns =
+      std::erase(names, wire::kColumnsParam) + std::erase(names, wire::kTypesParam) +
+      std::erase(names, wire::kTagsParam) + std::erase(names, wire::kLookupsParam);
+  const size_t of_reading =
+      std::erase(names, wire::kJsonParam) + std::erase(names, wire::kMixedParam);
   std::vector<std::string> reasons;
   if (of_columns > 0) {
     reasons.emplace_back("the job's columns changed");

@@ -216,7 +216,7 @@ class NamedFileFinder {
   // False if `text` names nothing.
   bool AddPath(std::string_view text) {
     if (text.size() > kNamedPathBytesMax || text.find_first_not_of("/.") == text.npos) return false;
-    if (PlaceOf(text) != Scheme::kFile) {
+    if (!IsLocalPath(text)) {
       unwatched_.emplace(text);
       return true;
     }

@@ -9,6 +9,7 @@
 
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
+#include "common/options/job_options.h"
 #include "common/options/toml_reader.h"
 #include "submit/config/config_files.h"
 #include "submit/errors/error_codes.h"
@@ -342,8 +343,9 @@ Result<Pipeline> ReadPipeline(Env& env, const Settings& settings,
     return Fail(kUsage, "no PIPELINE was given: mrsubmit make PIPELINE INPUT… -o OUTPUT");
   // The configuration files may have defaults for chains.
   Settings command = settings;
-  for (const char* key : {"then", "then-param", "then-reducers", "keep-stages"})
-    command.Remove(key);
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.scope == StageScope::kChainOnly) command.Remove(row.option.name);
+  }
   Pipeline pipeline;
   MR_ASSIGN_OR_RETURN(pipeline.whole, ReadCommandOptions(env, command, arguments));
   MR_ASSIGN_OR_RETURN(const std::string path,

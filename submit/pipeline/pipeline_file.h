@@ -1,4 +1,4 @@
-// Finds and reads a pipeline file. docs/guide/pipelines.md describes the format.
+// Finds and reads a pipeline file. docs/reference/pipelines.md describes the format.
 #pragma once
 
 #include <string>

@@ -55,7 +55,7 @@ std::vector<T> MemberOfEach(const std::vector<StageSetup>& setups, T StageSetup:
 void ChooseEncodingBetweenStages(const PluginJob& job, RunOptions& options) {
   const bool is_text = options.output_format == "jsonl" || options.output_format == "csv";
   if (options.compression_given || !WritesRows(job) || is_text) return;
-  const bool is_in_store = PlaceOf(options.config.output_dir) != Scheme::kFile;
+  const bool is_in_store = !IsLocalPath(options.config.output_dir);
   options.config.output_compression =
       is_in_store ? wire::Compression::kSnappy : wire::Compression::kNone;
   options.compression_given = true;
@@ -129,7 +129,7 @@ bool RecipeOutputs::ExpectsJob(size_t stage) {
   return batches &&
          std::ranges::any_of(pipeline_.stages[stage].job.inputs, [&](const StageInput& input) {
            const std::string& path = input.pattern.text;
-           if (input.output || PlaceOf(path) != Scheme::kFile) return false;
+           if (input.output || !IsLocalPath(path)) return false;
            const Result<FileStat> stat = env_.Stat(path);
            return stat && stat->is_directory && stat->mtime_ns > batches->mtime_ns;
          });

@@ -136,8 +136,8 @@ class StageTableReader {
   // `path`, which `reference` stands for, as the command can use it.
   std::string Anchored(const Reference& reference, const std::string& path,
                        bool is_pattern = false) const {
-    const Result<Location> location = ParseLocation(path);
-    if (!location || location->scheme != Scheme::kFile || location->path.starts_with('/') ||
+    const Result<std::string> local = ParseLocalPath(path);
+    if (!local || local->starts_with('/') ||
         (reference.kind == Reference::Kind::kParam && scope_.params.at(reference.name).is_given))
       return path;
     std::string plain = JoinPath(scope_.directory, path);

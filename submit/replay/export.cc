@@ -299,7 +299,7 @@ Status CheckFiles(Env& env, const std::string& directory, const wire::CapsuleOrd
   std::vector<std::string> files{JoinPath(directory, wire::kCapsulePluginFile)};
   for (const auto& [name, path] : order.assignment.config.side_files) {
     files.push_back(path);
-    if (PlaceOf(path) != Scheme::kFile) continue;  // refused below, without any request
+    if (!IsLocalPath(path)) continue;  // refused below, without any request
     // If the table cannot be listed here, its task fails in the same way.
     for (const SidePart& part : ListSideParts(env, path).value_or(std::vector<SidePart>()))
       files.push_back(part.path);

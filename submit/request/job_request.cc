@@ -411,7 +411,7 @@ std::map<std::string, Setting> SettingsOf(const wire::JobSpec& spec, const std::
 
 Result<std::string> OutputPath(std::string_view text) {
   MR_ASSIGN_OR_RETURN(std::string path, DataPath(text));
-  if (PlaceOf(path) == Scheme::kFile) return path;
+  if (IsLocalPath(path)) return path;
   while (path.ends_with('/') && !ParseLocation(path)->path.empty()) path.pop_back();
   return path;
 }

@@ -9,6 +9,7 @@
 #include "common/io/paths.h"
 #include "common/options/input_format.h"
 #include "common/options/job_options.h"
+#include "common/store/store_env.h"
 #include "common/wire/tables.h"
 #include "submit/config/store_settings.h"
 #include "submit/request/csv_options.h"
@@ -85,7 +86,7 @@ Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize clus
       named_parquet_bytes += file.size_bytes;
     if (file.size_bytes == 0) continue;  // most tasks skip it
     ++facts.files;
-    if (PlaceOf(file.path) == Scheme::kFile) continue;
+    if (IsLocalPath(file.path)) continue;
     ++facts.store_files;
     facts.store_bytes += file.size_bytes;
   }

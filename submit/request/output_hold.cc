@@ -86,7 +86,7 @@ Status CheckNotHeld(Env& env, const std::string& output_dir,
 
 Status CheckCanHold(Env& env, const std::string& output_dir) {
   MR_RETURN_IF_ERROR(CheckNotHeld(env, output_dir, [](JobId) { return false; }));
-  if (PlaceOf(output_dir) != Scheme::kFile) return {};
+  if (!IsLocalPath(output_dir)) return {};
   std::string existing = output_dir;
   while (!env.Exists(existing) && existing != ParentPath(existing)) existing = ParentPath(existing);
   // With the slash, a file is an error too.
@@ -136,7 +136,7 @@ void ProtectWorkDirectory(Env& env, wire::JobConfig& config) {
 std::string TellIfElsewhere(Env& env, JobId job, const wire::JobConfig& config) {
   // Listing the parent directory makes network file systems drop their cached answer that the name
   // does not exist.
-  if (PlaceOf(config.output_dir) == Scheme::kFile) [[maybe_unused]]
+  if (IsLocalPath(config.output_dir)) [[maybe_unused]]
     const auto names = env.ListDirectory(ParentPath(config.output_dir));
   const auto receipt = ReadReceipt(env, JoinPath(config.output_dir, kSuccessFile));
   if (receipt && *receipt && (*receipt)->job == job) return "";

@@ -137,7 +137,6 @@ Result<wire::JobConfig> TableSettings(const Settings& settings) {
   config.all_csv = settings.Has("input-format");
   if (const Status valid = ReadCsvOptions(settings, config); !valid)
     return Fail(kUsage, valid.error().text);
-  config.where = settings.All("where");
   if (const auto conditions = where::ParseConditions(config.where); !conditions)
     return Fail(kUsage, conditions.error().text);
   // Only a limit: these commands have no option with which a user could allow a larger page.

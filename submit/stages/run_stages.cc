@@ -228,7 +228,7 @@ class StageExecutor {
     if (!site_.hold) return nonce;
     Env& env = site_.in.env;
     // Acquire() would fsync all ancestors of a new directory, which the first round already did.
-    if (job.inputs.is_repetition && PlaceOf(directory) == Scheme::kFile) {
+    if (job.inputs.is_repetition && IsLocalPath(directory)) {
       MR_RETURN_IF_ERROR(env.CreateDirectories(directory));
       MR_RETURN_IF_ERROR(env.SyncDirectory(ParentPath(directory)));
     }

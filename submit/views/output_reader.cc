@@ -70,7 +70,7 @@ class PartsAheadEnv final : public ReadOnlyEnv {
   void Prepare(std::span<const std::string> parts) {
     constexpr size_t kPartsMax = 64;
     DCHECK(!parts.empty());
-    if (PlaceOf(parts.front()) == Scheme::kFile || opened_.contains(parts.front())) return;
+    if (IsLocalPath(parts.front()) || opened_.contains(parts.front())) return;
     parts = parts.first(std::min(parts.size(), count_));
     count_ = std::min(2 * count_, kPartsMax);
     std::vector<Result<std::unique_ptr<ReadableFile>>> files(parts.size());

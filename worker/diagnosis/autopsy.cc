@@ -187,7 +187,7 @@ Status ServeAutopsy(Env& env, FrameSocket& link) {
     return Fail(ErrorCode::kInvalidArgument,
                 "the worker sent something other than an autopsy request");
   std::unique_ptr<Env> stores;
-  if (request->input && request->frames.empty() && PlaceOf(request->input->path) != Scheme::kFile) {
+  if (request->input && request->frames.empty() && !IsLocalPath(request->input->path)) {
     StoreAccess access{request->stores, request->user, [request](const std::string& profile) {
                          return FindKeys(request->s3_keys, profile);
                        }};

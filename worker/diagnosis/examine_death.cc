@@ -92,7 +92,7 @@ wire::AutopsyRequest RequestFor(const BlackBox& box, const DeathReport& death,
 std::optional<wire::AutopsyRequest> TakeStorePart(wire::AutopsyRequest& request,
                                                   const std::optional<wire::Assignment>& assignment,
                                                   const wire::S3KeyRing& keys) {
-  if (!request.input || PlaceOf(request.input->path) == Scheme::kFile) return std::nullopt;
+  if (!request.input || IsLocalPath(request.input->path)) return std::nullopt;
   wire::AutopsyRequest part = request;
   request.input.reset();
   part.frames.clear();

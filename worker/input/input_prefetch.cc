@@ -90,7 +90,8 @@ Result<std::unique_ptr<ReadableFile>> InputPrefetch::OpenKnown(const std::string
 
 // Pieces are planned by the listed size, so the file must be one that may not have another.
 bool InputPrefetch::IsFetched(const wire::InputFile& file) const {
-  return PlaceOf(file.path) != Scheme::kFile && file.size_bytes > 0 &&
+  return !IsLocalPath(file.path) && CapabilitiesOf(file.path).can_read_ranges &&
+         file.size_bytes > 0 &&
          (!file.etag.empty() || (file.mtime_ns != 0 && !config_.growing_inputs));
 }
 
@@ -157,7 +158,7 @@ void InputPrefetch::AddEnds(size_t index) {
 
 // Null if the file is not fetched ahead.
 std::unique_ptr<ReadableFile> InputPrefetch::Find(const std::string& path) {
-  if (prefetcher_ == nullptr || PlaceOf(path) == Scheme::kFile) return nullptr;
+  if (prefetcher_ == nullptr || IsLocalPath(path)) return nullptr;
   for (size_t index = current_; index < splits_.size(); ++index) {
     if (splits_[index].file.path == path) return Plan(index) ? prefetcher_->Open(index) : nullptr;
   }

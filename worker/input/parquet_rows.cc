@@ -41,7 +41,7 @@ class FooterCachingFile final : public ForwardingFile {
   FooterCachingFile(std::unique_ptr<ReadableFile> file, const std::string& name,
                     const FileStat& stat, uint64_t bytes_max)
       : ForwardingFile(std::move(file), name), bytes_max_(bytes_max) {
-    if (PlaceOf(name) == Scheme::kFile) return;  // the kernel caches it
+    if (IsLocalPath(name)) return;  // the kernel caches it
     std::string version = StrCat(stat.size_bytes, " ", stat.mtime_ns, " ", stat.etag);
     if (last_footer.path != name || last_footer.version != version)
       last_footer = {name, std::move(version), {}, 0};

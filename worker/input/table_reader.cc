@@ -354,7 +354,7 @@ bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
     const auto format = wire::ExpectedFormat(config, path);
     if (format && format != table::FileFormat::kParquet) return !wire::HasTextRows(format);
     // To look into each object would take as long as the task.
-    if (PlaceOf(path) != Scheme::kFile) return true;
+    if (!IsLocalPath(path)) return true;
     if (MayBeUncompressed(split.file) &&
         (HasParquetSuffix(path) || BeginsAsParquet(ReadStoredHead(env, path).value_or(""))))
       return true;

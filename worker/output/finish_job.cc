@@ -126,7 +126,7 @@ class Finisher {
 // make the threads wait for the lock of the directory.
 template <class Item, class Work>
 Status Finisher::ForEach(const std::vector<Item>& items, const Work& work) {
-  const bool is_local = PlaceOf(layout_.out) == Scheme::kFile;
+  const bool is_local = IsLocalPath(layout_.out);
   return RunInParallel(items.size(), is_local ? 1 : RequestThreads(env_, layout_.out, items.size()),
                        [&](size_t i, size_t) -> Status { return work(items[i]); });
 }

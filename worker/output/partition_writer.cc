@@ -156,7 +156,7 @@ class DirectoryWriter final : public PartitionWriter {
     row_bytes_ = std::make_unique<RowBytes>(table::ExportedSchema(stored).get());
     // Open files share the memory for row groups, and an upload has buffers of its own.
     constexpr uint64_t kOpenFilesMax = 8;
-    const uint64_t file_bytes = PlaceOf(target_.config->output_dir) == Scheme::kS3 ? 32 : 8;
+    const uint64_t file_bytes = CapabilitiesOf(target_.config->output_dir).has_objects ? 32 : 8;
     open_max_ = std::clamp<uint64_t>(target_.held_bytes / (file_bytes << 20), 1, kOpenFilesMax);
     if (is_parquet() && WithoutDictionaries(stored) != stored) open_max_ = 0;
     return {};

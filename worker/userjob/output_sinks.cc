@@ -291,7 +291,7 @@ Attempted<void> OutputSinks::BeginBatches(Output& output, const ArrowSchema& sch
   // The finish task cannot read an upload before it has replaced the old part.
   target.finds_inexact = config.overwrite && wire::MayRewriteParts(config) &&
                          format_of_batches_ == wire::PartFormat::kParquet &&
-                         PlaceOf(config.output_dir) == Scheme::kS3;
+                         !CapabilitiesOf(config.output_dir).can_rename;
   auto batches = BatchWriter::Create(schema, std::move(target));
   if (!batches) return RowWriterFailure(output.name, batches.error());
   output.batches = std::move(*batches);

@@ -209,7 +209,7 @@ Result<Plan> FindPlan(const wire::JobConfig& config, const InputList& inputs) {
 Status CheckPath(std::string_view what, const std::string& path) {
   const Result<std::string> place = ParseDataPath(path);
   if (!place) return Reject(StrCat("the ", what, " ", place.error().text));
-  if (path.front() == '/' || (PlaceOf(path) != Scheme::kFile && *place == path)) return {};
+  if (path.front() == '/' || (!IsLocalPath(path) && *place == path)) return {};
   return Reject(StrCat("the ", what, " '", Printable(path), "' is not an absolute path"));
 }
 
@@ -299,7 +299,7 @@ Status CheckSpec(const wire::JobSpec& spec) {
     MR_RETURN_IF_ERROR(CheckPath("directory for copies", config.copy_dir));
   if (!config.job_dir.empty()) {
     MR_RETURN_IF_ERROR(CheckPath("job directory", config.job_dir));
-    if (PlaceOf(config.job_dir) != Scheme::kFile)
+    if (!IsLocalPath(config.job_dir))
       return Reject("the job directory must be a directory that tasks can open");
   }
   for (const auto& [name, path] : config.side_files)

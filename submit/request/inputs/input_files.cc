@@ -244,7 +244,7 @@ class Whereabouts {
   };
   // Where the path leads. `is_link`: whether its last name is a link.
   Result<Place> Find(const std::string& path, bool is_link) {
-    if (PlaceOf(path) != Scheme::kFile) return Place{path};
+    if (!IsLocalPath(path)) return Place{path};
     if (is_link) {
       if (DependsOnProcess(path)) return Place{path, true};  // a pipe there has no real path
       MR_ASSIGN_OR_RETURN(std::string real, FollowLinks(path));
@@ -386,11 +386,10 @@ class Expander {
     const Result<FileStat> stat = finder_.Stat(path);
     if (stat) return AddExisting(pattern, path, *stat);
     if (env_.Exists(path)) return Fail(stat.error());
-    if (!HasWildcard(pattern.text))
+    if (!HasWildcard(pattern.text) || !CapabilitiesOf(path).can_list)
       return RefuseAbsent(StrCat("input ", Shown(pattern.text), " does not exist"));
     // "/", or the root of a store: "hdfs://host:9870/"
-    const size_t root =
-        PlaceOf(path) == Scheme::kFile ? 1 : path.size() - ParseLocation(path)->path.size();
+    const size_t root = IsLocalPath(path) ? 1 : path.size() - ParseLocation(path)->path.size();
     const std::vector<std::string_view> parts = Split(std::string_view(path).substr(root), '/');
     Search search(env_, output_, std::vector<std::string>(parts.begin(), parts.end()),
                   hidden_partitions_, filter_);
@@ -536,8 +535,8 @@ Status LookAtInputs(Env& env, std::span<const wire::InputFile> files,
                     std::span<const size_t> indexes, const std::function<Status(size_t)>& look,
                     const InputProgress& progress) {
   if (indexes.empty()) return {};
-  const auto remote = std::ranges::find_if(
-      indexes, [&](size_t index) { return PlaceOf(files[index].path) != Scheme::kFile; });
+  const auto remote =
+      std::ranges::find_if(indexes, [&](size_t index) { return !IsLocalPath(files[index].path); });
   const std::string& path = files[remote != indexes.end() ? *remote : indexes.front()].path;
   // A look at Parquet takes two requests in a row, so a few files already repay more connections.
   constexpr size_t kParquetWeight = 4, kWeightedFilesMax = 256;

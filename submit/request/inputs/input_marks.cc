@@ -124,7 +124,7 @@ Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress) 
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const wire::InputFile& file = spec.inputs[i];
     // Stores have their own marks.
-    const bool is_local = PlaceOf(file.path) == Scheme::kFile;
+    const bool is_local = IsLocalPath(file.path);
     is_sampled[i] =
         is_local && (config.growing_inputs || (sampled.size() < kSampledMax &&
                                                sampled.insert(ParentPath(file.path)).second));

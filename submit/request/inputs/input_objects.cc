@@ -171,13 +171,13 @@ void RemoteFinder::LookAhead(const std::vector<std::string_view>& texts) {
   std::vector<std::string> paths;
   for (const std::string_view text : texts) {
     Result<std::string> path = ParseDataPath(text);
-    if (path && PlaceOf(*path) != Scheme::kFile) paths.push_back(std::move(*path));
+    if (path && !IsLocalPath(*path)) paths.push_back(std::move(*path));
   }
   if (paths.size() < 2) return;
   std::vector<std::optional<Answer>> answers(paths.size());
   const auto look = [&](size_t i, size_t) -> Status {
     Answer& answer = answers[i].emplace();
-    if (PlaceOf(paths[i]) == Scheme::kS3) {
+    if (CapabilitiesOf(paths[i]).has_objects) {
       answer.objects = FindNow(paths[i], answer.lakes, answer.hidden_partitions, nullptr);
       return answer.objects ? Status() : Fail(answer.objects.error());
     }

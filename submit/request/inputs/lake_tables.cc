@@ -176,7 +176,7 @@ bool IsIcebergMetadata(std::string_view path) {
 }
 
 std::optional<LakeName> FindLakeName(Env& env, LakeTableFinder& lakes, std::string path) {
-  if (PlaceOf(path) == Scheme::kHdfs) return std::nullopt;  // the libraries do not speak WebHDFS
+  if (!CapabilitiesOf(path).has_lake_tables) return std::nullopt;
   if (IsIcebergMetadata(path)) return LakeName{kIceberg, std::move(path)};
   if (path.ends_with('/')) path = ParentPath(JoinPath(path, "log"));
   const std::string_view format = lakes.FormatOf(env, path);

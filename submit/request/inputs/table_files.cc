@@ -79,7 +79,7 @@ std::string OddFileWarning(const std::vector<InputPattern>& patterns, const wire
 
 tl::unexpected<Error> RefuseLakeTable(const LakeTable& table) {
   const bool is_readable = (table.format == kDeltaLake || table.format == kIceberg) &&
-                           PlaceOf(table.directory) != Scheme::kHdfs;
+                           CapabilitiesOf(table.directory).has_lake_tables;
   return Refuse(
       kCodeTable, ErrorCode::kUnsupported,
       StrCat(table.directory, " is a table of ", table.format,

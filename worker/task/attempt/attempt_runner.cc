@@ -319,7 +319,7 @@ Attempted<void> AttemptRunner::EnterSandboxOf(const wire::JobConfig& config) {
   if (in_sandbox_) return {};
   std::vector<std::string> own = FoldersOf(hello_);
   for (const std::string& directory : {config.output_dir, config.job_dir}) {
-    if (!directory.empty() && PlaceOf(directory) == Scheme::kFile) own.push_back(directory);
+    if (!directory.empty() && IsLocalPath(directory)) own.push_back(directory);
   }
   // CUDA names its threads through /proc, and does not start if it cannot.
   if (config.gpu_milli > 0) own.emplace_back(kProcessFiles);

@@ -25,7 +25,7 @@ constexpr int64_t kCopierPatienceMs = 30'000;
 Status EnterCopierSandbox(const wire::TaskHello& hello, const wire::JobConfig& config) {
   std::vector<std::string> own = OutputFoldersOf(hello);
   for (const std::string& directory : {config.output_dir, config.copy_dir}) {
-    if (!directory.empty() && PlaceOf(directory) == Scheme::kFile) own.push_back(directory);
+    if (!directory.empty() && IsLocalPath(directory)) own.push_back(directory);
   }
   return EnterSandbox(hello.sandbox, own);
 }

@@ -64,7 +64,7 @@ Status CopyWriter::MakeFolder() {
   // If this machine lacks the directory, creating it would put the copy where no other can read it.
   MR_RETURN_IF_ERROR(env_.Stat(config_.copy_dir));
   MR_RETURN_IF_ERROR(env_.CreateDirectories(place_.folder));
-  if (PlaceOf(place_.folder) == Scheme::kHdfs) return env_.SetMode(place_.folder, 0700);
+  if (!IsLocalPath(place_.folder)) return env_.SetMode(place_.folder, 0700);
   // Another user may have created the folder first.
   return CheckPrivateDirectory(env_, place_.folder);
 }

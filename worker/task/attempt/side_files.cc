@@ -12,7 +12,7 @@ Result<std::map<std::string, std::string>> CopySideFiles(Env& env, const wire::J
                                                          std::set<std::string>& directories) {
   std::map<std::string, std::string> copies;
   for (const auto& [name, path] : config.side_files) {
-    if (PlaceOf(path) == Scheme::kFile || directories.contains(name)) continue;
+    if (IsLocalPath(path) || directories.contains(name)) continue;
     const std::string place = JoinPath(directory, StrCat("side-", copies.size()));
     // The file's own name may say what it contains: stop.txt.gz
     const std::string copy = JoinPath(place, BaseName(path));

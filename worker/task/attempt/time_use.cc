@@ -11,7 +11,7 @@ namespace {
 bool ReadsFromStore(const wire::Assignment& assignment) {
   const auto* map = std::get_if<wire::MapWork>(&assignment.work);
   return map != nullptr && std::ranges::any_of(map->splits, [](const wire::Split& split) {
-           return PlaceOf(split.file.path) != Scheme::kFile;
+           return !IsLocalPath(split.file.path);
          });
 }
 
@@ -37,7 +37,7 @@ wire::TimeUse TimeUseOf(const wire::Assignment& assignment, WaitMeter::Times thr
   (ReadsFromStore(assignment) ? network : disk) += blocked(WaitKind::kInput);
   // A map of a job with reducers writes its output to a scratch disk.
   const bool to_store =
-      PlaceOf(assignment.config.output_dir) != Scheme::kFile &&
+      !IsLocalPath(assignment.config.output_dir) &&
       (assignment.attempt.task.phase != Phase::kMap || assignment.config.reducers == 0);
   (to_store ? network : disk) += blocked(WaitKind::kOutput);
   return {.attempts = 1,

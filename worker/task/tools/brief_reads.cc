@@ -79,7 +79,7 @@ Result<std::unique_ptr<ReadableFile>> BriefReadEnv::Open(const std::string& path
   }
   MR_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, opener());
   const auto source = std::make_shared<Source>(std::move(file));
-  if (PlaceOf(path) != Scheme::kFile) {
+  if (!IsLocalPath(path)) {
     const MutexLock lock(mutex_);
     recent_.push_front(source);
     if (recent_.size() > kRecentFilesMax) recent_.pop_back();

@@ -246,7 +246,7 @@ class KeySampler {
     bool is_in_store = false, is_plain = true;
     for (const SampleVisit& visit : visits) {
       (visit.is_long ? lengthy : brief).push_back(&visit);
-      is_in_store |= PlaceOf(visit.split.file.path) != Scheme::kFile;
+      is_in_store |= !IsLocalPath(visit.split.file.path);
       is_plain &= visit.split.file.compression == wire::Compression::kNone;
     }
     is_in_store_ = is_in_store;

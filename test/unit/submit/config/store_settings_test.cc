@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/io/env.h"
+#include "common/store/store_env.h"
 #include "submit/errors/exit_codes.h"
 
 namespace mr::submit {

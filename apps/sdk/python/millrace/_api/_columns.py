@@ -1,4 +1,4 @@
-"""The columns that a job reads from a table, as engine parameters (worker/table/input_schema.h)."""
+"""The columns that a job reads from a table, as engine parameters (common/wire/read_request.h)."""
 
 from __future__ import annotations
 
