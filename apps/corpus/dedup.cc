@@ -327,12 +327,12 @@ struct Decide : mr::Job<Rank, Content, mr::First<1>> {
     kept_.Clear();
     for (uint64_t seen = 0; !documents.done(); documents.advance(), ++seen) {
       if (kept_.bytes() > budget_bytes_) RefuseGroup(seen, documents);
-      const auto [group, may_go, length, file, position] = documents.key();
+      const auto [group, is_removable, length, file, position] = documents.key();
       const auto [id, node, hash_high, values, sketch] = documents.value();
       const SketchReader::Hashes hashes = ReadSketch(sketches_, sketch, values);
       const Fingerprint text{{node, hash_high}, hashes.bands, hashes.values};
-      if (!may_go && kept_.FindEqual(text.hash) != nullptr) continue;
-      const auto match = may_go ? kept_.Find(text, *similarity) : KeptDocuments::Match();
+      if (!is_removable && kept_.FindEqual(text.hash) != nullptr) continue;
+      const auto match = is_removable ? kept_.Find(text, *similarity) : KeptDocuments::Match();
       if (match.kept == nullptr) {
         kept_.Add(text, {&Intern(file), position, std::optional<std::string>(id)});
         continue;

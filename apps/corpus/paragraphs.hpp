@@ -12,7 +12,7 @@
 
 namespace corpus {
 
-inline std::string_view WithoutMargins(std::string_view text) {
+inline std::string_view TrimWhitespace(std::string_view text) {
   const auto is_space = [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); };
   while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
   while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
@@ -27,7 +27,7 @@ void ForEachParagraph(std::string_view text, bool are_lines, Visit visit) {
   bool follows_blank = false;
   for (std::size_t begin = 0, end = 0; begin < text.size(); begin = end) {
     end = std::min(text.find('\n', begin), text.size() - 1) + 1;
-    const bool is_blank = WithoutMargins(text.substr(begin, end - begin)).empty();
+    const bool is_blank = TrimWhitespace(text.substr(begin, end - begin)).empty();
     if (!is_blank && are_lines) {
       visit(begin, end);
     } else if (!is_blank && (open == text.npos || follows_blank)) {

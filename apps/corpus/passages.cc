@@ -98,7 +98,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
     const uint64_t position = task().record_offset();
     file_.Add(HashText(document.text), position);
     ForEachParagraph(document.text, *unit == Unit::kLine, [&](uint32_t begin, uint32_t end) {
-      const View text = WithoutMargins(document.text.substr(begin, end - begin));
+      const View text = TrimWhitespace(document.text.substr(begin, end - begin));
       if (!HasWords(text, *min_words)) return;
       scatter_->Add({HashText(text), {position, begin, end}}, BlockEmitter{emit, file_.name()});
     });
@@ -128,7 +128,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
       }
     }
     bucket_->Sort();
-    for (uint64_t begin = 0; begin < bucket_->size();) begin = JudgeParagraph(begin, out);
+    for (uint64_t begin = 0; begin < bucket_->size();) begin = CutRepeatedParagraph(begin, out);
   }
 
   void finish(Out& out) {
@@ -161,7 +161,7 @@ struct Find : mr::Job<std::tuple<uint32_t, View>, View, mr::First<1>> {
 
   // Decides which occurrences of one paragraph to cut, and returns the index after the last one. It
   // reads the occurrences twice, so that it need not hold them in memory.
-  uint64_t JudgeParagraph(uint64_t begin, Out& out) {
+  uint64_t CutRepeatedParagraph(uint64_t begin, Out& out) {
     RecordSort<Occurrence>& all = *bucket_;
     const Occurrence first = all[begin];
     uint64_t documents = 1, end = begin + 1, first_cut = begin;
@@ -257,10 +257,10 @@ struct List : mr::MapOnly {
     if (cuts.empty()) return;
     Shortening row{cuts_->file(), position, document.id, text.size(), 0, std::nullopt};
     std::vector<uint32_t> bounds;
-    bool has_rest = !WithoutMargins(text.substr(cuts.back().end)).empty();
+    bool has_rest = !TrimWhitespace(text.substr(cuts.back().end)).empty();
     for (const Cut& cut : cuts) {
       const uint32_t kept = bounds.empty() ? 0 : bounds.back();
-      has_rest = has_rest || !WithoutMargins(text.substr(kept, cut.begin - kept)).empty();
+      has_rest = has_rest || !TrimWhitespace(text.substr(kept, cut.begin - kept)).empty();
       bounds.insert(bounds.end(), {cut.begin, cut.end});
       row.repeated_bytes += cut.end - cut.begin;
     }
@@ -301,13 +301,13 @@ struct List : mr::MapOnly {
 
   static std::string Excerpt(View text) {
     constexpr std::size_t kBytesMax = 100;
-    text = WithoutMargins(text);
+    text = TrimWhitespace(text);
     std::string line;
     while (!text.empty() && line.size() < kBytesMax) {
       const View character =
           text.substr(0, DecodeUtf8(text.data(), text.data() + text.size()).bytes);
       text.remove_prefix(character.size());
-      if (!WithoutMargins(character).empty()) {
+      if (!TrimWhitespace(character).empty()) {
         line += Escaped(character);
       } else if (!line.ends_with(' ')) {
         line += ' ';

@@ -21,7 +21,7 @@ namespace mr {
 class PatternLimits {
  public:
   // Describes the limit that the pattern exceeds, if any, as in "has more than …".
-  static std::optional<std::string> FindExcess(std::string_view pattern) {
+  static std::optional<std::string> FindExceededLimit(std::string_view pattern) {
     PatternLimits limits(pattern);
     while (!limits.rest_.empty()) {
       limits.TakeElement();
@@ -147,7 +147,7 @@ class LinePattern {
       literal_ = text;
       return std::nullopt;
     }
-    if (const std::optional<std::string> excess = PatternLimits::FindExcess(text))
+    if (const std::optional<std::string> excess = PatternLimits::FindExceededLimit(text))
       return "the expression " + *excess + "; simplify it, or search in several steps";
     const int flags = REG_EXTENDED | REG_NOSUB | (ignore_case ? REG_ICASE : 0);
     const int error = ::regcomp(&regex_, text.c_str(), flags);

@@ -159,7 +159,7 @@ class RealSums final : public AccumulatorOf<RealPair> {
 
 inline double Itself(double value) { return value; }
 inline double Square(double value) { return mr::detail::ExactProduct(value, value).first; }
-inline double LostInSquare(double value) { return mr::detail::ExactProduct(value, value).second; }
+inline double SquareError(double value) { return mr::detail::ExactProduct(value, value).second; }
 
 // The least or greatest number. T is double or Int128.
 template <class T, bool kIsMax>
@@ -294,7 +294,7 @@ inline std::unique_ptr<Accumulator> MakeAccumulator(const std::string& name, Col
   if (name == "sum" && !columns[0].is_real()) return std::make_unique<IntegerSums>(columns, states);
   if (name == "sum" || name == "floats") return std::make_unique<RealSums<Itself>>(columns, states);
   if (name == "squares") return std::make_unique<RealSums<Square>>(columns, states);
-  if (name == "square_errors") return std::make_unique<RealSums<LostInSquare>>(columns, states);
+  if (name == "square_errors") return std::make_unique<RealSums<SquareError>>(columns, states);
   if (name == "min") return MakeBest<false>(columns, states, limit);
   if (name == "max") return MakeBest<true>(columns, states, limit);
   if (name == "min_row")

@@ -101,7 +101,7 @@ class Attempt {
   static constexpr std::size_t kFoldShare = 8;  // the FoldTable gets 1/8 of --task-memory
   // The engine limits the names and the number of counters.
   static constexpr std::size_t kCountedNameBytesMax = 200, kCountedColumnsMax = 200;
-  static constexpr int kLookEveryMs = 10;  // how often to poll the busy child's position
+  static constexpr int kPollIntervalMs = 10;  // how often to poll the busy child's position
 
   // The engine can attribute a failure only to its current group. That needs a round trip for each
   // group, which costs more than most groups do, so it is done only in attempts that may skip a
@@ -221,10 +221,10 @@ class Attempt {
     if (kind != Kind::kValues) child_->control().position = kNowhere;
     child_->Send(kind, count);
     for (;;) {
-      const std::optional<Interpreter::Message> message = child_->Receive(kLookEveryMs);
-      FollowChild(message.has_value());
+      const std::optional<Interpreter::Message> message = child_->Receive(kPollIntervalMs);
+      TrackChildProgress(message.has_value());
       if (!message) {
-        if (const std::optional<int>& end = child_->end()) FailAtEnd(*end);
+        if (const std::optional<int>& end = child_->end()) FailOnChildExit(*end);
         continue;
       }
       if (message->kind == Kind::kDone) {
@@ -302,7 +302,7 @@ class Attempt {
 
   // Keeps the engine's position current, in case the worker kills this process at a time or memory
   // limit. Another record, a message or a call of status() counts as progress.
-  void FollowChild(bool has_answered) {
+  void TrackChildProgress(bool has_answered) {
     const ControlPage& control = child_->control();
     const std::pair now(control.position.load(), control.status_calls.load());
     if (records_ != nullptr) PointAtRecord(*records_, now.first, where_);
@@ -402,7 +402,7 @@ class Attempt {
 
   // ---- failures ----
 
-  [[noreturn]] void FailAtEnd(int status) {
+  [[noreturn]] void FailOnChildExit(int status) {
     if (const int error = child_->control().exec_error; error != 0) {
       Fail(kFailWorker, "",
            std::string(task_.worker_name) + " cannot start the interpreter " + Program() + ": " +

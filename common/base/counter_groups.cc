@@ -15,7 +15,7 @@ constexpr std::string_view kGroupMark = "mr.group.";
 std::string_view WithoutDigit(std::string_view name) { return name.substr(0, name.find("~real~")); }
 
 // Subtracts `part` from the counter `full_name`, and removes the counter if it becomes zero.
-void TakeOutOfSum(std::string_view full_name, int64_t part, StoredCounters& sums) {
+void SubtractFromCounter(std::string_view full_name, int64_t part, StoredCounters& sums) {
   const auto sum = sums.try_emplace(std::string(full_name), 0).first;
   // Counters wrap around when they are added.
   sum->second =
@@ -65,7 +65,7 @@ StoredCounters SeparateCounters(const StoredCounters& counters, const StoredCoun
     const std::optional<CounterMark> mark = ParseCounterMark(stored_name);
     if (!mark) continue;
     if (groups[WithoutDigit(mark->full_name)].size() < 2) continue;
-    TakeOutOfSum(mark->full_name, value, rest);
+    SubtractFromCounter(mark->full_name, value, rest);
     if (mark->group.find('.') == std::string_view::npos)
       AddToCounter(mark->full_name, value, separate);
     else
@@ -82,7 +82,7 @@ std::map<std::string, StoredCounters> CountersByGroup(const StoredCounters& coun
   for (const auto& [stored_name, value] : counters) {
     const std::optional<CounterMark> mark = ParseCounterMark(stored_name);
     if (!mark) continue;
-    TakeOutOfSum(mark->full_name, value, unmarked);
+    SubtractFromCounter(mark->full_name, value, unmarked);
     const std::string group(mark->group.empty() ? kNoCounterGroup : mark->group);
     AddToCounter(mark->name, value, groups[group]);
   }

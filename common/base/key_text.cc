@@ -347,7 +347,7 @@ std::optional<std::string> DecodeOrderedKey(std::string_view bytes) {
 }
 
 // A truncated key may end in the middle of a UTF-8 character.
-bool IsKeyOfText(std::string_view bytes, bool is_cut) {
+bool IsUtf8Key(std::string_view bytes, bool is_cut) {
   for (int i = 0; is_cut && i < 3 && !IsValidUtf8(bytes); ++i) bytes.remove_suffix(1);
   return IsValidUtf8(bytes);
 }
@@ -358,7 +358,7 @@ std::optional<std::string> DecodeKey(std::string_view type, std::string_view byt
   if (type.size() > kKeyTypeBytesMax) return std::nullopt;
   if (type == "ordered") return DecodeOrderedKey(bytes);
   if ((type == "string" || type == "binary" || type.starts_with("bytes")) &&
-      !IsKeyOfText(bytes, is_cut))
+      !IsUtf8Key(bytes, is_cut))
     return std::nullopt;
   constexpr std::string_view kOf = " of ";
   const size_t of = type.find(kOf);

@@ -80,7 +80,7 @@ struct BodyFormat {
   std::string_view only_coding = {};  // if set, a match under another coding is a downloaded file
 };
 
-constexpr BodyFormat kSignedBodyFormats[] = {
+constexpr BodyFormat kBodyFormatsWithMagic[] = {
     {codec::MakeGzipDecoder, BeginsAsGzipMember},
     {codec::MakeZstdDecoder, BeginsAsZstdFrame},
     {codec::MakeZlibDecoder, BeginsAsUsualZlib},
@@ -206,7 +206,7 @@ Result<std::string_view> RemoveHttpCoding(std::string_view coding, std::string_v
   }
   // Raw deflate may begin with any byte, so padding cannot be recognised.
   const std::string_view coded = coding == "deflate" ? body : WithoutPadding(body);
-  for (const BodyFormat& format : kSignedBodyFormats) {
+  for (const BodyFormat& format : kBodyFormatsWithMagic) {
     if (!format.only_coding.empty() && format.only_coding != coding) continue;
     if (format.begins_member(coded)) return RemoveFormat(format, body, coded, bytes_max, buffer);
   }

@@ -101,7 +101,7 @@ const AwsProfile* AwsConfig::Profile(const std::string& name) const {
   return found == profiles_.end() ? nullptr : &found->second;
 }
 
-AwsValue AwsConfig::UsualProfile() const {
+AwsValue AwsConfig::SelectedProfile() const {
   return FirstAwsValue({Variable("AWS_PROFILE"), Variable("AWS_DEFAULT_PROFILE"), {"default", ""}});
 }
 

@@ -44,7 +44,7 @@ class AwsConfig {
   const AwsProfile* Profile(const std::string& name) const;
   const std::map<std::string, AwsProfile>& profiles() const { return profiles_; }
   // The profile that the environment selects, or "default" without an origin.
-  AwsValue UsualProfile() const;
+  AwsValue SelectedProfile() const;
 
   // These return the value from the environment, or else from `profile`, which need not exist.
   AwsValue Region(const std::string& profile) const;

@@ -102,14 +102,14 @@ class KeySearch {
   // A misspelt name must not lead on to another identity.
   MaybeKeys CheckUsualProfile() const {
     if (!config_ || HasNamedProfile()) return std::nullopt;
-    const AwsValue name = config_->UsualProfile();
+    const AwsValue name = config_->SelectedProfile();
     if (name.text == "default" || config_->Profile(name.text) != nullptr) return std::nullopt;
     return MissingProfile(name);
   }
 
   MaybeKeys FromUsualProfile() const {
     if (!config_) return UnreadableProfiles();
-    const std::string name = HasNamedProfile() ? profile_ : config_->UsualProfile().text;
+    const std::string name = HasNamedProfile() ? profile_ : config_->SelectedProfile().text;
     const std::string file = variable_("AWS_WEB_IDENTITY_TOKEN_FILE");
     if (file.empty() || !config_->Setting(name, "role_arn").text.empty())
       return FromProfile(name, 0);

@@ -106,7 +106,7 @@ class Completer {
 
 // ---- replay
 
-Result<wire::Record> DecodeEither(const State& state, std::string_view bytes) {
+Result<wire::Record> DecodeRecordOfAnyLayout(const State& state, std::string_view bytes) {
   if (!IsOldRecord(bytes)) return wire::Decode<wire::Record>(bytes);
   MR_ASSIGN_OR_RETURN(wire::Record record, DecodeOldRecord(bytes));
   std::visit(Completer(state), record.body);
@@ -137,7 +137,7 @@ Result<State> DecodeOldState(std::string_view bytes) {
   MR_ASSIGN_OR_RETURN(const std::vector<std::string_view> records, RecordsOfState(bytes));
   State state;
   for (const std::string_view encoded : records) {
-    MR_ASSIGN_OR_RETURN(const wire::Record record, DecodeEither(state, encoded));
+    MR_ASSIGN_OR_RETURN(const wire::Record record, DecodeRecordOfAnyLayout(state, encoded));
     // Jobs between this one and the one before have been forgotten.
     const auto* job = std::get_if<wire::JobSubmitted>(&record.body);
     if (job != nullptr && job->job.value > state.last_job) state.last_job = job->job.value - 1;
@@ -159,7 +159,7 @@ Result<State> ConvertSnapshot(std::string& snapshot) {
 
 // `command`: the payload of `entry`, or the whole command that it completes.
 Status ConvertEntry(State& state, const raft::Entry& command, raft::Entry& entry) {
-  MR_ASSIGN_OR_RETURN(const wire::Record record, DecodeEither(state, command.payload));
+  MR_ASSIGN_OR_RETURN(const wire::Record record, DecodeRecordOfAnyLayout(state, command.payload));
   if (IsOldRecord(command.payload)) {
     // A record of layout 1 is never split, and it stays one entry however large it is.
     if (&command != &entry) return Fail(ErrorCode::kDataLoss, "a record of layout 1 is in parts");

@@ -54,7 +54,7 @@ http::Response PageCache::Keep(const http::Request& request, http::Response resp
   if (response.status != 200 || !response.fields.empty()) return response;
   const Time now = clock_.Read().mono;
   const Duration pause =
-      pace_.OnQuestion(now, 1 + static_cast<int64_t>(response.body.size() / kBytesPerQuestion));
+      pace_.OnQuestion(now, 1 + static_cast<int64_t>(response.body.size() / kJsonBytesPerRequest));
   response.fields.push_back({"ETag", TagOf(Hash64(response.body))});
   if (WantsGzip(request)) http::Compress(response);
   http::Response sent = SharedResponse(request, response, pause);

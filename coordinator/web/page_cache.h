@@ -24,7 +24,7 @@ class PageCache {
  public:
   static constexpr size_t kMaxBytes = 8u << 20;
   // Making this much JSON takes about as long as serving one request.
-  static constexpr size_t kBytesPerQuestion = 2000;
+  static constexpr size_t kJsonBytesPerRequest = 2000;
 
   PageCache(const Clock& clock, PagePace& pace) : clock_(clock), pace_(pace) {}
 

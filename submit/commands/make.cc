@@ -290,37 +290,37 @@ Result<std::vector<wire::JobView>> ListActiveJobs(RunSite& site, const MakePlan&
   return active;
 }
 
-PipelineSurroundings SurroundingsOf(RunSite& site, const MakePlan& plan) {
+PipelineCallbacks MakePipelineCallbacks(RunSite& site, const MakePlan& plan) {
   const RunOptions& whole = plan.pipeline.whole;
-  PipelineSurroundings surroundings;
+  PipelineCallbacks callbacks;
   // A local run cannot share its jobs, so it keeps all other commands away until it ends.
-  surroundings.claim = [&]() -> Status {
+  callbacks.claim = [&]() -> Status {
     if (!whole.local_slots) return {};
     MR_ASSIGN_OR_RETURN(site.hold,
                         OutputHold::Acquire(site.in.env, whole.config.output_dir, RandomSeed()));
     return {};
   };
-  surroundings.active_jobs = [&]() -> Result<std::vector<wire::JobView>> {
+  callbacks.active_jobs = [&]() -> Result<std::vector<wire::JobView>> {
     if (whole.local_slots) return std::vector<wire::JobView>();
     return ListActiveJobs(site, plan);
   };
   // A job that the coordinator does not know is of a cluster that has been lost.
-  surroundings.is_over = [&](JobId job) {
+  callbacks.is_over = [&](JobId job) {
     if (whole.local_slots || job.value == 0 || !ConnectSite(site)) return false;
     const Result<wire::JobView> view = site.cluster->Watch(job, 0, 0, site.interrupt_fd());
     return view ? wire::IsEnded(view->state) : view.error().code == ErrorCode::kNotFound;
   };
-  surroundings.slots = [&]() -> Result<uint32_t> {
+  callbacks.slots = [&]() -> Result<uint32_t> {
     if (whole.expected_slots) return *whole.expected_slots;
     if (whole.local_slots) return LocalSlots(*whole.local_slots);
     if (whole.dry_run) return kAssumedSlots;  // it counts files, not batches
     MR_ASSIGN_OR_RETURN(const ClusterSize size, ReachCluster(site));
     return size.slots > 0 ? size.slots : kAssumedSlots;
   };
-  surroundings.warn = [&](const std::vector<std::string>& warnings) {
+  callbacks.warn = [&](const std::vector<std::string>& warnings) {
     WarnOfInputs(site.in.console, warnings);
   };
-  return surroundings;
+  return callbacks;
 }
 
 void TellUnwatchedOfStages(const Console& console, const MakePlan& plan,
@@ -422,7 +422,7 @@ std::vector<SummaryEntry> ReadSummaries(const RunSite& site, const MakePlan& pla
     for (SummaryEntry& entry : ParseSummary(text.value_or(""), directory))
       all.push_back(std::move(entry));
   }
-  if (const std::string damaged = TellDamagedFiles(outputs.damaged(), "\n\t"); !damaged.empty())
+  if (const std::string damaged = DescribeDamagedFiles(outputs.damaged(), "\n\t"); !damaged.empty())
     all.push_back(ParseSummary("warning\t" + damaged, directory).front());
   return all;
 }
@@ -435,7 +435,7 @@ void CleanWorkDirectories(const RunSite& site, const MakePlan& plan) {
   std::set<std::string> names = {kCheckStage};
   for (size_t i = 0; i + 1 < plan.stages.size(); ++i) names.insert(plan.stages[i].name);
   const auto clean_up = [&](const std::string& work, bool is_private, std::string_view why_kept) {
-    const Result<LeftPaths> left = RemoveWorkDirectory(site.in.env, work, names, is_private);
+    const Result<LeftoverPaths> left = RemoveWorkDirectory(site.in.env, work, names, is_private);
     if (!left)
       site.in.console.Warn(StrCat("the pipeline succeeded, but ", left.error().text));
     else if (!left->empty())
@@ -478,7 +478,7 @@ int MakeCommand(Invocation& invocation) {
   if (!display_options) return UsageStop(invocation, display_options.error());
   const Pipeline& pipeline = plan->pipeline;
   RecipeOutputs outputs(invocation.env, pipeline, plan->setups, plan->stages.back().node.is_wanted,
-                        SurroundingsOf(site, *plan));
+                        MakePipelineCallbacks(site, *plan));
   if (pipeline.whole.dry_run) return ShowForecast(site, *plan, outputs);
 
   std::vector<std::string> names;

@@ -205,12 +205,12 @@ int RunJob(RunSite& site, RunOptions options, JobParts parts, uint64_t nonce) {
   if (!job) return job.error();
   const Console& console = site.in.console;
   if (options.open_page) OpenPage(console, PageOf(site, job->id));
-  if (options.detach && !damaged->empty()) console.Warn(TellDamagedFiles(*damaged));
+  if (options.detach && !damaged->empty()) console.Warn(DescribeDamagedFiles(*damaged));
   if (options.detach) return Detach(console, job->id, PageOf(site, job->id));
   const WatchEnd end = WatchAlone(site, options, *job);
   if (const std::string wrote = TidyUpAfter(site, *job, end, /*is_last=*/true); !wrote.empty())
     console.Note(wrote);
-  if (!damaged->empty()) console.Warn(TellDamagedFiles(*damaged));
+  if (!damaged->empty()) console.Warn(DescribeDamagedFiles(*damaged));
   return end.exit_code == kExitDone ? ReceiveOutput(site, *job) : end.exit_code;
 }
 

@@ -132,7 +132,7 @@ std::set<std::string> ConfiguredBuckets(const Settings& settings) {
 
 // What Amazon's tools would use with this profile, by the keys of [s3].
 std::map<std::string, AwsValue> S3ValuesOfProfile(const AwsConfig& config, std::string profile) {
-  if (profile.empty()) profile = config.UsualProfile().text;
+  if (profile.empty()) profile = config.SelectedProfile().text;
   AwsValue addressing = config.Setting(profile, "s3.addressing_style");
   if (!IsChoice("path|virtual", addressing.text)) addressing = {};
   return {{"endpoint", config.Endpoint(profile, "s3")},

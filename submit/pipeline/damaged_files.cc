@@ -106,7 +106,7 @@ std::vector<std::string> ListDamagedFiles(const DamagedFiles& damaged) {
   return FirstReasons(damaged, kDamagedListedMax);
 }
 
-std::string TellDamagedFiles(const DamagedFiles& damaged, std::string_view line_break) {
+std::string DescribeDamagedFiles(const DamagedFiles& damaged, std::string_view line_break) {
   constexpr size_t kShownMax = 10;
   if (damaged.empty()) return "";
   return StrCat("left out ", FormatCounted(damaged.size(), "damaged file"),
@@ -114,7 +114,7 @@ std::string TellDamagedFiles(const DamagedFiles& damaged, std::string_view line_
                 Join(FirstReasons(damaged, kShownMax), line_break));
 }
 
-std::string TellDamagedFilesOf(Env& env, const std::string& output_dir) {
+std::string DescribeDamagedFilesOf(Env& env, const std::string& output_dir) {
   const Json receipt =
       ParseJson(ReadWholeFile(env, JoinPath(output_dir, kSuccessFile)).value_or(""));
   if (!receipt.is_object()) return "";
@@ -123,7 +123,7 @@ std::string TellDamagedFilesOf(Env& env, const std::string& output_dir) {
     // The receipt has only the reasons. Each begins with its path, so they sort as the paths do.
     if (reason.is_string()) damaged.emplace(reason.get<std::string>(), reason.get<std::string>());
   }
-  if (damaged.size() <= kDamagedListedMax) return TellDamagedFiles(damaged);
+  if (damaged.size() <= kDamagedListedMax) return DescribeDamagedFiles(damaged);
   return StrCat("left out more than ", FormatCount(kDamagedListedMax),
                 " damaged files (see damaged_files in _SUCCESS)");
 }

@@ -37,9 +37,9 @@ Status ReadDamagedFiles(Env& env, const std::string& part, DamagedFiles& damaged
 // and a final entry counts the rest.
 std::vector<std::string> ListDamagedFiles(const DamagedFiles& damaged);
 // For the summary: several lines. Empty if there are no such files.
-std::string TellDamagedFiles(const DamagedFiles& damaged, std::string_view line_break = "\n  ");
+std::string DescribeDamagedFiles(const DamagedFiles& damaged, std::string_view line_break = "\n  ");
 // The same for the files that the receipt of an output lists.
-std::string TellDamagedFilesOf(Env& env, const std::string& output_dir);
+std::string DescribeDamagedFilesOf(Env& env, const std::string& output_dir);
 tl::unexpected<Error> RefuseOnlyDamagedFiles(const DamagedFiles& damaged);
 
 }  // namespace mr::submit

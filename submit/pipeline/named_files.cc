@@ -375,7 +375,7 @@ void AddNamedFiles(Env& env, const RunOptions& options, const PluginJob& job,
   finder.MoveTo(recipe);
 }
 
-std::string TellUnwatched(const Recipe& recipe) {
+std::string DescribeUnwatchedFiles(const Recipe& recipe) {
   constexpr size_t kShownMax = 10;
   std::vector<std::string> names;
   for (const std::string& path : recipe.unwatched) {

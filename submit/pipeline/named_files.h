@@ -21,6 +21,6 @@ void AddNamedFiles(Env& env, const RunOptions& options, const PluginJob& job,
                    const std::string& plugin_path, Recipe& recipe);
 
 // The note on unwatched files that is printed when an output is reused, or "".
-std::string TellUnwatched(const Recipe& recipe);
+std::string DescribeUnwatchedFiles(const Recipe& recipe);
 
 }  // namespace mr::submit

@@ -173,7 +173,7 @@ class StageSorter {
       if (!use.reference.names_stage()) continue;
       const std::string& name = use.reference.name;
       const auto found = std::ranges::find(names_, name);
-      if (found == names_.end()) return RefuseAt(use.origin, stage.name, TellUnknown(use));
+      if (found == names_.end()) return RefuseAt(use.origin, stage.name, DescribeUnknownStage(use));
       if (const auto again = std::ranges::find(path_, name); again != path_.end()) {
         const std::vector<std::string> cycle(again, path_.end());
         return RefuseAt(use.origin, stage.name,
@@ -187,7 +187,7 @@ class StageSorter {
     return {};
   }
 
-  std::string TellUnknown(const ReferenceUse& use) const {
+  std::string DescribeUnknownStage(const ReferenceUse& use) const {
     std::vector<std::string> known = names_;
     known.emplace_back("input");
     const std::string_view near = Nearest(use.reference.name, known);

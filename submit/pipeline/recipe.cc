@@ -54,7 +54,7 @@ class RecipeText {
   std::string bytes_;
 };
 
-void SumUpRecipe(Recipe& recipe) {
+void ComputeRecipeHash(Recipe& recipe) {
   recipe.sha256 = RecipeText().Add(StrCat(kRecipeVersion)).AddPairs(recipe.digests).Digest();
 }
 
@@ -143,13 +143,13 @@ Result<Recipe> MakeRecipe(Env& env, const RunOptions& options, const std::string
 Recipe WithInputs(Recipe recipe, std::vector<RecipeFile> inputs) {
   recipe.inputs = std::move(inputs);
   recipe.digests["input"] = RecipeText().AddFiles(recipe.inputs).Digest();
-  SumUpRecipe(recipe);
+  ComputeRecipeHash(recipe);
   return recipe;
 }
 
 Recipe LoopRecipe(Recipe first_round, std::string_view replaces, std::string_view until_zero) {
   first_round.digests[kRecipeLoop] = RecipeText().Add(replaces).Add(until_zero).Digest();
-  SumUpRecipe(first_round);
+  ComputeRecipeHash(first_round);
   return first_round;
 }
 
@@ -181,11 +181,11 @@ int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms) {
   return wait_ms;
 }
 
-bool HaveSameFiles(std::string_view label, std::string_view other, bool in_any_code) {
+bool HaveSameFiles(std::string_view label, std::string_view other, bool ignores_named_files) {
   const std::vector<std::string_view> words = Split(label, ' '), others = Split(other, ' ');
   if (words.size() != others.size() || words.front() != others.front()) return false;
   // The first word is the version, and the last one the seal of the named files.
-  for (size_t i = 1; i + (in_any_code ? 1 : 0) < words.size(); ++i) {
+  for (size_t i = 1; i + (ignores_named_files ? 1 : 0) < words.size(); ++i) {
     if (!AreSealsOfSameFiles(words[i], others[i])) return false;
   }
   return true;

@@ -64,15 +64,15 @@ void ChooseEncodingBetweenStages(const PluginJob& job, RunOptions& options) {
 }  // namespace
 
 RecipeOutputs::RecipeOutputs(Env& env, const Pipeline& pipeline, std::vector<StageSetup> setups,
-                             bool writes_output, PipelineSurroundings surroundings)
+                             bool writes_output, PipelineCallbacks callbacks)
     : env_(env),
       view_(env),
       pipeline_(pipeline),
       setups_(std::move(setups)),
       writes_output_(writes_output),
-      surroundings_(std::move(surroundings)),
+      callbacks_(std::move(callbacks)),
       sources_(view_, setups_.back().directory, MemberOfEach(setups_, &StageSetup::directory),
-               MemberOfEach(setups_, &StageSetup::name), surroundings_.warn),
+               MemberOfEach(setups_, &StageSetup::name), callbacks_.warn),
       records_(setups_.size()) {}
 
 std::string RecipeOutputs::DirectoryOf(size_t stage, uint32_t unit) const {
@@ -85,7 +85,7 @@ std::string RecipeOutputs::DirectoryOf(size_t stage, uint32_t unit) const {
 Result<StoredOutput> RecipeOutputs::Read(const std::string& directory) {
   MR_RETURN_IF_ERROR(view_.List(directory));
   if (!pipeline_.whole.dry_run && view_.Exists(JoinPath(directory, kHiddenDirectory))) {
-    MR_RETURN_IF_ERROR(RecoverOutput(env_, directory, surroundings_.is_over));
+    MR_RETURN_IF_ERROR(RecoverOutput(env_, directory, callbacks_.is_over));
     view_.Forget(directory);
   }
   return ReadStoredOutput(view_, directory);
@@ -149,18 +149,18 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
   if (described.incremental) batched.swap(job.inputs);
   MR_ASSIGN_OR_RETURN(Recipe recipe, RecipeOf(stage, std::move(job)));
   AddNamedFiles(env_, record.options, setup.job, setup.plugin_path, recipe);
-  record.unwatched = TellUnwatched(recipe);
+  record.unwatched = DescribeUnwatchedFiles(recipe);
   MR_RETURN_IF_ERROR(sources_.CheckSideOutputs(described.job));
   if (const std::optional<StageRepeat>& repeat = described.repeat) {
     record.loop = LoopRecipe(std::move(recipe), repeat->replaces, repeat->until_zero);
-    return LookAtRounds(stage, progress);
+    return RefreshRounds(stage, progress);
   }
   if (described.incremental) {
     recipe.inputs = std::move(batched);
     recipe.always_runs |= setup.is_forced;
     const BatchBytes batch_bytes = [&]() -> Result<uint64_t> {
       if (described.batch_bytes) return *described.batch_bytes;
-      MR_ASSIGN_OR_RETURN(const uint32_t slots, surroundings_.slots());
+      MR_ASSIGN_OR_RETURN(const uint32_t slots, callbacks_.slots());
       return slots * kBatchBytesPerSlot;
     };
     MR_ASSIGN_OR_RETURN(record.plan,
@@ -174,14 +174,14 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
   Batch& whole = record.plan.batches.emplace_back();
   whole.recipe = std::move(recipe);
   whole.output.directory = setup.directory;
-  MR_RETURN_IF_ERROR(LookAtBatch(stage, 0, progress));
+  MR_RETURN_IF_ERROR(RefreshBatch(stage, 0, progress));
   // A job may be about to replace an output that is current.
   const bool is_claimed =
       view_.Exists(JoinPath(JoinPath(setup.directory, kHiddenDirectory), kClaimDirectory));
   return is_claimed && !pipeline_.whole.dry_run ? Refresh(stage, 0, progress) : Status();
 }
 
-Status RecipeOutputs::LookAtBatch(size_t stage, uint32_t unit, StageProgress& progress) {
+Status RecipeOutputs::RefreshBatch(size_t stage, uint32_t unit, StageProgress& progress) {
   Batch& batch = records_[stage].plan.batches.at(unit);
   MR_ASSIGN_OR_RETURN(batch.output, Read(batch.output.directory));
   progress.units[unit].output =
@@ -189,7 +189,7 @@ Status RecipeOutputs::LookAtBatch(size_t stage, uint32_t unit, StageProgress& pr
   return {};
 }
 
-Status RecipeOutputs::LookAtRound(size_t stage, uint32_t round, StageProgress& progress) {
+Status RecipeOutputs::RefreshRound(size_t stage, uint32_t round, StageProgress& progress) {
   const Stage& described = pipeline_.stages[stage];
   StageRecord& record = records_[stage];
   MR_ASSIGN_OR_RETURN(StoredOutput output, Read(DirectoryOf(stage, round)));
@@ -217,7 +217,7 @@ Status RecipeOutputs::LookAtRound(size_t stage, uint32_t round, StageProgress& p
   return {};
 }
 
-Status RecipeOutputs::LookAtRounds(size_t stage, StageProgress& progress) {
+Status RecipeOutputs::RefreshRounds(size_t stage, StageProgress& progress) {
   StageRecord& record = records_[stage];
   MR_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                       NamesInStageDirectory(view_, setups_[stage].directory));
@@ -229,7 +229,7 @@ Status RecipeOutputs::LookAtRounds(size_t stage, StageProgress& progress) {
     if (!rounds.contains(round)) unit = {.job = unit.job};
   }
   for (const uint32_t round : rounds) {
-    if (!record.rounds.contains(round)) MR_RETURN_IF_ERROR(LookAtRound(stage, round, progress));
+    if (!record.rounds.contains(round)) MR_RETURN_IF_ERROR(RefreshRound(stage, round, progress));
   }
   return {};
 }
@@ -249,12 +249,12 @@ Status RecipeOutputs::CheckLastOutput() {
 Status RecipeOutputs::Claim() {
   if (has_claimed_) return {};
   const std::string& output_dir = setups_.back().directory;
-  MR_RETURN_IF_ERROR(RecoverOutput(env_, output_dir, surroundings_.is_over));
+  MR_RETURN_IF_ERROR(RecoverOutput(env_, output_dir, callbacks_.is_over));
   MR_RETURN_IF_ERROR(CheckNoOtherCommand(output_dir));
   const bool is_being_written =
       env_.Exists(JoinPath(JoinPath(output_dir, kHiddenDirectory), kClaimDirectory));
   if (!is_being_written) MR_RETURN_IF_ERROR(CheckLastOutput());
-  MR_RETURN_IF_ERROR(surroundings_.claim());
+  MR_RETURN_IF_ERROR(callbacks_.claim());
   has_claimed_ = true;
   return {};
 }
@@ -267,7 +267,7 @@ Status RecipeOutputs::CheckNoOtherCommand(const std::string& directory) {
 }
 
 Status RecipeOutputs::FindJobs(size_t stage, StageProgress& progress) {
-  MR_ASSIGN_OR_RETURN(const std::vector<wire::JobView> jobs, surroundings_.active_jobs());
+  MR_ASSIGN_OR_RETURN(const std::vector<wire::JobView> jobs, callbacks_.active_jobs());
   const StageRecord& record = records_[stage];
   const std::string directory = RealPath(setups_[stage].directory);
   for (const wire::JobView& job : jobs) {
@@ -310,8 +310,8 @@ Status RecipeOutputs::Refresh(size_t stage, uint32_t unit, StageProgress& progre
   MR_RETURN_IF_ERROR(Claim());
   MR_RETURN_IF_ERROR(FindJobs(stage, progress));
   view_.Forget();
-  MR_RETURN_IF_ERROR(pipeline_.stages[stage].repeat ? LookAtRounds(stage, progress)
-                                                    : LookAtBatch(stage, unit, progress));
+  MR_RETURN_IF_ERROR(pipeline_.stages[stage].repeat ? RefreshRounds(stage, progress)
+                                                    : RefreshBatch(stage, unit, progress));
   return CheckNoOtherCommand(DirectoryOf(stage, unit));
 }
 
@@ -325,7 +325,8 @@ bool RecipeOutputs::ColumnsAreDeclared(const StageJob& job) const {
   });
 }
 
-Status RecipeOutputs::MakeWay(size_t stage, const std::string& directory, wire::JobConfig& config) {
+Status RecipeOutputs::PrepareOutputDirectory(size_t stage, const std::string& directory,
+                                             wire::JobConfig& config) {
   MR_ASSIGN_OR_RETURN(const StoredOutput output, ReadStoredOutput(view_, directory));
   if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.overwrite)
     return RefuseWithoutRecipe(output);
@@ -376,7 +377,7 @@ Result<PlannedJob> RecipeOutputs::PlanRound(size_t stage, uint32_t round) {
     MR_RETURN_IF_ERROR(sources_.CheckSideOutputs(job));
   }
   wire::JobConfig& config = planned.options.config;
-  MR_RETURN_IF_ERROR(MakeWay(stage, DirectoryOf(stage, round), config));
+  MR_RETURN_IF_ERROR(PrepareOutputDirectory(stage, DirectoryOf(stage, round), config));
   AttachRecipe(recipe, config, std::move(files_label));
   config.labels[kLoopLabel] = record.loop.sha256;
   config.labels[kRoundLabel] = StrCat(round);
@@ -398,7 +399,7 @@ Result<PlannedJob> RecipeOutputs::PlanBatch(size_t stage, uint32_t unit) {
   } else if (!IsLast(stage)) {
     MR_RETURN_IF_ERROR(RemoveOthers(stage, {kPlainOutput}));  // it may have had rounds or batches
   }
-  MR_RETURN_IF_ERROR(MakeWay(stage, batch.output.directory, config));
+  MR_RETURN_IF_ERROR(PrepareOutputDirectory(stage, batch.output.directory, config));
   AttachRecipe(batch.recipe, config);
   return planned;
 }
@@ -434,11 +435,11 @@ Status RecipeOutputs::Accept(size_t stage, uint32_t unit, JobId job, bool attach
   const StageRecord& record = records_[stage];
   records_[stage].irremovable.erase(unit);
   records_[stage].rounds.erase(unit);
-  MR_RETURN_IF_ERROR(is_loop ? LookAtRound(stage, unit, progress)
-                             : LookAtBatch(stage, unit, progress));
+  MR_RETURN_IF_ERROR(is_loop ? RefreshRound(stage, unit, progress)
+                             : RefreshBatch(stage, unit, progress));
   if (is_too_old || progress.units[unit].output == UnitOutput::kCurrent) return {};
   // A command that shares the loop may be so far ahead that it has removed the round.
-  if (is_loop) MR_RETURN_IF_ERROR(LookAtRounds(stage, progress));
+  if (is_loop) MR_RETURN_IF_ERROR(RefreshRounds(stage, progress));
   if (record.rounds.upper_bound(unit) != record.rounds.end()) return {};
   return Refuse(
       kCodeOutputExists, ErrorCode::kAlreadyExists,
@@ -449,10 +450,10 @@ Status RecipeOutputs::Accept(size_t stage, uint32_t unit, JobId job, bool attach
 
 // ---- removal
 
-void RecipeOutputs::WarnOfLeft(const std::vector<std::string>& paths) const {
+void RecipeOutputs::WarnOfLeftoverPaths(const std::vector<std::string>& paths) const {
   if (paths.empty()) return;
-  surroundings_.warn({StrCat("not removed, because no receipt lists it or a job has claimed it: ",
-                             NameSome(paths))});
+  callbacks_.warn({StrCat("not removed, because no receipt lists it or a job has claimed it: ",
+                          NameSome(paths))});
 }
 
 Status RecipeOutputs::Remove(size_t stage, uint32_t unit) {
@@ -460,13 +461,13 @@ Status RecipeOutputs::Remove(size_t stage, uint32_t unit) {
   const std::string directory = DirectoryOf(stage, unit);
   record.rounds.erase(unit);
   record.irremovable.insert(unit);  // so that a failed removal is not retried
-  const Result<LeftPaths> left = RemoveStoredOutput(env_, directory);
+  const Result<LeftoverPaths> left = RemoveStoredOutput(env_, directory);
   view_.Forget();
   if (left && left->empty()) return {};
   // Leftover files are harmless, unless a later command could mistake them for a round of this run.
   MR_ASSIGN_OR_RETURN(const StoredOutput rest, ReadStoredOutput(env_, directory));
   if (rest.state != StoredOutput::State::kWhole) {
-    if (left && rest.state != StoredOutput::State::kAbsent) WarnOfLeft(*left);
+    if (left && rest.state != StoredOutput::State::kAbsent) WarnOfLeftoverPaths(*left);
     return {};
   }
   if (!left) return Fail(left.error());
@@ -493,10 +494,10 @@ Status RecipeOutputs::RemoveOthers(size_t stage, const std::set<std::string>& ke
   for (const std::string& name : names) {
     if (name.find('.') != std::string::npos) continue;  // the list of a batch
     const std::string output = name == kSuccessFile ? directory : JoinPath(directory, name);
-    MR_RETURN_IF_ERROR(RecoverOutput(env_, output, surroundings_.is_over));
+    MR_RETURN_IF_ERROR(RecoverOutput(env_, output, callbacks_.is_over));
   }
-  MR_ASSIGN_OR_RETURN(const LeftPaths left, RemoveStageOutputs(env_, directory, keep));
-  WarnOfLeft(left);
+  MR_ASSIGN_OR_RETURN(const LeftoverPaths left, RemoveStageOutputs(env_, directory, keep));
+  WarnOfLeftoverPaths(left);
   return {};
 }
 
@@ -539,7 +540,7 @@ uint64_t RecipeOutputs::ResultBytes(size_t stage, uint32_t unit) const {
   return bytes;
 }
 
-std::string RecipeOutputs::WhyGivenUp(size_t stage) const {
+std::string RecipeOutputs::DescribeUnconvergedLoop(size_t stage) const {
   const StageRepeat repeat = pipeline_.stages[stage].repeat.value_or(StageRepeat());
   const std::map<uint32_t, CounterValue>& counts = records_[stage].counts;
   std::string text =

@@ -35,7 +35,7 @@ struct StageSetup {
 };
 
 // Only `warn` is called while all outputs are up to date and unclaimed.
-struct PipelineSurroundings {
+struct PipelineCallbacks {
   std::function<Status()> claim;  // called once, before anything is written or removed
   std::function<Result<std::vector<wire::JobView>>()> active_jobs;
   std::function<bool(JobId)> is_over;  // see RecoverOutput()
@@ -56,7 +56,7 @@ class RecipeOutputs final : public StageOutputs {
   // `setups` has an entry for each stage. The pipeline must outlive this object. `writes_output`:
   // false if --until leaves out the last stage.
   RecipeOutputs(Env& env, const Pipeline& pipeline, std::vector<StageSetup> setups,
-                bool writes_output, PipelineSurroundings surroundings);
+                bool writes_output, PipelineCallbacks callbacks);
 
   bool ExpectsJob(size_t stage) override;
   Status Examine(size_t stage, StageProgress& progress) override;
@@ -67,11 +67,11 @@ class RecipeOutputs final : public StageOutputs {
   Status Remove(size_t stage, uint32_t unit) override;
   Status Complete(size_t stage, uint32_t unit) override;
   uint64_t ResultBytes(size_t stage, uint32_t unit) const override;
-  std::string WhyGivenUp(size_t stage) const override;
+  std::string DescribeUnconvergedLoop(size_t stage) const override;
 
   StageForecast Forecast(size_t stage) const;
   const DamagedFiles& damaged() const { return sources_.damaged(); }
-  // For each stage that has been examined: see TellUnwatched().
+  // For each stage that has been examined: see DescribeUnwatchedFiles().
   const std::string& Unwatched(size_t stage) const { return records_[stage].unwatched; }
   // The beginning of the main output of a stage that is complete, and not incremental.
   Result<std::string> ReadText(size_t stage, size_t bytes_max) const;
@@ -100,18 +100,19 @@ class RecipeOutputs final : public StageOutputs {
   bool IsCurrent(size_t stage, const StoredOutput& output, const Recipe& recipe) const;
   Result<Recipe> RecipeOf(size_t stage, ResolvedJob job) const;
   Result<ResolvedJob> Resolve(size_t stage);
-  Status LookAtBatch(size_t stage, uint32_t unit, StageProgress& progress);
-  Status LookAtRound(size_t stage, uint32_t round, StageProgress& progress);
-  Status LookAtRounds(size_t stage, StageProgress& progress);
+  Status RefreshBatch(size_t stage, uint32_t unit, StageProgress& progress);
+  Status RefreshRound(size_t stage, uint32_t round, StageProgress& progress);
+  Status RefreshRounds(size_t stage, StageProgress& progress);
   Status Claim();
   Status FindJobs(size_t stage, StageProgress& progress);
   Status CheckNoOtherCommand(const std::string& directory);
   Status RemoveOthers(size_t stage, const std::set<std::string>& keep);
-  Status MakeWay(size_t stage, const std::string& directory, wire::JobConfig& config);
+  Status PrepareOutputDirectory(size_t stage, const std::string& directory,
+                                wire::JobConfig& config);
   Result<PlannedJob> PlanRound(size_t stage, uint32_t round);
   Result<PlannedJob> PlanBatch(size_t stage, uint32_t unit);
   bool ColumnsAreDeclared(const StageJob& job) const;
-  void WarnOfLeft(const std::vector<std::string>& paths) const;
+  void WarnOfLeftoverPaths(const std::vector<std::string>& paths) const;
 
   Env& env_;
   // Used for reads; writes go through env_. Its cached listings are dropped before each decision to
@@ -120,7 +121,7 @@ class RecipeOutputs final : public StageOutputs {
   const Pipeline& pipeline_;
   const std::vector<StageSetup> setups_;
   const bool writes_output_;
-  const PipelineSurroundings surroundings_;
+  const PipelineCallbacks callbacks_;
   StageSources sources_;
   std::vector<StageRecord> records_;
   bool has_claimed_ = false;

@@ -42,7 +42,7 @@ class OutputRemover {
   Status RemoveOutput(const std::string& directory) {
     if (!IsDirectory(directory)) return Leave(directory);
     MR_RETURN_IF_ERROR(RemoveListed(directory));
-    return RemoveOrName(directory);
+    return RemoveOrRecordLeftovers(directory);
   }
 
   // Removes the files of the directory's receipt, and then the receipt. Also removes kept work,
@@ -93,12 +93,12 @@ class OutputRemover {
       if (!is_ours || !IsDirectory(stage)) continue;
       MR_RETURN_IF_ERROR(RemoveListed(stage));
       MR_RETURN_IF_ERROR(RemoveStage(stage, {}));
-      MR_RETURN_IF_ERROR(RemoveOrName(stage));
+      MR_RETURN_IF_ERROR(RemoveOrRecordLeftovers(stage));
     }
-    return RemoveOrName(work);
+    return RemoveOrRecordLeftovers(work);
   }
 
-  LeftPaths TakeLeft() { return {left_.begin(), left_.end()}; }
+  LeftoverPaths TakeLeft() { return {left_.begin(), left_.end()}; }
 
  private:
   Result<bool> IsHeldAfterRecovery(const std::string& directory) const {
@@ -154,7 +154,7 @@ class OutputRemover {
       const Status removed = env_.RemoveDirectory(directory);
   }
 
-  Status RemoveOrName(const std::string& directory) {
+  Status RemoveOrRecordLeftovers(const std::string& directory) {
     MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, Names(directory));
     for (const std::string& name : names) MR_RETURN_IF_ERROR(Leave(JoinPath(directory, name)));
     if (names.empty()) RemoveIfEmpty(directory);
@@ -204,7 +204,7 @@ class OutputRemover {
 };
 
 template <class Removal>
-Result<LeftPaths> RemoveAndNameTheRest(Env& env, const std::string& path, const Removal& removal) {
+Result<LeftoverPaths> RunRemoval(Env& env, const std::string& path, const Removal& removal) {
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
   OutputRemover remover(env, store);
   MR_RETURN_IF_ERROR(removal(remover));
@@ -213,20 +213,20 @@ Result<LeftPaths> RemoveAndNameTheRest(Env& env, const std::string& path, const 
 
 }  // namespace
 
-Result<LeftPaths> RemoveStoredOutput(Env& env, const std::string& directory) {
-  return RemoveAndNameTheRest(
-      env, directory, [&](OutputRemover& remover) { return remover.RemoveOutput(directory); });
+Result<LeftoverPaths> RemoveStoredOutput(Env& env, const std::string& directory) {
+  return RunRemoval(env, directory,
+                    [&](OutputRemover& remover) { return remover.RemoveOutput(directory); });
 }
 
-Result<LeftPaths> RemoveStageOutputs(Env& env, const std::string& directory,
-                                     const std::set<std::string>& keep) {
-  return RemoveAndNameTheRest(
-      env, directory, [&](OutputRemover& remover) { return remover.RemoveStage(directory, keep); });
+Result<LeftoverPaths> RemoveStageOutputs(Env& env, const std::string& directory,
+                                         const std::set<std::string>& keep) {
+  return RunRemoval(env, directory,
+                    [&](OutputRemover& remover) { return remover.RemoveStage(directory, keep); });
 }
 
-Result<LeftPaths> RemoveWorkDirectory(Env& env, const std::string& work,
-                                      const std::set<std::string>& stages, bool is_private) {
-  return RemoveAndNameTheRest(env, work, [&](OutputRemover& remover) {
+Result<LeftoverPaths> RemoveWorkDirectory(Env& env, const std::string& work,
+                                          const std::set<std::string>& stages, bool is_private) {
+  return RunRemoval(env, work, [&](OutputRemover& remover) {
     return remover.RemoveWork(work, stages, is_private);
   });
 }

@@ -14,25 +14,25 @@
 namespace mr::submit {
 
 // The paths that a removal has left behind. The caller reports them to the user.
-using LeftPaths = std::vector<std::string>;
+using LeftoverPaths = std::vector<std::string>;
 
 // Removes one output, such as a round, and its directory if that is empty then. A missing one is no
 // error. Errors here and below: those of Env.
-Result<LeftPaths> RemoveStoredOutput(Env& env, const std::string& directory);
+Result<LeftoverPaths> RemoveStoredOutput(Env& env, const std::string& directory);
 
 // In `keep`: the output of a stage without rounds or batches, which is in the directory itself.
 inline constexpr char kPlainOutput[] = ".";
 
 // Removes all outputs in the directory of a stage, except those that `keep` names: "round-7",
 // "batch-ID" (with its list), kPlainOutput. Rounds go in ascending order.
-Result<LeftPaths> RemoveStageOutputs(Env& env, const std::string& directory,
-                                     const std::set<std::string>& keep);
+Result<LeftoverPaths> RemoveStageOutputs(Env& env, const std::string& directory,
+                                         const std::set<std::string>& keep);
 
 // --clean. `stages`: the names of the stages that write to `work`. `is_private`: `work` is the
 // default work directory of one output, so the outputs of former stages are removed too. Any other
 // directory may be shared with other pipelines.
-Result<LeftPaths> RemoveWorkDirectory(Env& env, const std::string& work,
-                                      const std::set<std::string>& stages, bool is_private);
+Result<LeftoverPaths> RemoveWorkDirectory(Env& env, const std::string& work,
+                                          const std::set<std::string>& stages, bool is_private);
 
 // --overwrite refuses to replace a part that has changed. That protects results, but must not stop
 // a pipeline at a damaged intermediate file. So call this before a job replaces an output in the

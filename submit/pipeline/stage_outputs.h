@@ -45,7 +45,7 @@ class StageOutputs {
   // The size of a complete stage's result; 0 if it is unknown.
   virtual uint64_t ResultBytes(size_t /*stage*/, uint32_t /*unit*/) const { return 0; }
   // The report on a loop that has not converged.
-  virtual std::string WhyGivenUp(size_t /*stage*/) const { return ""; }
+  virtual std::string DescribeUnconvergedLoop(size_t /*stage*/) const { return ""; }
 };
 
 }  // namespace mr::submit

@@ -238,7 +238,7 @@ int RunChain(RunSite& site, const RunOptions& whole) {
   } else {
     RemoveStages(site, whole);
   }
-  if (!damaged->empty()) site.in.console.Warn(TellDamagedFiles(*damaged));
+  if (!damaged->empty()) site.in.console.Warn(DescribeDamagedFiles(*damaged));
   return end.exit_code;
 }
 

@@ -126,7 +126,7 @@ void RunReporter::Completed(size_t stage, uint64_t result_bytes) {
       result_bytes > 0 || told.kind != ReportedKind::kPlain ? result_bytes : told.output_bytes;
 }
 
-void RunReporter::SendNews() {
+void RunReporter::SendIfChanged() {
   if (is_needed_ && (Update() || has_news_)) Send();
 }
 

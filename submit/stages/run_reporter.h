@@ -29,7 +29,7 @@ class RunReporter {
   void Completed(size_t stage, uint64_t result_bytes);
 
   // Sends a report if the state of a stage has changed since the last one.
-  void SendNews();
+  void SendIfChanged();
   void SendEnd(int exit_code);
 
  private:

@@ -14,8 +14,8 @@
 namespace mr::submit {
 namespace {
 
-void TellFreshness(const Console& console, const RunOptions& options, const StoredOutput& output,
-                   const Recipe& recipe, const Freshness& freshness) {
+void PrintFreshness(const Console& console, const RunOptions& options, const StoredOutput& output,
+                    const Recipe& recipe, const Freshness& freshness) {
   if (console.json()) {
     console.Out(ReuseJson(output, recipe.sha256, freshness) + "\n");
     return;
@@ -33,8 +33,8 @@ void TellFreshness(const Console& console, const RunOptions& options, const Stor
 }
 
 // Reports skipped records and damaged files, although an earlier command wrote the output.
-void TellLeftOut(const Invocation& invocation, const RunOptions& options,
-                 const StoredOutput& output) {
+void ReportSkippedData(const Invocation& invocation, const RunOptions& options,
+                       const StoredOutput& output) {
   const wire::Counters& counters = output.receipt.counters;
   if (const auto skipped = counters.find("mr.skipped_records");
       skipped != counters.end() && skipped->second > 0) {
@@ -44,7 +44,7 @@ void TellLeftOut(const Invocation& invocation, const RunOptions& options,
                SkippedGroupsNote(counters)));
   }
   if (!options.config.skip_damaged_files) return;
-  if (const std::string damaged = TellDamagedFilesOf(invocation.env, output.directory);
+  if (const std::string damaged = DescribeDamagedFilesOf(invocation.env, output.directory);
       !damaged.empty())
     invocation.console.Warn(damaged);
 }
@@ -84,11 +84,11 @@ std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
   const Freshness freshness = JudgeFreshness(*output, *recipe);
   if (freshness.state == Freshness::State::kNoRecipe && !options.config.overwrite)
     return StopBefore(invocation, RefuseWithoutRecipe(*output).value()).value();
-  TellFreshness(invocation.console, options, *output, *recipe, freshness);
+  PrintFreshness(invocation.console, options, *output, *recipe, freshness);
   if (freshness.state == Freshness::State::kCurrent) {
-    if (const std::string unwatched = TellUnwatched(*recipe); !unwatched.empty())
+    if (const std::string unwatched = DescribeUnwatchedFiles(*recipe); !unwatched.empty())
       invocation.console.Note(unwatched);
-    TellLeftOut(invocation, options, *output);
+    ReportSkippedData(invocation, options, *output);
     return kExitDone;
   }
   if (freshness.state == Freshness::State::kStale) options.config.overwrite = true;

@@ -111,7 +111,8 @@ class StageExecutor {
       case ActionKind::kComplete:
         return Complete(action, progress);
       case ActionKind::kGiveUp:
-        site_.in.console.Error(site_.context + outputs_.WhyGivenUp(action.stage), kExitFailed);
+        site_.in.console.Error(site_.context + outputs_.DescribeUnconvergedLoop(action.stage),
+                               kExitFailed);
         NoteExitCode(kExitFailed);
         [[fallthrough]];
       case ActionKind::kFail:
@@ -355,7 +356,7 @@ class StageExecutor {
     DCHECK(watch_ != nullptr) << "only jobs with a shared display are awaited here";
     SetDeparture();
     KeepEndedJobs(/*no_job_follows=*/false);
-    reporter_.SendNews();
+    reporter_.SendIfChanged();
     const WatchEnd end = watch_->Wait();
     if (end.stopped || !end.job) {
       end_.exit_code = end.exit_code;

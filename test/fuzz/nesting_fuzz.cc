@@ -9,7 +9,7 @@ namespace mr::fuzz {
 void OneInput(std::string_view bytes) {
   [[maybe_unused]] const Result<TomlTable> table = ParseToml(bytes, "fuzz.toml");
   [[maybe_unused]] const Json value = ParseJson(bytes);
-  [[maybe_unused]] const auto excess = PatternLimits::FindExcess(bytes);
+  [[maybe_unused]] const auto excess = PatternLimits::FindExceededLimit(bytes);
 }
 
 std::vector<std::string> Seeds() {

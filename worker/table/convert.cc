@@ -358,7 +358,7 @@ Column NearestDeclarable(Column column) {
   return column;
 }
 
-void DropUndeclaredMeanings(const ConversionStep& step, Column& found) {
+void DropUndeclaredLogicalTypes(const ConversionStep& step, Column& found) {
   const Kind declared = step.declared->kind;
   if (found.kind == Kind::kDuration && declared != Kind::kDuration)
     found = Column::Of(found.name, "l", found.nullable);
@@ -366,7 +366,7 @@ void DropUndeclaredMeanings(const ConversionStep& step, Column& found) {
     found = Column::Of(found.name, "z", found.nullable);
   if (declared == Kind::kFixed) found.extension = step.declared->extension;
   for (const ConversionStep& child : step.children) {
-    if (child.found != nullptr) DropUndeclaredMeanings(child, found.children[child.source]);
+    if (child.found != nullptr) DropUndeclaredLogicalTypes(child, found.children[child.source]);
   }
 }
 
@@ -421,7 +421,7 @@ std::vector<std::string> ConversionWarnings(const Column& declared, const Column
 Column AsReadBy(const Column& declared, Column found) {
   ConversionStep root;
   root.declared = &declared;
-  if (ConversionPlanner("").Plan(root, found)) DropUndeclaredMeanings(root, found);
+  if (ConversionPlanner("").Plan(root, found)) DropUndeclaredLogicalTypes(root, found);
   return found;
 }
 

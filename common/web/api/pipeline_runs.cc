@@ -14,7 +14,7 @@ namespace mr::api {
 namespace {
 
 using JobPointers = std::vector<const wire::JobView*>;
-using ToldState = StageReport::State;
+using ReportedStageState = StageReport::State;
 
 constexpr auto kJobNumberOf = [](const wire::JobView* job) { return job->id.value; };
 
@@ -35,7 +35,7 @@ PipelineReport ReportFromLabels(const JobPointers& jobs) {
   const auto add = [&](const std::string& name, std::vector<uint64_t> after) {
     if (name.empty() || places.size() == kReportStagesMax) return;
     if (places.try_emplace(name, places.size()).second)
-      report.stages.push_back({name, std::move(after), ToldState::kUnknown});
+      report.stages.push_back({name, std::move(after), ReportedStageState::kUnknown});
   };
   for (const wire::JobView* job : jobs) {
     const std::string name = LabelIn(job->labels, kStageLabel);
@@ -118,20 +118,21 @@ std::pair<RunState, std::string> StateOfStage(const RunStage& stage) {
     return {kFailed, job->reason};
   if (const wire::JobView* job = JobInState(stage.jobs, wire::JobState::kKilled))
     return {kStopped, StrCat(ToString(job->id), " was killed")};
-  if (told.state == ToldState::kDone) return {kSucceeded, ""};
-  if (told.state == ToldState::kReused) return {kReused, "its output was up to date"};
-  if (told.state == ToldState::kLeftOut) return {kSkipped, "--until leaves it out"};
+  if (told.state == ReportedStageState::kDone) return {kSucceeded, ""};
+  if (told.state == ReportedStageState::kReused) return {kReused, "its output was up to date"};
+  if (told.state == ReportedStageState::kLeftOut) return {kSkipped, "--until leaves it out"};
   const wire::JobView* last = stage.jobs.empty() ? nullptr : stage.jobs.back();
   if (last != nullptr && !told.counter.empty() && RoundOf(*last) >= told.units_max &&
       !HasConverged(told, *last)) {
     return {kFailed, StrCat("the counter ", told.counter, " is not zero after ",
                             FormatCounted(told.units_max, "round"), " (at-most)")};
   }
-  if (told.state == ToldState::kFailed) return {kFailed, "the command has printed the reason"};
+  if (told.state == ReportedStageState::kFailed)
+    return {kFailed, "the command has printed the reason"};
   if (last != nullptr) return {IsLastJobOf(told, *last) ? kSucceeded : kRunning, ""};
-  if (told.state == ToldState::kUnknown)
+  if (told.state == ReportedStageState::kUnknown)
     return {kUnknown, "it was reused, or its job is forgotten"};
-  return {told.state == ToldState::kBegun ? kRunning : kWaiting, ""};
+  return {told.state == ReportedStageState::kBegun ? kRunning : kWaiting, ""};
 }
 
 const RunStage* StageInState(const PipelineRun& run, RunState state) {

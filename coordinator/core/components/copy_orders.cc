@@ -33,7 +33,7 @@ struct PlannedCopy {
 
 // A preempted worker stops at an unknown time, and its unfinished files are lost. So their total
 // size is limited to what it has already saved. They grow because reduces read large files faster.
-uint64_t CopyOrders::History::MostBytes() const {
+uint64_t CopyOrders::History::MaxCopyFileBytes() const {
   return std::clamp<uint64_t>(saved_bytes / kMaxOpen, kFirstCopyBytes, kMaxCopyBytes);
 }
 
@@ -69,7 +69,7 @@ bool CopyOrders::MayOrder(WorkerId worker, JobId job, bool is_stopping, Time now
 
 std::vector<std::vector<AttemptId>> CopyOrders::Plan(WorkerId id, std::vector<Output> outputs,
                                                      bool is_leaving) {
-  OfWorker& worker = workers_[id];
+  WorkerCopyOrders& worker = workers_[id];
   std::set<AttemptId> ordered;
   std::set<JobId> busy;
   for (const wire::CopyOrder& order : worker.open) {
@@ -85,7 +85,8 @@ std::vector<std::vector<AttemptId>> CopyOrders::Plan(WorkerId id, std::vector<Ou
     const JobId job = output.map.task.job;
     const History& history = worker.jobs[job];
     PlannedCopy* copy = newest.contains(job) ? &copies[newest[job]] : nullptr;
-    if (copy != nullptr && copy->bytes + output.bytes > history.MostBytes()) copy->is_full = true;
+    if (copy != nullptr && copy->bytes + output.bytes > history.MaxCopyFileBytes())
+      copy->is_full = true;
     if (copy == nullptr || copy->is_full) {
       if (worker.open.size() + copies.size() >= kMaxOpen) break;
       newest[job] = copies.size();
@@ -93,7 +94,8 @@ std::vector<std::vector<AttemptId>> CopyOrders::Plan(WorkerId id, std::vector<Ou
     }
     copy->maps.push_back(output.map);
     copy->bytes += output.bytes;
-    copy->is_full = copy->maps.size() >= history.most_maps || copy->bytes >= history.MostBytes();
+    copy->is_full =
+        copy->maps.size() >= history.most_maps || copy->bytes >= history.MaxCopyFileBytes();
   }
 
   std::vector<std::vector<AttemptId>> planned;
@@ -116,7 +118,7 @@ void CopyOrders::Open(WorkerId worker, uint64_t epoch, wire::CopyOrder order) {
 std::optional<std::vector<AttemptId>> CopyOrders::Close(WorkerId id,
                                                         const wire::CopyOutcome& outcome,
                                                         Time now) {
-  OfWorker& worker = workers_[id];
+  WorkerCopyOrders& worker = workers_[id];
   const auto order = std::ranges::find(worker.open, outcome.name, &wire::CopyOrder::name);
   if (order == worker.open.end() || JobOfOrder(*order) != outcome.job) return std::nullopt;
   std::vector<AttemptId> maps = std::move(order->maps);

@@ -66,16 +66,16 @@ class CopyOrders {
     uint32_t failures = 0;  // in a row
     Time failed_at{};
     std::string error = {};
-    uint64_t MostBytes() const;
+    uint64_t MaxCopyFileBytes() const;
   };
-  struct OfWorker {
+  struct WorkerCopyOrders {
     std::vector<wire::CopyOrder> open;  // oldest first
     std::map<JobId, History> jobs;
   };
 
   const History& HistoryOf(WorkerId worker, JobId job) const;
 
-  std::map<WorkerId, OfWorker> workers_;
+  std::map<WorkerId, WorkerCopyOrders> workers_;
   std::set<WorkerId> old_workers_;
   uint64_t ordered_ = 0;
 };

@@ -10,7 +10,7 @@ namespace {
 
 // The predicted window starts this many window widths after the idle period began. A random death
 // then falls into it with a probability of at most (1/13)(12/13)^12, which is below 3 %.
-constexpr int kRestInWindows = 12;
+constexpr int kIdlePeriodInWindows = 12;
 // 0.03^4 is below one in a million.
 constexpr uint32_t kHitsToConvict = 4;
 // With fewer deaths than this, a task gets a trial only if the last two came equally long after its
@@ -19,7 +19,9 @@ constexpr size_t kDeathsForWideWindow = 10;
 
 // A job with --max-worker-deaths 1 or 2 would rather fail by chance than lose more workers. It
 // needs trials only if workers also die without the task.
-bool CountDecides(uint32_t limit, const DeathToll& toll) { return limit < 3 && toll.others == 0; }
+bool DeathCountSuffices(uint32_t limit, const DeathToll& toll) {
+  return limit < 3 && toll.others == 0;
+}
 
 }  // namespace
 
@@ -47,7 +49,7 @@ bool Trials::IsGuilty(const TaskId& task, const State& state) const {
   const uint32_t deaths = std::max(toll.deaths, found->second.deaths);
   if (deaths < limit) return false;
   return found->second.hits >= kHitsToConvict || deaths >= kMaxKilledAttempts ||
-         CountDecides(limit, toll);
+         DeathCountSuffices(limit, toll);
 }
 
 void Trials::Refute(const TaskId& task) {
@@ -80,7 +82,7 @@ void Trials::Begin(const AttemptId& attempt, const State& state, Time now, Durat
   if (std::exchange(evidence.trial, std::nullopt)) evidence.hits = 0;
   const std::vector<Duration>& survived = evidence.survived;
   const uint32_t limit = state.At(attempt.task.job).spec.config.max_worker_deaths;
-  if (limit == 0 || CountDecides(limit, state.TollOf(attempt.task))) return;
+  if (limit == 0 || DeathCountSuffices(limit, state.TollOf(attempt.task))) return;
   if (survived.size() < 2 || evidence.hits >= kHitsToConvict) return;
   const bool wide = survived.size() == kDeathsForWideWindow;
   const auto [shortest, longest] =
@@ -90,7 +92,7 @@ void Trials::Begin(const AttemptId& attempt, const State& state, Time now, Durat
   Trial trial{attempt, std::max(*shortest - slack, Duration{0}), *longest + slack};
   // A worker dies up to a heartbeat after its last report.
   const Duration width = trial.latest + heartbeat - trial.earliest;
-  trial.withheld_until = now + kRestInWindows * width - trial.earliest;
+  trial.withheld_until = now + kIdlePeriodInWindows * width - trial.earliest;
   evidence.trial = trial;
 }
 

@@ -14,7 +14,7 @@ namespace mr::coordinator {
 namespace {
 
 // Workers need a moment to remove the files of ended attempts and jobs.
-constexpr Duration kScratchPatience = std::chrono::seconds(5);
+constexpr Duration kScratchGracePeriod = std::chrono::seconds(5);
 constexpr size_t kMaxFullWorkersNamed = 5;
 // The reports of all active jobs may take this fraction of --active-memory.
 constexpr uint64_t kReportedShareDivisor = 4;
@@ -70,7 +70,7 @@ void Lifecycle::EnforceScratchSpace() {
   const auto is_held_up = [this](JobId id) { return IsHeldUpByScratch(core_, id); };
   if (std::ranges::none_of(core_.active, is_held_up)) return scratch_full_since_.reset();
   if (!scratch_full_since_) scratch_full_since_ = now;
-  if (now - *scratch_full_since_ < kScratchPatience) return;
+  if (now - *scratch_full_since_ < kScratchGracePeriod) return;
   scratch_full_since_ = now;
 
   // Other jobs wait for the job that holds the most space, and Explain tells their users so.

@@ -25,7 +25,7 @@ constexpr std::initializer_list<FieldKind> kTimeKinds = {FieldKind::kZonedTime,
                                                          FieldKind::kLocalTime, FieldKind::kDate};
 
 // Only a column's name can distinguish versions such as 3.10 and 3.11 from prices.
-bool NamesNumbering(std::string_view column) {
+bool NameSuggestsVersions(std::string_view column) {
   const std::string name = names::Folded(column);
   return std::ranges::any_of(std::array{"version", "release", "section", "code"},
                              [&name](const char* word) { return name.ends_with(word); });
@@ -150,7 +150,7 @@ CsvVerdict CsvColumnSample::JudgeReals(const Context& context) const {
                  "float");
   }
   if (shown.padded_decimals == 0) return verdict;
-  if (NamesNumbering(context.name))
+  if (NameSuggestsVersions(context.name))
     return doubt(shown.padded, "would lose its last zero as a number", "float");
   verdict.guess.decimals = shown.has_two_spellings() ? 0 : static_cast<int>(shown.padded_decimals);
   return verdict;

@@ -20,15 +20,15 @@
 namespace mr::table {
 namespace {
 
-bool HasOpenFormat(const Column& column) {
+bool HasWildcardFormat(const Column& column) {
   return column.format == ColumnRequest::kInferredFormat ||
          column.format == ColumnRequest::kAnyTimestampFormat ||
          column.format == ColumnRequest::kAnyDecimalFormat ||
-         std::ranges::any_of(column.children, HasOpenFormat);
+         std::ranges::any_of(column.children, HasWildcardFormat);
 }
 
 // Resolves the wildcard formats in `declared` from `found`, the files' column, which may be null.
-void SettleFormats(Column& declared, const Column* found) {
+void ResolveWildcardFormats(Column& declared, const Column* found) {
   if (declared.format == ColumnRequest::kAnyTimestampFormat) {
     const bool is_local =
         found != nullptr &&
@@ -44,9 +44,9 @@ void SettleFormats(Column& declared, const Column* found) {
   }
   for (Column& child : declared.children) {
     const bool is_alike = found != nullptr && found->kind == declared.kind;
-    SettleFormats(child, !is_alike                      ? nullptr
-                         : declared.kind == Kind::kList ? found->children.data()
-                                                        : found->Find(child.name));
+    ResolveWildcardFormats(child, !is_alike                      ? nullptr
+                                  : declared.kind == Kind::kList ? found->children.data()
+                                                                 : found->Find(child.name));
   }
 }
 
@@ -140,10 +140,10 @@ class SchemaDecision {
     }
     if (!json_lines.empty() && !uses_recorded_) MR_RETURN_IF_ERROR(AddJson(json_lines));
     MR_RETURN_IF_ERROR(AddPartitions());
-    const bool has_open_format = std::ranges::any_of(columns_, [](const SeenColumn& seen) {
-      return seen.declared != nullptr && HasOpenFormat(*seen.declared);
+    const bool has_wildcard_format = std::ranges::any_of(columns_, [](const SeenColumn& seen) {
+      return seen.declared != nullptr && HasWildcardFormat(*seen.declared);
     });
-    if (has_open_format)
+    if (has_wildcard_format)
       json_times_ = InferJsonColumns(json_lines, names_, false, TimeStrings::kMakeTimes);
     for (const size_t index : Order()) MR_RETURN_IF_ERROR(DecideColumn(columns_[index]));
     result_.schema.takes_all = takes_all_;
@@ -343,7 +343,7 @@ class SchemaDecision {
     if (const Column* times = json_times_.Find(seen.name); times != nullptr && has_strings)
       found = *times;
     if (!found && seen.fields) found = Column::Of("", seen.fields->TimestampFormat(), true);
-    SettleFormats(column, found ? &*found : nullptr);
+    ResolveWildcardFormats(column, found ? &*found : nullptr);
     result_.declared.children.push_back(column);
     result_.schema.table.children.push_back(std::move(column));
     result_.schema.guesses.emplace_back();
@@ -427,7 +427,7 @@ class SchemaDecision {
 
 bool NeedsSample(const ColumnRequest& request) {
   return request.names.empty() || request.declared.children.size() < request.names.size() ||
-         HasOpenFormat(request.declared);
+         HasWildcardFormat(request.declared);
 }
 
 Result<DecidedSchema> DecideInputSchema(const ColumnRequest& request, const InputSample& sample) {

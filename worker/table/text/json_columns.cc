@@ -239,7 +239,7 @@ class JsonColumns final : public TextColumns {
     for (JsonTarget& member : target.children) {
       size_t entry =
           target.names != nullptr ? member.entry : document_.Find(object, member.column->name);
-      if (entry == JsonDocument::kNone) entry = FindElsewhere(target, member, object, signatures);
+      if (entry == JsonDocument::kNone) entry = FindByOtherName(target, member, object, signatures);
       member.entry = entry;
       if (!(entry == JsonDocument::kNone ? ReadAbsent(member) : ReadValue(member, entry)))
         return false;
@@ -250,9 +250,9 @@ class JsonColumns final : public TextColumns {
   }
 
   // Finds a member by a path or a similar name, after its exact name was not found in `object`.
-  [[gnu::noinline]] size_t FindElsewhere(const JsonTarget& target, const JsonTarget& member,
-                                         const JsonDocument::Children& object,
-                                         std::optional<std::bitset<256>>& signatures) {
+  [[gnu::noinline]] size_t FindByOtherName(const JsonTarget& target, const JsonTarget& member,
+                                           const JsonDocument::Children& object,
+                                           std::optional<std::bitset<256>>& signatures) {
     const std::string& name = member.column->name;
     // The names in an inferred object may be data, which must stay as it is.
     if (target.inferred_as != nullptr || name.starts_with(kNameEnd)) return JsonDocument::kNone;

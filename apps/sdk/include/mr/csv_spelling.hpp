@@ -54,7 +54,7 @@ class FormattedTime {
     append('-', day_);
     if (!hour_.empty()) {
       append('T', hour_);
-      if (!half_.empty()) ToFullHour(&to[to.size() - 2]);
+      if (!half_.empty()) ConvertTo24Hour(&to[to.size() - 2]);
       append(':', minute_);
       append(':', second_);
       if (!fraction_.empty()) to.append(1, '.').append(fraction_);
@@ -120,7 +120,7 @@ class FormattedTime {
 
   bool is_afternoon() const { return EqualsIgnoringCase(half_, "pm"); }
   // Converts two digits from the 12-hour to the 24-hour clock. An invalid hour stays invalid.
-  void ToFullHour(char* digits) const {
+  void ConvertTo24Hour(char* digits) const {
     const int hour = (digits[0] - '0') * 10 + (digits[1] - '0');
     const int full = hour < 1 || hour > 12 ? 99 : hour % 12 + (is_afternoon() ? 12 : 0);
     calendar::PutPadded(digits, static_cast<std::uint64_t>(full), 2);

@@ -104,7 +104,7 @@ class Image {
       std::memcpy(&bytes_[Word(member) - origin_], bytes, size);
     }
     // Marks `member` for relocation: it begins with a pointer into the copied objects themselves.
-    void MoveAlong(const void* member) { inner_pointers_.push_back(Word(member) - origin_); }
+    void MarkInnerPointer(const void* member) { inner_pointers_.push_back(Word(member) - origin_); }
     const char* MovedTo(const void* address) {
       for (const std::size_t offset : inner_pointers_) {
         std::uintptr_t pointer = 0;
@@ -129,7 +129,7 @@ class Image {
       draft.Replace(&v, &moved, sizeof(View));
     } else if constexpr (std::is_same_v<T, std::string>) {
       // A short string is stored inline. No string's capacity is less than that inline buffer.
-      if (Word(v.data()) - Word(&v) < sizeof(T)) return draft.MoveAlong(&v);
+      if (Word(v.data()) - Word(&v) < sizeof(T)) return draft.MarkInnerPointer(&v);
       const std::uintptr_t words[] = {Word(AddPlain(v.c_str(), v.size() + 1)), v.size(),
                                       std::max(v.size(), T().capacity())};
       draft.Replace(&v, words, sizeof words);

@@ -225,7 +225,7 @@ inline bool HasOnlyDecimalCommas(View row) {
 }
 
 // Without a header, a separator other than the comma must give all rows the same number of fields.
-inline void SeparateData(View text, Layout& layout) {
+inline void DetectSeparatorOfData(View text, Layout& layout) {
   std::string fitting;
   for (const char separator : kSeparators.substr(1)) {
     const std::vector<Shape> rows = Sample(text, separator);
@@ -340,7 +340,7 @@ inline void FindCsvLayout(Cursor& cursor, char separator, std::uint64_t skip, La
   const std::uint64_t above = layout.skipped_rows + cursor.SkipEmpty();
   if ((layout.flags & MR_JOB_HEAD_ROW) == 0) {
     if (separator == 0 && skip > 0) separator = SeparatorOfNames(last_skipped.rest());
-    if (separator == 0) return SeparateData(cursor.rest(), layout);
+    if (separator == 0) return DetectSeparatorOfData(cursor.rest(), layout);
     layout.separator = separator;
     return;
   }

@@ -155,10 +155,10 @@ class RowOutputs final : public RowSink {
     Batch& batch = is_main ? main_ : Named<Row>(sink);
     if (*batch.type != typeid(Row)) [[unlikely]]
       RefuseType(batch, is_main);
-    AddWhole(batch, sink, [&] { return batch.table.Add(row); });
+    AddOrRollBack(batch, sink, [&] { return batch.table.Add(row); });
   }
   void AddPair(mr_sink* sink, Fill fill, const void* key, const void* value) override {
-    AddWhole(main_, sink, [&] {
+    AddOrRollBack(main_, sink, [&] {
       cell_bytes_ = 0;
       CheckFilled(fill(*this, main_.table.first(), key, value));
       return cell_bytes_;
@@ -229,7 +229,7 @@ class RowOutputs final : public RowSink {
 
   // add() adds a row to the columns, and returns its size. If it throws, the row is rolled back.
   template <class Add>
-  void AddWhole(Batch& batch, mr_sink* sink, Add add) {
+  void AddOrRollBack(Batch& batch, mr_sink* sink, Add add) {
     for (;;) {
       std::size_t bytes = batch.bytes;
       try {

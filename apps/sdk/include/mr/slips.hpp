@@ -155,12 +155,12 @@ concept CombineReturnsOutput = requires(T& t, typename T::Values& values, typena
 
 // Instantiating this function runs the checks. check.hpp diagnoses types that are not jobs.
 template <class T>
-constexpr bool CheckSlips() {
+constexpr bool WarnOfIgnoredMembers() {
   return true;
 }
 template <class T>
   requires(std::is_base_of_v<JobBase, T> && !std::is_final_v<T>)
-constexpr bool CheckSlips() {
+constexpr bool WarnOfIgnoredMembers() {
   constexpr Problem kProblem = CheckJob<T>();
   using Key = typename ArgumentsOf<T>::Key;
   using Value = typename ArgumentsOf<T>::Value;
@@ -268,4 +268,4 @@ constexpr bool CheckSlips() {
 #pragma GCC diagnostic pop
 
 // NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a type
-#define MR_DETAIL_CHECK_SLIPS(T) static_assert(::mr::detail::CheckSlips<T>())
+#define MR_DETAIL_CHECK_SLIPS(T) static_assert(::mr::detail::WarnOfIgnoredMembers<T>())

@@ -136,7 +136,7 @@ class Reader {
       if (begin_row > 0) leaf_->reader.Skip(begin_row, batch_rows_max_, source_.in_store == 0);
     }
     rows_left_ = end_row - begin_row;
-    rows_behind_ = rows - end_row;
+    rows_after_range_ = rows - end_row;
   }
 
   void ForecastReads(int next, int end) {
@@ -154,13 +154,13 @@ class Reader {
       rows = leaf->reader.Prepare(rows);
     }
     for (size_t i = 0; i < indexes_.size(); ++i)
-      indexes_[i].Fill(copy_.indexes[i], first_rows_[row_group_ + 1] - rows_behind_ - rows_left_,
-                       rows);
+      indexes_[i].Fill(copy_.indexes[i],
+                       first_rows_[row_group_ + 1] - rows_after_range_ - rows_left_, rows);
     rows_left_ -= rows;
     for (Leaf& leaf : leaves_) {
       leaf_ = &leaf;
       leaf.reader.Take(rows);
-      if (rows_left_ == 0 && rows_behind_ == 0 && !leaf.reader.at_end())
+      if (rows_left_ == 0 && rows_after_range_ == 0 && !leaf.reader.at_end())
         ThrowDamaged("it has more rows than its row group");
     }
     root_.array.length = rows;
@@ -175,7 +175,7 @@ class Reader {
     if (refusal == CountingPool::Refusal::kSystem) problem.cause = MR_PARQUET_NO_MEMORY;
     if (refusal == CountingPool::Refusal::kLimit) {
       try {
-        problem = ExplainShortage();
+        problem = ExplainMemoryShortage();
       } catch (...) {
         problem = CurrentProblem(MR_PARQUET_DAMAGED);
         if (pool_.TakeRefusal() == CountingPool::Refusal::kLimit)
@@ -388,7 +388,7 @@ class Reader {
 
   // Works out from the page headers how much memory is enough, or that they are damaged. It begins
   // with the row group that has failed, and surveys as many others as it can in a few seconds.
-  Problem ExplainShortage() {
+  Problem ExplainMemoryShortage() {
     constexpr int64_t kEffortBytesMax = int64_t{1} << 30;
     const int64_t header_effort_bytes = source_.in_store ? 1 << 20 : 16 << 10;
     for (Leaf& leaf : leaves_) {
@@ -482,7 +482,7 @@ class Reader {
   int announced_end_ = 0;
   int64_t batch_rows_max_ = source_.batch_rows_max;
   int64_t rows_left_ = 0;
-  int64_t rows_behind_ = 0;  // the row group's rows after the requested range
+  int64_t rows_after_range_ = 0;  // the row group's rows after the requested range
   // What is being read, for errors.
   int row_group_ = -1;
   Leaf* leaf_ = nullptr;

@@ -207,7 +207,7 @@ def _summand(part: object, value: object) -> Any:
     raise BadRecord(f"Sum adds numbers, or tuples of numbers, but got {_values.brief(value)}{hint}")
 
 
-def _differ() -> Fatal:
+def _shape_error() -> Fatal:
     return Fatal("Sum got values of different shapes: use numbers, or tuples of one length")
 
 
@@ -217,7 +217,7 @@ def _columns(values: list[Any]) -> Iterable[Sequence[float]]:
             return zip(*values)
     except TypeError:
         pass
-    raise _differ()
+    raise _shape_error()
 
 
 def _integer_totals(values: list[Any]) -> list[float] | None:
@@ -264,7 +264,7 @@ def exact_terms(numbers: Sequence[float]) -> list[float]:
 def _decimal_sum(numbers: Sequence[Any]) -> Any:
     kinds = set(map(type, numbers))
     if kinds & _SEQUENCES:
-        raise _differ()
+        raise _shape_error()
     if float in kinds:
         raise Fatal("Sum got both decimals and floats, whose sum is not exact: convert one kind")
     with _values.exact_decimals():

@@ -101,13 +101,13 @@ def _contents(root: object, job: type) -> Iterator[tuple[Any, Any]]:
             yield value, (value.getvalue(), value.tell())
         elif type(value).__module__ == "builtins" and hasattr(value, "__next__"):
             yield value, None
-        elif hasattr(value, "__dict__") and _is_users(type(value)):
+        elif hasattr(value, "__dict__") and _is_user_class(type(value)):
             items = [vars(value)]
         if not _ATOMS.issuperset(map(type, items)):
             waiting += (each for each in items if type(each) not in _ATOMS)
 
 
-def _is_users(cls: type) -> bool:
+def _is_user_class(cls: type) -> bool:
     if cls is types.SimpleNamespace or cls.__module__ in ("__main__", "__millrace_main__", "queue"):
         return True
     path = getattr(sys.modules.get(cls.__module__), "__file__", None) or os.__file__

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     AnyJob = TypeVar("AnyJob")
 
-_OF_THE_PLUGIN = (
+_PLUGIN_PARAMS = (
     "PYTHON JOB ARGV PATH VERSIONS MR_COLUMNS MR_JSON MR_TYPES MR_MIXED MR_TAGS MR_LOOKUPS".split()
 )
 TYPED_PARAMS = "MR_TYPED_PARAMS"  # JSON with the converted values of the given parameters
@@ -39,7 +39,7 @@ def _variable(name: str) -> str:
 
 def param_variable(name: str) -> str:
     variable = _variable(name)
-    return ("MR_USER_PARAM_" if variable in _OF_THE_PLUGIN else "MR_PARAM_") + variable
+    return ("MR_USER_PARAM_" if variable in _PLUGIN_PARAMS else "MR_PARAM_") + variable
 
 
 def side_variable(name: str) -> str:

@@ -23,9 +23,9 @@ class Plan:
         self, job: type[Job], output_format: str | None = None, is_checked: bool = False
     ) -> None:
         if not is_checked:  # tasks skip the check to save time
-            from . import _slips
+            from . import _mistakes
 
-            _slips.check(job)
+            _mistakes.check(job)
         self._job = job
         name = job.__name__
         methods = [each for each in ("keep", "map_batch") if hasattr(job, each)]

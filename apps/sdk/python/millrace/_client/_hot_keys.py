@@ -7,7 +7,7 @@ import datetime
 import decimal
 from typing import Any, Iterator, Mapping
 
-from .._api import _keys, _slips
+from .._api import _keys, _mistakes
 from .._api._job import BadRecord
 from .._api._join import Join, sides_of
 
@@ -16,7 +16,7 @@ _ALL_REDUCE_TASKS = (1 << 32) - 1
 
 def parameters_of_join(job: type[Join], given: Mapping[str, object]) -> dict[str, str]:
     """`given`: the user's parameters. Raises ValueError."""
-    keeps_state = _slips.may_keep_state(job, ("join", "left_only", "right_only"))
+    keeps_state = _mistakes.may_keep_state(job, ("join", "left_only", "right_only"))
     found = {"find_hot": "off" if keeps_state else "auto"}
     if given.get("find_hot", "auto") != "auto":
         found["find_hot"] = str(given["find_hot"])

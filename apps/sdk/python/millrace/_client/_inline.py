@@ -9,7 +9,7 @@ import os
 import sys
 from typing import overload
 
-from .._api import _once, _slips, _typed, _warnings
+from .._api import _once, _mistakes, _typed, _warnings
 from .._api._job import Job
 from .._api._params import TYPED_PARAMS, create, side_variable
 from .._api._plan import Plan
@@ -213,7 +213,7 @@ def run(
     cls = job if isinstance(job, type) else type(job)
     own = None if isinstance(job, type) or tasks > 1 else job
     _warnings.begin(is_task=False)
-    _slips.check(cls, is_instantiated=own is not None)
+    _mistakes.check(cls, is_instantiated=own is not None)
     plan = Plan(cls, "parquet" if as_table else None, is_checked=True)
     given = _parameters.without_none(cls, params or {})
     if own is not None:

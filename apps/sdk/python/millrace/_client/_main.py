@@ -83,7 +83,7 @@ def _command_line(
     command = submission.as_plugin(arguments) if is_plugin else submission.as_commands()
     # mrsubmit replaces this process before it is known whether the output is up to date.
     if "--reuse" in names and names.isdisjoint(("--json", "--quiet", "-q")):
-        if unwatched := submission.tell_unwatched():
+        if unwatched := submission.describe_unwatched():
             print(unwatched, file=sys.stderr)
     return command
 

@@ -122,7 +122,7 @@ def _command_for(
     if isinstance(job, type) and issubclass(job, Job):
         interpreter = None if python is None else os.fspath(python)
         submission = Submission(job, words, parameters, interpreter, attachments, is_first)
-        return submission.as_plugin(), submission.tell_unwatched()
+        return submission.as_plugin(), submission.describe_unwatched()
     if not isinstance(job, (str, os.PathLike)):
         raise TypeError(
             f"make() takes a subclass of millrace.Job, a plugin or a pipeline, but got {job!r}"

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 from typing import Iterable
 
-_LOOKS_MAX = 1000  # a job's values may hold the paths of a million files
+_CHECKED_PATHS_MAX = 1000  # a job's values may hold the paths of a million files
 _SHOWN_MAX = 10
 _OF_THE_SYSTEM = ("/dev/", "/proc/", "/sys/")
 
 
-def tell_unwatched(texts: Iterable[str], watched: Iterable[str]) -> str:
+def describe_unwatched(texts: Iterable[str], watched: Iterable[str]) -> str:
     """Returns the warning about unwatched files for a reused output, or "".
 
     Such files cannot be watched, because the job may write to them.
@@ -20,7 +20,7 @@ def tell_unwatched(texts: Iterable[str], watched: Iterable[str]) -> str:
         for text in texts
         if text.startswith(("/", "~/")) and text.strip("/.") and "\0" not in text
     }
-    existing = [path for path in sorted(paths, key=_by_length)[:_LOOKS_MAX] if os.path.exists(path)]
+    existing = [path for path in sorted(paths, key=_by_length)[:_CHECKED_PATHS_MAX] if os.path.exists(path)]
     if not existing:
         return ""
     known = {os.path.realpath(path) for path in watched}

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from typing import Any, Mapping
 
-from .._api import _slips, _typed
+from .._api import _mistakes, _typed
 from .._api._job import Job
 from .._api._params import FalseText, param_variables
 from .._api._warnings import warn
@@ -18,7 +18,7 @@ def typed_values(job: type[Job], given: Mapping[str, object]) -> dict[str, Any]:
         try:
             values.update(_typed.converted(job, {name: value}))
         except TypeError:
-            if not _slips.reads_as_text(job, name):
+            if not _mistakes.reads_as_text(job, name):
                 raise
     return values
 
@@ -44,7 +44,7 @@ def gpu_options(job: type[Job], given: Mapping[str, object]) -> list[str]:
     gpus = typed_values(job, given).get("gpus", getattr(job, "gpus", None))
     if type(gpus) not in (int, float) or not gpus:
         return []
-    if not _slips.reads_itself(job, "gpus"):
+    if not _mistakes.reads_itself(job, "gpus"):
         return [f"--gpus={gpus}"]
     warn(
         f"{job.__name__} reads self.gpus, so that attribute is its own and asks for no GPU. To get "

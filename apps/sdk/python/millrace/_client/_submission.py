@@ -9,7 +9,7 @@ import shlex
 import sys
 from typing import IO, Mapping, Sequence
 
-from .._api import _slips
+from .._api import _mistakes
 from .._api._job import Job
 from .._api._join import Join, lookups_of
 from .._api._plan import Plan
@@ -19,12 +19,12 @@ from . import _parameters
 from ._code import bytecode_for_tasks
 from ._hot_keys import parameters_of_join
 from ._imports import Imports, is_site_directory, locations_of, module_files, root_of
-from ._named_paths import tell_unwatched
+from ._named_paths import describe_unwatched
 from ._script import Script, main_script, task_variables
 from ._snapshot import CannotSend, Runs, Snapshot
 
 
-def _nameless_file() -> IO[bytes]:
+def _anonymous_file() -> IO[bytes]:
     # A Python that was built for an old glibc, as many of conda's are, lacks this function.
     if hasattr(os, "memfd_create"):
         return open(os.memfd_create("millrace"), "wb")
@@ -43,7 +43,7 @@ class Attachments:
         """Returns a path at which mrsubmit finds the content."""
         import fcntl
 
-        with _nameless_file() as file:
+        with _anonymous_file() as file:
             file.write(content)
             os.fchmod(file.fileno(), 0o644)
             # Shells use the descriptors below 10.
@@ -137,7 +137,7 @@ class Submission:
             self._imports.add_module("pyarrow")
         source = self._add_class(main_arguments)
         settings = {"job": source, "python": self._interpreter(), "versions": self._versions()}
-        settings["mr_empty"] = _slips.tasks_without_records(self._job)
+        settings["mr_empty"] = _mistakes.tasks_without_records(self._job)
         if issubclass(self._job, Join):
             settings.update(parameters_of_join(self._job, self._parameters))
         if self._arguments:
@@ -173,11 +173,11 @@ class Submission:
         options = [f"--map={command} --as-map", f"--reduce={reducer}"]
         return ["stream", *options, *self._common_options(), *self._words]
 
-    def tell_unwatched(self) -> str:
+    def describe_unwatched(self) -> str:
         """Call it after as_plugin() or as_commands(). Empty if the job names no other files."""
         given = [*option_values(self._words, "--ship"), *self._imports.files.values()]
         given += (pair.partition("=")[2] for pair in option_values(self._words, "-f", "--file"))
-        return tell_unwatched(self._texts, [*given, *filter(None, [self._script])])
+        return describe_unwatched(self._texts, [*given, *filter(None, [self._script])])
 
     # ---- how tasks find the class
 

@@ -105,7 +105,7 @@ class Batcher:
         If the failed call has written output or changed the job's state, it cannot be undone. This
         method then only blames a row and raises, and the engine repeats the task without that row.
         """
-        from .._api._slips import batches_share_state
+        from .._api._mistakes import batches_share_state
 
         position, place = self._host.position, self._host.position[0]
         continues = self._may_skip and not self._has_written and not batches_share_state(self._job)

@@ -1,7 +1,7 @@
 """Calls a job's methods, rejects results that are clearly mistakes, and warns of doubtful ones.
 
 A method's bytecode is inspected once to decide whether its calls need checks, so a typical method
-has no overhead. _api/_slips.py has the checks that need only the class.
+has no overhead. _api/_mistakes.py has the checks that need only the class.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ class Method:
         """Returns two functions: the method, which takes a key and an iterator and returns an
         iterable; and the function that makes that iterator from a group's values."""
         function, code = self._function, self._code
-        as_iterator: Any = iter if code is None or _is_harmless(code) else _watched_values
+        as_iterator: Any = iter if code is None or _reads_values_once(code) else _watched_values
         if self._is_plain_generator:
             return function, as_iterator
 
@@ -115,7 +115,7 @@ class Method:
             return False
         if hasattr(items, "_fields"):
             return True
-        if self._code is not None and len(items) in _tuple_displays(self._code):
+        if self._code is not None and len(items) in _returned_tuple_lengths(self._code):
             return True
         is_converted = self._code is not None and "tuple" in self._code.co_names
         return len(set(map(type, items))) > 1 and not is_converted
@@ -169,7 +169,7 @@ def _needs_watching(code: types.CodeType, needs_pairs: bool) -> bool:
 
 
 @functools.lru_cache(maxsize=256)
-def _tuple_displays(code: types.CodeType) -> set[int]:
+def _returned_tuple_lengths(code: types.CodeType) -> set[int]:
     """The lengths of the tuple literals that a function returns, as in `return url, title`."""
     steps = _code.steps(code)
     return {
@@ -182,7 +182,7 @@ def _tuple_displays(code: types.CodeType) -> set[int]:
 # ---- the values of a group
 
 
-def _is_harmless(code: types.CodeType) -> bool:
+def _reads_values_once(code: types.CodeType) -> bool:
     """Whether a function evidently uses its last parameter for one pass, perhaps in steps."""
     name = code.co_varnames[code.co_argcount - 1] if code.co_argcount else ""
     steps = _code.steps(code)
@@ -196,7 +196,7 @@ def _is_harmless(code: types.CodeType) -> bool:
         if not is_argument and following.name not in ("GET_ITER", "GET_YIELD_FROM_ITER"):
             return False
     is_in_loop = any(steps[uses[0]].offset in loop for loop in _code.loops(code))
-    return (len(uses) == 1 and not is_in_loop) or _may_leave_a_rest(code)
+    return (len(uses) == 1 and not is_in_loop) or _may_stop_early(code)
 
 
 class ReduceValues(itertools.chain):  # type: ignore[type-arg]
@@ -212,7 +212,7 @@ class ReduceValues(itertools.chain):  # type: ignore[type-arg]
         if self.is_open or not self.readers:
             if reader not in self.readers:
                 self.readers += (reader,)
-        elif not any(map(_may_leave_a_rest, (reader, *self.readers))):
+        elif not any(map(_may_stop_early, (reader, *self.readers))):
             warn(
                 "the values of a key are an iterator, and a second pass finds none. "
                 "Begin with values = list(values), or compute everything in one loop"
@@ -232,7 +232,7 @@ def _watched_values(values: Iterable[Any]) -> ReduceValues:
 
 
 @functools.lru_cache(maxsize=256)
-def _may_leave_a_rest(code: types.CodeType) -> bool:
+def _may_stop_early(code: types.CodeType) -> bool:
     """Whether a function may stop reading early. A second loop is then valid, even if empty."""
     names = _PARTIAL_READERS.intersection(code.co_names)
     if _code.has(code, "CALL_FUNCTION_EX"):  # zip(*values) reads all

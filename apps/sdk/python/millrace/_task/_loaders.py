@@ -29,7 +29,7 @@ _SLOW_S = 0.1
 _SCALARS = (str, bytes, int, float, type(None), os.PathLike)
 _FUNCTIONS = (types.FunctionType, classmethod, staticmethod, type(functools.lru_cache(len)))
 # Code with one of these names or texts may give each task a different result.
-_OF_THE_TASK = "MR_(?!SIDE|PARAM|FILES)|mapred|map_input|.?[Rr]andom|.*_rng|uuid|tempf|getcwd"
+_PER_TASK_NAMES = "MR_(?!SIDE|PARAM|FILES)|mapred|map_input|.?[Rr]andom|.*_rng|uuid|tempf|getcwd"
 
 _loads: dict[Any, dict[str, _Load]] = {}  # by function and arguments
 
@@ -144,7 +144,7 @@ def _inputs_of(function: Any, variables: _places.Variables) -> list[Any] | None:
         reached = [key for key in waiting if key[1] in names] if code else []
         # A dict that began empty may gain entries, but those that it has are inputs.
         inputs += [dict(e) if id(e) in dicts else e for e in map(waiting.pop, reached)]
-    if any(re.match(_OF_THE_TASK, name) for name in names):
+    if any(re.match(_PER_TASK_NAMES, name) for name in names):
         return None
     return [_unwrapped(each) for each in inputs]
 

@@ -42,7 +42,7 @@ class _OfferingCollector(Collector):
         while self._uses_host:
             unusual = self._gather(itertools.islice(rest, self._free_pairs()))
             if unusual:
-                self._take_over()
+                self._fall_back_to_dict()
                 rest = itertools.chain(unusual, rest)
             elif self._free_pairs() > 0 and self._batch_bytes <= self._bytes_max:
                 return
@@ -70,7 +70,7 @@ class _OfferingCollector(Collector):
         """Empties the batch. Returns FULL if the host needs a flush() before the next one."""
         raise NotImplementedError
 
-    def _take_over(self) -> None:
+    def _fall_back_to_dict(self) -> None:
         """Empties the batch, and ends the use of the host."""
         raise NotImplementedError
 
@@ -130,7 +130,7 @@ class SumCollector(_OfferingCollector):
             self._add_to_dict(zip(others[::2], others[1::2]))
         return _protocol.TAKEN
 
-    def _take_over(self) -> None:
+    def _fall_back_to_dict(self) -> None:
         self._uses_host = False
         self._send_batch()
 
@@ -186,11 +186,11 @@ class GroupCollector(_OfferingCollector):
             return _protocol.TAKEN
         answer = self._host.offer(_protocol.UNGROUPED, self._batch)
         if answer == _protocol.DECLINED:
-            self._take_over()
+            self._fall_back_to_dict()
         self._batch, self._batch_bytes = [], 0
         return answer
 
-    def _take_over(self) -> None:
+    def _fall_back_to_dict(self) -> None:
         # The dict may call flush(), which must then leave the batch and the host alone.
         batch, self._batch, self._uses_host = self._batch, [], False
         self._add_to_dict(
