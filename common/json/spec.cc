@@ -33,14 +33,14 @@ std::string CsvKeyOf(const JobOption& row) {
 Json ToJson(const wire::JobConfig& config) {
   Json value{{"name", config.name},
              {"user", config.user},
-             {"plugin", config.plugin_name},
-             {"plugin_job", config.job_name},
-             {"plugin_sha256", config.plugin_sha256}};
+             {"plugin", config.code.plugin_name},
+             {"plugin_job", config.code.job_name},
+             {"plugin_sha256", config.code.plugin_sha256}};
   for (const JobOption& row : JobOptions()) {
     if (!row.job.json.empty()) value[std::string(row.job.json)] = ValueOf(row, config);
   }
-  if (config.skip_bad_permille > 0)
-    value["skip_bad_share"] = wire::FormatPermille(config.skip_bad_permille);
+  if (config.faults.skip_bad_permille > 0)
+    value["skip_bad_share"] = wire::FormatPermille(config.faults.skip_bad_permille);
   return value;
 }
 

@@ -109,14 +109,15 @@ Status CheckDelimiter(std::string_view delimiter) {
 
 bool CanBeCutAs(InputFormat format, const wire::JobConfig& config, wire::Compression compression,
                 bool has_data_begin) {
-  if (config.per_file || !IsCuttable(compression, format)) return false;
+  if (config.splits.per_file || !IsCuttable(compression, format)) return false;
   const Cuts cuts = FormatRow(format).cuts;
-  if (cuts == Cuts::kGuessed) return config.split_csv && MaySplitCsv(config);
+  if (cuts == Cuts::kGuessed) return config.plan.split_csv && MaySplitCsv(config);
   // Only the task that reads the header would know where the data begins. But the first line of a
   // compressed file belongs to the first split, however small that is.
-  const bool is_one_line = config.skip_header == 1 && compression != wire::Compression::kNone;
-  if (config.skip_header > 0 && !has_data_begin && !is_one_line) return false;
-  return cuts == Cuts::kByCount ? config.splits_per_file > 1 : cuts != Cuts::kNever;
+  const bool is_one_line =
+      config.reading.skip_header == 1 && compression != wire::Compression::kNone;
+  if (config.reading.skip_header > 0 && !has_data_begin && !is_one_line) return false;
+  return cuts == Cuts::kByCount ? config.splits.splits_per_file > 1 : cuts != Cuts::kNever;
 }
 
 }  // namespace
@@ -127,9 +128,9 @@ const InputFormatRow& FormatRow(InputFormat format) {
   return row == kFormats.end() ? kUnknown : *row;
 }
 
-Status ParseInputFormat(std::string_view text, wire::JobConfig& config) {
-  config.files_as_rows = text == kFilesAsRows;
-  if (config.files_as_rows) text = FormatRow(InputFormat::kRows).syntax;
+Status ParseInputFormat(std::string_view text, wire::ReadingConfig& reading) {
+  reading.files_as_rows = text == kFilesAsRows;
+  if (reading.files_as_rows) text = FormatRow(InputFormat::kRows).syntax;
   const std::string_view name = WithoutValue(text), value = text.substr(name.size());
   const auto row = std::ranges::find_if(
       kFormats, [&](const InputFormatRow& known) { return WithoutValue(known.syntax) == name; });
@@ -141,25 +142,25 @@ Status ParseInputFormat(std::string_view text, wire::JobConfig& config) {
       all += StrCat(all.empty() ? "" : ", ", known.syntax);
     return WrongFormat(StrCat("'", text, "' is not one of ", all, ", ", kFilesAsRows));
   }
-  config.input_format = row->format;
-  config.record_bytes = fixed ? *bytes : 0;
-  config.delimiter.clear();
+  reading.input_format = row->format;
+  reading.record_bytes = fixed ? *bytes : 0;
+  reading.delimiter.clear();
   if (row->end != End::kDelimiter) return {};
-  MR_ASSIGN_OR_RETURN(config.delimiter, Unescape(value));
-  return CheckDelimiter(config.delimiter);
+  MR_ASSIGN_OR_RETURN(reading.delimiter, Unescape(value));
+  return CheckDelimiter(reading.delimiter);
 }
 
-std::string InputFormatText(const wire::JobConfig& config) {
-  const InputFormatRow& row = FormatRow(config.input_format);
+std::string InputFormatText(const wire::ReadingConfig& reading) {
+  const InputFormatRow& row = FormatRow(reading.input_format);
   if (row.syntax.empty()) return "";
-  if (wire::ReadsFilesAsRows(config)) return std::string(kFilesAsRows);
+  if (wire::ReadsFilesAsRows(reading)) return std::string(kFilesAsRows);
   std::string text(WithoutValue(row.syntax));
-  if (row.end == End::kFixedSize) text += StrCat(config.record_bytes);
-  return text + Escape(config.delimiter);
+  if (row.end == End::kFixedSize) text += StrCat(reading.record_bytes);
+  return text + Escape(reading.delimiter);
 }
 
-Result<char> CsvSeparatorOf(const wire::JobConfig& config) {
-  const std::string& text = config.csv_separator;
+Result<char> CsvSeparatorOf(const wire::ReadingConfig& reading) {
+  const std::string& text = reading.csv_separator;
   if (text.empty()) return '\0';
   if (text == "\\t" || Lowercase(text) == "tab") return '\t';
   const auto byte = static_cast<unsigned char>(text.front());
@@ -170,35 +171,35 @@ Result<char> CsvSeparatorOf(const wire::JobConfig& config) {
                      "' is not tab, or one ASCII character other than a quote or a line end"));
 }
 
-Status CheckInputFormat(const wire::JobConfig& config) {
-  const InputFormat format = config.input_format;
+Status CheckInputFormat(const wire::ReadingConfig& reading) {
+  const InputFormat format = reading.input_format;
   const InputFormatRow& row = FormatRow(format);
   if (row.syntax.empty())
     return WrongFormat(StrCat("this version does not know format ", static_cast<int>(format)));
-  if (row.end == End::kFixedSize && config.record_bytes == 0)
+  if (row.end == End::kFixedSize && reading.record_bytes == 0)
     return WrongFormat("the size of fixed-size records must be at least 1 byte");
-  if (row.end == End::kDelimiter) MR_RETURN_IF_ERROR(CheckDelimiter(config.delimiter));
-  if (const Result<char> separator = CsvSeparatorOf(config); !separator)
+  if (row.end == End::kDelimiter) MR_RETURN_IF_ERROR(CheckDelimiter(reading.delimiter));
+  if (const Result<char> separator = CsvSeparatorOf(reading); !separator)
     return Fail(separator.error());
-  if (config.skip_header > 0 && (!HasRecords(format) || wire::ReadsFilesAsRows(config))) {
+  if (reading.skip_header > 0 && (!HasRecords(format) || wire::ReadsFilesAsRows(reading))) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--skip-header leaves out records, but with --input-format ",
-                       InputFormatText(config), ", a file is not read in records"));
+                       InputFormatText(reading), ", a file is not read in records"));
   }
-  if (config.growing_inputs && (!IsText(format) || wire::ReadsFilesAsRows(config))) {
+  if (reading.growing_inputs && (!IsText(format) || wire::ReadsFilesAsRows(reading))) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--growing-inputs reads a file up to its last complete line, but "
                        "--input-format ",
-                       InputFormatText(config), " has no lines"));
+                       InputFormatText(reading), " has no lines"));
   }
   return {};
 }
 
-std::vector<std::string> RecordEnds(const wire::JobConfig& config) {
-  const End end = FormatRow(config.input_format).end;
+std::vector<std::string> RecordEnds(const wire::ReadingConfig& reading) {
+  const End end = FormatRow(reading.input_format).end;
   if (end == End::kLineEnd) return {"\n"};
   if (end == End::kBlankLine) return {"\n\n", "\n\r\n"};
-  if (end == End::kDelimiter) return {config.delimiter};
+  if (end == End::kDelimiter) return {reading.delimiter};
   return {};
 }
 
@@ -207,28 +208,29 @@ bool IsCuttable(wire::Compression compression, InputFormat format) {
          (wire::HasBlocks(compression) && FormatRow(format).cuts == Cuts::kCompressed);
 }
 
-InputFormat FormatOfFile(const wire::JobConfig& config, std::string_view path) {
-  if (!wire::ReadsTables(config)) return config.input_format;
+InputFormat FormatOfFile(const wire::ReadingConfig& reading, std::string_view path) {
+  if (!wire::ReadsTables(reading)) return reading.input_format;
   // The content decides how a table is read, but splits are planned without it.
-  const std::optional<wire::FileFormat> format = wire::ExpectedFormat(config, path);
+  const std::optional<wire::FileFormat> format = wire::ExpectedFormat(reading, path);
   if (format == wire::FileFormat::kWholeFile || wire::IsStream(format)) return InputFormat::kWhole;
-  return format == wire::FileFormat::kCsv ? InputFormat::kCsv : config.input_format;
+  return format == wire::FileFormat::kCsv ? InputFormat::kCsv : reading.input_format;
 }
 
 // Each task confirms the first row of the next one. So none may be given up, and their numbers must
 // follow the file, which those of Hadoop do not.
 bool MaySplitCsv(const wire::JobConfig& config) {
-  return (config.input_format == InputFormat::kCsv || wire::ReadsTables(config)) &&
-         config.max_failed_permille == 0 && !config.task_per_split &&
-         (config.split_lines == 0 || wire::SplitsByRows(config));
+  return (config.reading.input_format == InputFormat::kCsv || wire::ReadsTables(config.reading)) &&
+         config.faults.max_failed_permille == 0 && !config.splits.task_per_split &&
+         (config.splits.split_lines == 0 || wire::SplitsByRows(config));
 }
 
 bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin) {
-  return CanBeCutAs(config.input_format, config, compression, has_data_begin);
+  return CanBeCutAs(config.reading.input_format, config, compression, has_data_begin);
 }
 
 bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file) {
-  return CanBeCutAs(FormatOfFile(config, file.path), config, file.compression, file.data_begin > 0);
+  return CanBeCutAs(FormatOfFile(config.reading, file.path), config, file.compression,
+                    file.data_begin > 0);
 }
 
 }  // namespace mr

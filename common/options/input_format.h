@@ -26,8 +26,8 @@ struct InputFormatRow {
     kNever,
     kPlain,       // uncompressed files
     kCompressed,  // also bgzf and bzip2 files
-    kByCount,     // uncompressed files, into JobConfig::splits_per_file parts
-    kGuessed,     // uncompressed files, if JobConfig::split_csv is set
+    kByCount,     // uncompressed files, into SplitConfig::splits_per_file parts
+    kGuessed,     // uncompressed files, if PlanResults::split_csv is set
   };
 
   wire::InputFormat format;
@@ -43,15 +43,15 @@ const InputFormatRow& FormatRow(wire::InputFormat format);
 // Sets input_format, record_bytes and delimiter from "lines", "blocks", "csv", "stanzas",
 // "delimited:SEP", "whole", "fixed:N", "file", "rows" or "files" (kRows with files_as_rows). SEP
 // may contain \0 \t \n \r \\ and \xHH. Errors: kInvalidArgument.
-Status ParseInputFormat(std::string_view text, wire::JobConfig& config);
+Status ParseInputFormat(std::string_view text, wire::ReadingConfig& reading);
 // The reverse. Empty if this version does not know the format.
-std::string InputFormatText(const wire::JobConfig& config);
+std::string InputFormatText(const wire::ReadingConfig& reading);
 
-// The byte that JobConfig::csv_separator names; 0 if it is empty. Errors: kInvalidArgument.
-Result<char> CsvSeparatorOf(const wire::JobConfig& config);
+// The byte that ReadingConfig::csv_separator names; 0 if it is empty. Errors: kInvalidArgument.
+Result<char> CsvSeparatorOf(const wire::ReadingConfig& reading);
 
 // Checks that the format and the options for it fit together. Errors: kInvalidArgument.
-Status CheckInputFormat(const wire::JobConfig& config);
+Status CheckInputFormat(const wire::ReadingConfig& reading);
 
 inline bool HasRecords(wire::InputFormat format) {
   return FormatRow(format).records != InputFormatRow::Records::kNone;
@@ -64,7 +64,7 @@ inline bool IsLineFormat(wire::InputFormat format) {
   return format == wire::InputFormat::kLines || format == wire::InputFormat::kBlocks;
 }
 // The byte sequences that end a record, the usual one first. Empty unless the format is text.
-std::vector<std::string> RecordEnds(const wire::JobConfig& config);
+std::vector<std::string> RecordEnds(const wire::ReadingConfig& reading);
 
 // The largest header that --skip-header leaves out of a file that several tasks read.
 inline constexpr uint64_t kHeaderBytesMax = 1u << 20;
@@ -73,9 +73,9 @@ inline constexpr uint64_t kHeaderBytesMax = 1u << 20;
 bool IsCuttable(wire::Compression compression, wire::InputFormat format);
 
 // kCsv for a table in CSV, kWhole for one that cannot be cut; otherwise the job's format.
-wire::InputFormat FormatOfFile(const wire::JobConfig& config, std::string_view path);
+wire::InputFormat FormatOfFile(const wire::ReadingConfig& reading, std::string_view path);
 
-// Whether the job reads CSV or tables, and its options allow JobConfig::split_csv.
+// Whether the job reads CSV or tables, and its options allow PlanResults::split_csv.
 bool MaySplitCsv(const wire::JobConfig& config);
 
 // Whether several tasks may each read a part of the file. `has_data_begin`: the end of its header

@@ -30,11 +30,11 @@ std::string InputWords(const std::vector<wire::InputFile>& inputs) {
 std::vector<std::string> ValuesToGive(const JobOption& row, const wire::JobConfig& config) {
   const std::string_view name = row.option.name;
   if (name == "output") return {};  // it has a place of its own
-  if (name == "name" && WithoutStage(config) == config.job_name) return {};
+  if (name == "name" && WithoutStage(config) == config.code.job_name) return {};
   if (name == "name") return {WithoutStage(config)};
   if (name == "env") {
     std::vector<std::string> names;
-    for (const auto& [variable, value] : config.environment) names.push_back(variable);
+    for (const auto& [variable, value] : config.code.environment) names.push_back(variable);
     return names;
   }
   std::vector<std::string> values = TextsOf(row, config);
@@ -43,7 +43,7 @@ std::vector<std::string> ValuesToGive(const JobOption& row, const wire::JobConfi
       return IsReservedLabel(label.substr(0, label.find('=')));
     });
   }
-  if (name == "compress-output" && !HasDefaultCompression(config)) return values;
+  if (name == "compress-output" && !HasDefaultCompression(config.writing)) return values;
   if (name == "compress-output") return {};  // its default depends on the format
   // Left out, these two do not mean the default of the configuration.
   const bool chosen = name == "reducers" || name == "input-format";
@@ -80,9 +80,9 @@ std::string OptionWords(const Option& option, const std::vector<std::string>& va
 std::string SubmitCommand(JobId job, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   std::string text = StrCat("mrsubmit run", job.local() ? " --local " : " ",
-                            ShellWord(StrCat(config.plugin_name, ":", config.job_name)));
+                            ShellWord(StrCat(config.code.plugin_name, ":", config.code.job_name)));
   if (spec.inputs.size() <= kInputsMax) text += InputWords(spec.inputs);
-  text += StrCat(" -o ", ShellWord(config.output_dir));
+  text += StrCat(" -o ", ShellWord(config.writing.output_dir));
   for (const JobOption& row : JobOptions())
     text += OptionWords(row.option, ValuesToGive(row, config));
   // Other bytes would not survive being shown and copied.
@@ -91,8 +91,8 @@ std::string SubmitCommand(JobId job, const wire::JobSpec& spec) {
   if (job.local())
     return StrCat("mrsubmit describe ", id, " --spec >", id, ".toml; mrsubmit run --local --spec ",
                   id, ".toml");
-  return StrCat("mrsubmit run --like ", id, " -o ", ShellWord(config.output_dir),
-                config.overwrite ? " --overwrite" : "");
+  return StrCat("mrsubmit run --like ", id, " -o ", ShellWord(config.writing.output_dir),
+                config.writing.overwrite ? " --overwrite" : "");
 }
 
 }  // namespace mr

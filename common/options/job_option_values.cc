@@ -21,18 +21,18 @@ const JobConfig& Defaults() {
 bool IsSkipBadRecords(const JobOption& row) { return row.option.name == "skip-bad-records"; }
 
 // A share limits the job as a whole, so a single task may skip any number of records.
-Status SetSkippedShare(std::string_view text, JobConfig& config) {
+Status SetSkippedShare(std::string_view text, wire::FaultPolicy& faults) {
   MR_ASSIGN_OR_RETURN(const uint64_t permille, ParseNumber({Unit::kPermille, 0, 1000}, text));
   const double percent = ParseAs<double>(text.substr(0, text.size() - 1)).value_or(0);
   if (percent * 10 > static_cast<double>(permille) + 1e-6)
     return Fail(ErrorCode::kInvalidArgument, StrCat("'", text, "' is not a multiple of 0.1%"));
-  config.skip_bad_permille = static_cast<uint32_t>(permille);
-  config.skip_bad_records = permille > 0 ? std::numeric_limits<uint32_t>::max() : 0;
+  faults.skip_bad_permille = static_cast<uint32_t>(permille);
+  faults.skip_bad_records = permille > 0 ? std::numeric_limits<uint32_t>::max() : 0;
   return {};
 }
 
 void ResetField(const JobOption& row, JobConfig& config) {
-  if (IsSkipBadRecords(row)) config.skip_bad_permille = 0;
+  if (IsSkipBadRecords(row)) config.faults.skip_bad_permille = 0;
   std::visit(
       [&]<class Field>(Field field) {
         if constexpr (std::is_pointer_v<Field>)
@@ -44,14 +44,16 @@ void ResetField(const JobOption& row, JobConfig& config) {
 // The value of --compress-output that gives the job's codecs for text and for pages. A job that
 // keeps rows may write both, and no value means their two defaults.
 std::string_view OutputCodecText(const JobConfig& config) {
-  const bool is_default = HasDefaultCompression(config);
-  const bool may_keep_rows = config.per_file && config.input_format == wire::InputFormat::kRows &&
-                             config.output_format == wire::OutputFormat::kPlugins;
+  const bool is_default = HasDefaultCompression(config.writing);
+  const bool may_keep_rows = config.splits.per_file &&
+                             config.reading.input_format == wire::InputFormat::kRows &&
+                             config.writing.output_format == wire::OutputFormat::kPlugins;
   if (is_default && may_keep_rows) return "";
-  const bool is_for_pages = config.output_format == wire::OutputFormat::kParquet ||
-                            (!is_default && config.output_compression == wire::Compression::kNone);
-  const auto codec =
-      static_cast<size_t>(is_for_pages ? config.page_compression : config.output_compression);
+  const bool is_for_pages =
+      config.writing.output_format == wire::OutputFormat::kParquet ||
+      (!is_default && config.writing.output_compression == wire::Compression::kNone);
+  const auto codec = static_cast<size_t>(is_for_pages ? config.writing.page_compression
+                                                      : config.writing.output_compression);
   const auto words = JobOptionNamed("compress-output").job.words;
   return codec < words.size() ? words[codec] : "";
 }
@@ -71,8 +73,8 @@ std::optional<uint64_t> NumberOf(const JobOption& row, const JobConfig& config) 
 Status SetNumber(const JobOption& row, std::string_view text, JobConfig& config) {
   const Option& option = row.option;
   if (IsSkipBadRecords(row)) {
-    if (text.ends_with('%')) return SetSkippedShare(text, config);
-    config.skip_bad_permille = 0;
+    if (text.ends_with('%')) return SetSkippedShare(text, config.faults);
+    config.faults.skip_bad_permille = 0;
   }
   uint64_t number = 0;
   if (option.kind == OptionKind::kFlag) {
@@ -107,10 +109,10 @@ std::vector<std::string> TextsOf(const JobOption& row, const JobConfig& config) 
     return texts;
   }
   if (row.option.name == "input-format")
-    return one_unless_empty(config.all_csv ? "csv" : InputFormatText(config));
+    return one_unless_empty(config.reading.all_csv ? "csv" : InputFormatText(config.reading));
   if (row.option.name == "compress-output") return one_unless_empty(OutputCodecText(config));
-  if (IsSkipBadRecords(row) && config.skip_bad_permille > 0)
-    return {wire::FormatPermille(config.skip_bad_permille)};
+  if (IsSkipBadRecords(row) && config.faults.skip_bad_permille > 0)
+    return {wire::FormatPermille(config.faults.skip_bad_permille)};
   const std::optional<uint64_t> number = NumberOf(row, config);
   if (!number) return {};
   if (row.option.kind == OptionKind::kFlag) return one_unless_empty(*number > 0 ? "true" : "");
@@ -120,13 +122,13 @@ std::vector<std::string> TextsOf(const JobOption& row, const JobConfig& config) 
   return one_unless_empty(range.Contains(*number) ? FormatNumber(range.unit, *number) : "");
 }
 
-bool HasDefaultCompression(const JobConfig& config) {
-  return config.output_compression == Defaults().output_compression &&
-         config.page_compression == Defaults().page_compression;
+bool HasDefaultCompression(const wire::WritingConfig& writing) {
+  return writing.output_compression == Defaults().writing.output_compression &&
+         writing.page_compression == Defaults().writing.page_compression;
 }
 
 Status CheckJobOptions(const JobConfig& config) {
-  if (config.output_compression == wire::Compression::kSnappy) {
+  if (config.writing.output_compression == wire::Compression::kSnappy) {
     return Fail(ErrorCode::kInvalidArgument,
                 "--compress-output snappy is only for the pages of Parquet; for text, use gzip, "
                 "bgzf or zstd");
@@ -161,8 +163,8 @@ JobConfig OnlyWhatMapsSee(JobConfig config) {
     if (!row.job.maps) ResetField(row, config);
   }
   // These follow from --compress-output and --output-format.
-  config.page_compression = Defaults().page_compression;
-  config.needs_parquet = Defaults().needs_parquet;
+  config.writing.page_compression = Defaults().writing.page_compression;
+  config.plan.needs_parquet = Defaults().plan.needs_parquet;
   return config;
 }
 
@@ -171,11 +173,11 @@ JobConfig WithoutFirstStageOptions(JobConfig config) {
     if (row.first_stage_only()) ResetField(row, config);
   }
   // --input-format and --resume set these fields by rules of their own.
-  config.input_format = Defaults().input_format;
-  config.record_bytes = Defaults().record_bytes;
-  config.delimiter = Defaults().delimiter;
-  config.all_csv = Defaults().all_csv;
-  config.files_as_rows = Defaults().files_as_rows;
+  config.reading.input_format = Defaults().reading.input_format;
+  config.reading.record_bytes = Defaults().reading.record_bytes;
+  config.reading.delimiter = Defaults().reading.delimiter;
+  config.reading.all_csv = Defaults().reading.all_csv;
+  config.reading.files_as_rows = Defaults().reading.files_as_rows;
   config.resume_from = {};
   return config;
 }

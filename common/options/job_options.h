@@ -144,7 +144,7 @@ Status SetNumber(const JobOption& row, std::string_view text, wire::JobConfig& c
 std::vector<std::string> TextsOf(const JobOption& row, const wire::JobConfig& config);
 
 // Whether --compress-output has left the codecs of text and of pages at their defaults.
-bool HasDefaultCompression(const wire::JobConfig& config);
+bool HasDefaultCompression(const wire::WritingConfig& writing);
 
 // Whether mrsubmit would have accepted every number: requests may come from other clients. Errors:
 // kInvalidArgument with the option's name.

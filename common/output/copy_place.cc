@@ -45,13 +45,14 @@ Status RemoveCopiedObjects(Env& env, ObjectStore& store, const CopyPlace& place)
 }  // namespace
 
 CopyPlace CopyPlace::Of(JobId job, const wire::JobConfig& config) {
-  if (!config.copy_dir.empty()) {
+  if (!config.shuffle.copy_dir.empty()) {
     const std::string folder =
-        JoinPath(config.copy_dir, StrCat(kCopyFolderPrefix, JobFileName(job)));
+        JoinPath(config.shuffle.copy_dir, StrCat(kCopyFolderPrefix, JobFileName(job)));
     return {job, folder, folder};
   }
-  const std::string hidden = JoinPath(config.output_dir, kHiddenDirectory);
-  return {job, JoinPath(JoinPath(hidden, JobFileName(job)), kCopiesInOutput), config.output_dir};
+  const std::string hidden = JoinPath(config.writing.output_dir, kHiddenDirectory);
+  return {job, JoinPath(JoinPath(hidden, JobFileName(job)), kCopiesInOutput),
+          config.writing.output_dir};
 }
 
 std::optional<CopyPlace> CopyPlace::At(const std::string& path) {
@@ -77,14 +78,15 @@ Status RemoveCopies(Env& env, const CopyPlace& place) {
 }
 
 Status RemoveCopiesOf(Env& env, JobId job, const wire::JobConfig& config) {
-  if (config.copy_maps == wire::CopyPolicy::kOff || config.reducers == 0) return {};
-  if (config.output_dir.empty()) return {};  // a copier needs the claim on that directory
+  if (config.shuffle.copy_maps == wire::CopyPolicy::kOff || config.shuffle.reducers == 0) return {};
+  if (config.writing.output_dir.empty()) return {};  // a copier needs the claim on that directory
   const Status removed = RemoveCopies(env, CopyPlace::Of(job, config));
   if (removed) return {};
   return Fail(removed.error().code,
               StrCat("copies of map outputs may be left: ", removed.error().text,
                      "; remove them with: mrsubmit gc ",
-                     config.copy_dir.empty() ? config.output_dir : config.copy_dir));
+                     config.shuffle.copy_dir.empty() ? config.writing.output_dir
+                                                     : config.shuffle.copy_dir));
 }
 
 Result<bool> EvictCopies(Env& env, JobId job, const wire::JobConfig& config) {

@@ -1,7 +1,7 @@
 // The finished tasks of a map-only job with a recipe. They lie outside the job's own directory, so
 // no cleanup after the job touches them, and the next job with that recipe can adopt them.
 //
-//   OUT/.millrace/kept/<name>/            <name> is wire::JobConfig::kept_name
+//   OUT/.millrace/kept/<name>/            <name> is wire::PlanResults::kept_name
 //       m3.result                         what an attempt of map 3 has reported, with a checksum
 //       kept-<digest>@0/                  that attempt's directory, or its notes of uploads
 //           part-m-00003.kept             no pattern for the parts of an output matches this name

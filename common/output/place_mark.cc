@@ -38,20 +38,20 @@ std::string LeavePlaceMark(Env& env, const std::string& output_dir, MarkOwner ow
 }
 
 bool SeesOutput(Env& env, JobId job, const wire::JobConfig& config) {
-  if (config.output_mark.empty()) return true;
-  const auto mark = env.Stat(config.output_mark);
+  if (config.plan.output_mark.empty()) return true;
+  const auto mark = env.Stat(config.plan.output_mark);
   if (mark || mark.error().code != ErrorCode::kNotFound) return true;
   // A user may have removed the mark, or an earlier run of the last task. But the claim and the
   // receipt are only where a task has seen it.
-  const auto holder = HolderOf(env, config.output_dir);
+  const auto holder = HolderOf(env, config.writing.output_dir);
   if (holder && *holder && (*holder)->nonce == job.nonce) return true;
-  const auto receipt = ReadReceipt(env, JoinPath(config.output_dir, kSuccessFile));
+  const auto receipt = ReadReceipt(env, JoinPath(config.writing.output_dir, kSuccessFile));
   return receipt && *receipt && (*receipt)->job == job;
 }
 
-void RemovePlaceMark(Env& env, const wire::JobConfig& config) {
-  if (!BaseName(config.output_mark).starts_with(kPlaceMarkPrefix)) return;
-  [[maybe_unused]] const Status removed = env.RemoveFile(config.output_mark);
+void RemovePlaceMark(Env& env, const wire::PlanResults& plan) {
+  if (!BaseName(plan.output_mark).starts_with(kPlaceMarkPrefix)) return;
+  [[maybe_unused]] const Status removed = env.RemoveFile(plan.output_mark);
 }
 
 void RemoveLostPlaceMarks(Env& env, const std::string& output_dir) {

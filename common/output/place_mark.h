@@ -15,7 +15,7 @@ namespace mr {
 // Who removes the mark. The account of the workers may not do so in directories such as /tmp.
 enum class MarkOwner : uint8_t { kJob, kSubmitter };
 
-// Returns the path for JobConfig::output_mark. Empty if this machine cannot write there, or the
+// Returns the path for PlanResults::output_mark. Empty if this machine cannot write there, or the
 // mark would remain: the job then runs without one.
 std::string LeavePlaceMark(Env& env, const std::string& output_dir, MarkOwner owner);
 
@@ -23,7 +23,7 @@ std::string LeavePlaceMark(Env& env, const std::string& output_dir, MarkOwner ow
 bool SeesOutput(Env& env, JobId job, const wire::JobConfig& config);
 
 // Removes the job's mark, and nothing else: the path may come from the network.
-void RemovePlaceMark(Env& env, const wire::JobConfig& config);
+void RemovePlaceMark(Env& env, const wire::PlanResults& plan);
 
 // Call it when a job has committed `output_dir`. Any mark in there is then of a job that was lost.
 void RemoveLostPlaceMarks(Env& env, const std::string& output_dir);

@@ -58,12 +58,12 @@ std::optional<ReceiptRun> ParseReceiptRun(const Json& json) {
   try {
     ReceiptRun run;
     const Json& config = json.at("config");
-    run.config.plugin_sha256 = json.at("plugin_sha256").get<std::string>();
-    run.config.job_name = json.at("plugin_job").get<std::string>();
-    run.config.reducers = config.at("reducers").get<uint32_t>();
-    run.config.combine = config.at("combine").get<bool>();
+    run.config.code.plugin_sha256 = json.at("plugin_sha256").get<std::string>();
+    run.config.code.job_name = json.at("plugin_job").get<std::string>();
+    run.config.shuffle.reducers = config.at("reducers").get<uint32_t>();
+    run.config.shuffle.combine = config.at("combine").get<bool>();
     for (const auto& param : config.at("params").items())
-      run.config.params[param.key()] = param.value().get<std::string>();
+      run.config.code.params[param.key()] = param.value().get<std::string>();
     for (const auto& counter : json.at("counters").at("engine").items()) {
       run.engine_counters[StrCat(wire::kEngineCounterPrefix, counter.key())] =
           counter.value().get<int64_t>();

@@ -36,7 +36,7 @@ inline Status CheckSideStamp(Env& env, const wire::JobConfig& config) {
   std::vector<wire::InputFile> files;
   std::vector<std::string> paths;
   bool is_gone = false;
-  for (const auto& [name, path] : config.side_files) {
+  for (const auto& [name, path] : config.code.side_files) {
     paths.push_back(Printable(path));
     const Result<std::vector<wire::InputFile>> listed = ListSideTable(env, path);
     if (listed) {

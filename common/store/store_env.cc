@@ -138,9 +138,9 @@ wire::StoreSettings StoresFor(const wire::JobSpec& spec, const wire::StoreSettin
                     [&](const wire::S3Settings& s3) { return s3.bucket == bucket; });
     buckets.insert(has_own ? bucket : "");
   };
-  add(spec.config.output_dir);
-  add(spec.config.copy_dir);
-  for (const auto& [name, path] : spec.config.side_files) add(path);
+  add(spec.config.writing.output_dir);
+  add(spec.config.shuffle.copy_dir);
+  for (const auto& [name, path] : spec.config.code.side_files) add(path);
   for (const wire::InputFile& file : spec.inputs) add(file.path);
   std::copy_if(stores.s3.begin(), stores.s3.end(), std::back_inserter(needed.s3),
                [&](const wire::S3Settings& s3) { return buckets.contains(s3.bucket); });

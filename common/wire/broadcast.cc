@@ -9,9 +9,9 @@
 namespace mr::wire {
 
 std::optional<Broadcast> BroadcastOf(const JobConfig& config) {
-  if (config.reducers > 0) return std::nullopt;
-  const auto param = config.params.find(kHotKeysParam);
-  if (param == config.params.end() || !param->second.starts_with(kBroadcastPrefix))
+  if (config.shuffle.reducers > 0) return std::nullopt;
+  const auto param = config.code.params.find(kHotKeysParam);
+  if (param == config.code.params.end() || !param->second.starts_with(kBroadcastPrefix))
     return std::nullopt;
   const std::vector<std::string_view> words = mr::Split(param->second, ':');
   if (words.size() != 5) return std::nullopt;
@@ -23,16 +23,16 @@ std::optional<Broadcast> BroadcastOf(const JobConfig& config) {
 }
 
 void SetBroadcast(const Broadcast& plan, JobConfig& config) {
-  config.params[kHotKeysParam] = StrCat(kBroadcastPrefix, plan.tag, ":", plan.first_input, ":",
-                                        plan.input_count, ":", plan.table_bytes);
-  config.reducers = 0;
-  config.pack_shuffle = false;
+  config.code.params[kHotKeysParam] = StrCat(kBroadcastPrefix, plan.tag, ":", plan.first_input, ":",
+                                             plan.input_count, ":", plan.table_bytes);
+  config.shuffle.reducers = 0;
+  config.plan.pack_shuffle = false;
 }
 
-uint64_t BroadcastBudget(const JobConfig& config, uint64_t memory_limit_bytes) {
+uint64_t BroadcastBudget(const JobLimits& limits, uint64_t memory_limit_bytes) {
   constexpr uint64_t kBytesMax = uint64_t{2} << 30;  // the table has offsets of 32 bits
   const uint64_t limit = memory_limit_bytes > 0 ? memory_limit_bytes : UINT64_MAX;
-  return std::min(std::min(config.task_memory_bytes, limit) / 4, kBytesMax);
+  return std::min(std::min(limits.task_memory_bytes, limit) / 4, kBytesMax);
 }
 
 TaskId NamingTask(const JobConfig& config, TaskId task) {

@@ -39,7 +39,7 @@ std::optional<Broadcast> BroadcastOf(const JobConfig& config);
 void SetBroadcast(const Broadcast& plan, JobConfig& config);
 
 // The memory that a table may take in a process with this limit; 0 = no limit.
-uint64_t BroadcastBudget(const JobConfig& config, uint64_t memory_limit_bytes);
+uint64_t BroadcastBudget(const JobLimits& limits, uint64_t memory_limit_bytes);
 
 // The task after which the files of `task` are named: a join has part-r-… with either plan.
 TaskId NamingTask(const JobConfig& config, TaskId task);

@@ -72,8 +72,8 @@ inline void ResolvePaths(const std::string& directory, CapsuleOrder& order) {
     if (!path.empty() && path.front() != '/' && IsLocalPath(path)) path = directory + "/" + path;
   };
   JobConfig& config = order.assignment.config;
-  for (auto& [name, path] : config.side_files) resolve(path);
-  resolve(config.job_dir);
+  for (auto& [name, path] : config.code.side_files) resolve(path);
+  resolve(config.code.job_dir);
   for (std::string& path : order.map_directories) resolve(path);
   if (order.end) resolve(order.end->input_path);
   for (BadRecord& bad : order.assignment.skip) resolve(bad.input_path);

@@ -16,12 +16,13 @@ inline bool IsInnerStage(const JobConfig& config) {
   return config.stage > 0 && config.stage < config.stages;
 }
 
-// OUT for a job that writes to `output_dir`, which may be another name of config.output_dir.
+// OUT for a job that writes to `output_dir`, which may be another name of config.writing.output_dir.
 inline std::string WholeOutput(const JobConfig& config, std::string_view output_dir) {
   if (!IsInnerStage(config)) return std::string(output_dir);
   std::string path(output_dir.substr(0, output_dir.rfind('/')));
   const size_t name = path.rfind('/') + 1;  // npos + 1 is 0
-  if (!config.dataset_layout || !path.ends_with(kStagesSuffix) || path[name] != '_') return path;
+  if (!config.writing.dataset_layout || !path.ends_with(kStagesSuffix) || path[name] != '_')
+    return path;
   path.resize(path.size() - kStagesSuffix.size());
   return path.erase(name, 1);
 }

@@ -10,7 +10,8 @@ inline constexpr char kCheckJobName[] = "mr.check";
 // The engine reads each file of such a job to its end. The job gets one record for a damaged file,
 // which says what is wrong, and none for a sound one.
 inline bool IsCheckJob(const JobConfig& config) {
-  return config.job_name == kCheckJobName && config.input_format == InputFormat::kWhole;
+  return config.code.job_name == kCheckJobName &&
+         config.reading.input_format == InputFormat::kWhole;
 }
 
 }  // namespace mr::wire

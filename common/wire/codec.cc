@@ -26,7 +26,7 @@ uint64_t MemoryFor(size_t message_bytes) {
 // ---- describing ---------------------------------------------------------------------------------
 
 [[gnu::noinline]] void SayName(std::string& out, std::string_view names, size_t index) {
-  out += StrCat(index == 0 ? "" : " ", Trim(mr::Split(names, ',')[index]), "=");
+  out += StrCat(index == 0 ? "" : " ", SplitFieldNames(names)[index], "=");
 }
 
 template <class T>

@@ -258,7 +258,7 @@ class Decoder {
       auto parts = Parts(value);
       return GetId(parts);
     } else {
-      static_assert(FieldCount<T>() == CountMembers<T>());
+      static_assert(FieldCount<T>() == CountFlatMembers<T>());
       return MrVisit(value, [this](auto&... field) { return GetStruct(field...); }) ||
              In(MrName(value));
     }

@@ -23,17 +23,19 @@ std::string TermOf(const PluginBuild& build, const std::string& name) {
 }
 
 std::string ContractDifference(const JobConfig& before, const JobConfig& now, bool any_output) {
-  if (before.plugin_sha256 == now.plugin_sha256 && before.job_name == now.job_name) return "";
+  if (before.code.plugin_sha256 == now.code.plugin_sha256 &&
+      before.code.job_name == now.code.job_name)
+    return "";
   std::set<std::string> names;
   for (const JobConfig* config : {&before, &now}) {
-    for (const auto& [name, text] : config->plugin_build.contract) names.insert(name);
+    for (const auto& [name, text] : config->code.plugin_build.contract) names.insert(name);
   }
   if (names.empty()) return "contract: unknown";
   for (const std::string& name : names) {
     if (!any_output && !DecidesSubmission(name)) continue;
-    if (name == term::kCombiner && !before.combine) continue;
-    const std::string old_text = TermOf(before.plugin_build, name);
-    const std::string new_text = TermOf(now.plugin_build, name);
+    if (name == term::kCombiner && !before.shuffle.combine) continue;
+    const std::string old_text = TermOf(before.code.plugin_build, name);
+    const std::string new_text = TermOf(now.code.plugin_build, name);
     if (old_text != new_text) return StrCat(name, ": ", new_text, " instead of ", old_text);
     if (new_text.find(kCustom) != std::string::npos)
       return StrCat(name, ": ", new_text,

@@ -35,6 +35,18 @@ constexpr size_t CountMembers() {
   }
 }
 
+// A struct declares this as `Parts` if MR_FIELDS lists the fields of these members in their place.
+template <class... Part>
+struct FlatParts {
+  static constexpr size_t AddedFields() { return (... + (CountMembers<Part>() - 1)); }
+};
+
+template <class T>
+constexpr size_t CountFlatMembers() {
+  if constexpr (requires { typename T::Parts; }) return CountMembers<T>() + T::Parts::AddedFields();
+  return CountMembers<T>();
+}
+
 template <class T>
 concept Struct = requires(const T& value) { MrName(value); };
 
@@ -47,7 +59,7 @@ struct CountFields {
 template <Struct T>
 constexpr size_t FieldCount() {
   constexpr size_t listed = decltype(MrVisit(std::declval<const T&>(), CountFields{}))::value;
-  static_assert(listed == CountMembers<T>(),
+  static_assert(listed == CountFlatMembers<T>(),
                 "MR_FIELDS must list every member of the struct, in order");
   return listed;
 }

@@ -31,8 +31,8 @@ struct GpuNeed {
 };
 
 // Reduces get GPUs like maps, because a job's setup runs in both. The finish task has no user code.
-inline GpuNeed GpuNeedOf(Phase phase, const JobConfig& config) {
-  const uint32_t milli = phase == Phase::kFinish ? 0 : config.gpu_milli;
+inline GpuNeed GpuNeedOf(Phase phase, const JobLimits& limits) {
+  const uint32_t milli = phase == Phase::kFinish ? 0 : limits.gpu_milli;
   return {(milli + kMilliPerGpu - 1) / kMilliPerGpu, std::min(milli, kMilliPerGpu)};
 }
 

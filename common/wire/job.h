@@ -30,7 +30,7 @@ struct Split {
   // file.size_bytes for the last one. Compressed files: in compressed bytes
   uint64_t end = 0;
   std::vector<std::string> hosts = {};  // that have these bytes on their own disks
-  // JobConfig::split_csv: the offset of the first row at or after `begin`; 0 = the task guesses it
+  // PlanResults::split_csv: the offset of the first row at or after `begin`; 0 = the task guesses it
   uint64_t first_row = 0;
   MR_FIELDS(Split, file, begin, end, hosts, first_row)
 };
@@ -87,7 +87,7 @@ struct OutputFile {
   MR_FIELDS(OutputFile, name, size_bytes, record_count, checksum, attempt, schema_hash)
 };
 
-// A record (map) or group (reduce) that makes user code fail (JobConfig::skip_bad_records).
+// A record (map) or group (reduce) that makes user code fail (FaultPolicy::skip_bad_records).
 struct BadRecord {
   // only for records: a record is identified by file and offset, a group by its key
   std::string input_path;
@@ -161,7 +161,7 @@ struct GroupSummary {
   MR_FIELDS(GroupSummary, heavy, other_records_max, block_records, block_groups)
 };
 
-// Where a map has found the rows at the cuts of a CSV file (JobConfig::split_csv), as offsets in
+// Where a map has found the rows at the cuts of a CSV file (PlanResults::split_csv), as offsets in
 // that file. Each is 0 if the task's input has no cut on that side. If `first` is right, so is
 // `next`.
 struct RowBounds {
@@ -246,8 +246,8 @@ enum class FailureCause : uint8_t {
   kBadInput = 9,   // an input file is missing, unreadable, or changed since submission
   kBadParameter = 10,
   kOutputDirectory = 11,  // cannot be created or written to, or belongs to another job
-  kKilledWorker = 12,     // worker processes died while the task ran (JobConfig::max_worker_deaths)
-  kProcesses = 13,        // the task started more processes than the worker allows
+  kKilledWorker = 12,  // worker processes died while the task ran (FaultPolicy::max_worker_deaths)
+  kProcesses = 13,     // the task started more processes than the worker allows
   // not the user's fault: does not count
   kFetch = 20,     // a map output could not be fetched; see failed_source
   kDiskFull = 21,  // scratch or output file system
@@ -259,7 +259,7 @@ enum class FailureCause : uint8_t {
   kOtherDirectory = 27,  // the worker has another directory than the submitter at the output's path
 };
 
-// Whether such failures count against JobConfig::max_attempts. All others either end the task at
+// Whether such failures count against FaultPolicy::max_attempts. All others either end the task at
 // once, or are not the user's fault.
 constexpr bool IsLimitedByMaxAttempts(FailureCause cause) {
   return cause < FailureCause::kFatal || cause == FailureCause::kProcesses;
@@ -304,7 +304,7 @@ struct Failure {
   bool lacks_lines = false;   // the plugin was built without -g: its frames name no source lines
   // If `excerpt` is of a key: that key as users read it (common/base/key_text.h). Empty if unknown.
   std::string key_text = {};
-  // The attempt has left out as many records as JobConfig::skip_bad_records allows, some of them
+  // The attempt has left out as many records as FaultPolicy::skip_bad_records allows, some of them
   // without being told to. So the next attempt cannot leave out this one, too.
   bool skips_used_up = false;
   uint64_t row = 0;              // of the record in a Parquet file, from 1; otherwise 0

@@ -22,7 +22,7 @@ enum class InputFormat : uint8_t {
   kFixed = 3,   // record_bytes each; a shorter last record is an error
   // one record per row of comma-separated values, whose quoted fields may contain line ends
   kCsv = 4,
-  kDelimited = 5,  // one record between two occurrences of JobConfig::delimiter
+  kDelimited = 5,  // one record between two occurrences of ReadingConfig::delimiter
   kStanzas = 6,    // one record per group of lines; blank lines separate the groups
   kFile = 7,       // no records: the plugin reads the file itself, wherever it wants
   kRows = 8,       // typed rows of Parquet, JSON lines or CSV files (common/wire/tables.h)
@@ -101,16 +101,16 @@ struct InputFile {
   int64_t mtime_ns = 0;
   Compression compression = Compression::kNone;
   std::string etag = {};    // of an object in a store; replaces the time
-  uint64_t data_begin = 0;  // of the first record behind the header (JobConfig::skip_header)
+  uint64_t data_begin = 0;  // of the first record behind the header (ReadingConfig::skip_header)
   // XXH3-64 of the first and the last 4 KiB; 0 = unknown
   uint64_t sample_hash = 0;
   std::vector<FileBlock> blocks = {};  // for the scheduler; not part of a Split
-  // JobConfig::split_lines: where the second and later splits begin; not part of a Split
+  // SplitConfig::split_lines: where the second and later splits begin; not part of a Split
   std::vector<uint64_t> cuts = {};
   // The columns that all of its rows have, as a path: "lang=en/day=2026-01-31" (partition_path.h).
   std::string partition = {};
   // For a file of a Delta Lake or Iceberg table: the input that names its snapshot, and a hash of
-  // its entry in JobConfig::table_schemas.
+  // its entry in PlanResults::table_schemas.
   std::string table = {};
   uint64_t table_schema_hash = 0;
   MR_FIELDS(InputFile, path, tag, size_bytes, mtime_ns, compression, etag, data_begin, sample_hash,
@@ -130,127 +130,137 @@ struct PluginBuild {
   MR_FIELDS(PluginBuild, abi_major, abi_minor, build_id, file_unix_ms, contract, unoptimized)
 };
 
-// The facts about a job that its tasks need. Workers get it with their assignments.
-struct JobConfig {
-  std::string name;  // for display
-  std::string user;
-  std::string plugin_sha256;                      // lower-case hex; the bytes are sent as a blob
-  std::string plugin_name;                        // file name at submission, for messages
-  std::string job_name;                           // one of the plugin's jobs
+// The code that tasks run, and what it can see.
+struct JobCode {
+  std::string plugin_sha256;  // lower-case hex; the bytes are sent as a blob
+  std::string plugin_name;    // file name at submission, for messages
+  std::string job_name;       // one of the plugin's jobs
+  PluginBuild plugin_build;
   std::map<std::string, std::string> params;      // including defaults
   std::map<std::string, std::string> side_files;  // name -> absolute path, readable by all workers
   std::map<std::string, std::string> environment;
-  InputFormat input_format = InputFormat::kLines;
-  uint64_t record_bytes = 0;  // kFixed only
-  std::string output_dir;     // absolute, or the URL of a store
-  // The same directory, after the submitter has resolved all links: a directory can have many
-  // names. Used only for comparison; empty = unknown.
-  std::string output_real_dir;
-  bool overwrite = false;  // the job replaces the old content when it commits
-  Compression output_compression = Compression::kNone;
-  uint32_t reducers = 1;  // 0 = map only
-  // total order: reducers-1 ascending keys; partition i gets the keys below bound i
-  std::vector<std::string> range_bounds;
-  bool combine = true;
-  Compression shuffle_codec = Compression::kAuto;
-  uint64_t split_bytes = 64u << 20;
-  uint64_t task_memory_bytes = 512u << 20;  // budget of the engine in one task
-  uint64_t memory_limit_bytes = 0;          // limit of the whole task process; 0 = worker's default
-  uint32_t max_attempts = 4;                // only failures of user code count
-  // The share of each phase's tasks that may fail without failing the job, in thousandths.
-  uint32_t max_failed_permille = 0;
-  int64_t task_timeout_ms = 600'000;  // without progress
-  uint32_t max_running = 0;           // running tasks at most; 0 = no limit
-  Priority priority = Priority::kNormal;
-  uint32_t slots_per_task = 1;  // slots that one map or reduce attempt occupies on a worker
-  // limit on map tasks: splits grow beyond split_bytes instead
-  uint32_t max_splits = 100'000;
-  int64_t tie_ms = 0;  // > 0: kill the job if its submitter has not polled it for this long
-  OutputFormat output_format = OutputFormat::kPlugins;
   Workdir workdir = Workdir::kWorkers;
-  uint64_t seed = 1;
   // shared by the job's tasks; plugins can read it; empty = none
   std::string job_dir;
-  std::map<std::string, std::string> labels;
+  uint64_t seed = 1;
+  SandboxLevel sandbox = SandboxLevel::kOff;  // at least; a worker may give its tasks a higher one
+  bool operator==(const JobCode&) const = default;
+};
+
+// How input files become records.
+struct ReadingConfig {
+  InputFormat input_format = InputFormat::kLines;
+  uint64_t record_bytes = 0;    // kFixed only
+  std::string delimiter;        // kDelimited only
+  uint32_t skip_header = 0;     // records at the beginning of each file to leave out
+  bool growing_inputs = false;  // accept files that have only grown, and read their old part
+  bool skip_damaged_files = false;
+  // kLines, kBlocks: the inputs are tables, and the records are the values of this text column
+  std::string column;
+  bool all_csv = false;            // tables are CSV files whatever their names
+  bool files_as_rows = false;      // kRows: each file is one row, with its path and its content
+  std::vector<std::string> where;  // common/options/conditions.h
+  std::string csv_separator;       // as the user wrote it (CsvSeparatorOf); empty = detect it
+  // How the fields of CSV input spell their values.
+  std::string csv_null;        // the words that stand for null, with commas between them
+  bool decimal_comma = false;  // 1,5 instead of 1.5
+  std::string date_format;     // such as "%d.%m.%Y"; empty = ISO 8601
+  bool operator==(const ReadingConfig&) const = default;
+};
+
+// How the input is divided among map tasks.
+struct SplitConfig {
+  uint64_t split_bytes = 64u << 20;
+  // limit on map tasks: splits grow beyond split_bytes instead
+  uint32_t max_splits = 100'000;
+  uint32_t splits_per_file = 1;  // kFile only
+  // Plan map tasks as Hadoop does: one for each split and each empty file, the largest first.
+  bool task_per_split = false;
+  // > 0: files are cut into groups of this many lines (InputFile::cuts), and each is a task
+  uint64_t split_lines = 0;
+  bool per_file = false;  // map only: one task for each input file, in their order
+  bool operator==(const SplitConfig&) const = default;
+};
+
+// How map outputs reach the reduce tasks.
+struct ShuffleConfig {
+  uint32_t reducers = 1;  // 0 = map only
+  bool combine = true;
+  Compression shuffle_codec = Compression::kAuto;
+  CopyPolicy copy_maps = CopyPolicy::kAuto;
+  std::string copy_dir;  // absolute, or the URL of a store; empty = within the output directory
+  bool operator==(const ShuffleConfig&) const = default;
+};
+
+// Where the result is written, and in which format.
+struct WritingConfig {
+  std::string output_dir;  // absolute, or the URL of a store
+  bool overwrite = false;  // the job replaces the old content when it commits
+  uint32_t umask = 022;    // of the submitter, for output files
+  OutputFormat output_format = OutputFormat::kPlugins;
+  Compression output_compression = Compression::kNone;
+  // For Parquet outputs. output_compression never applies to them.
+  Compression page_compression = Compression::kZstd;
+  uint64_t row_group_bytes = 64u << 20;  // before compression
+  bool dataset_layout = false;           // each part has the suffix of its format
+  // The columns whose values name the directories of the main output, with commas between them.
+  std::string partition_by;
+  bool operator==(const WritingConfig&) const = default;
+};
+
+// The resources and the time that the job may use.
+struct JobLimits {
+  uint64_t task_memory_bytes = 512u << 20;  // budget of the engine in one task
+  uint64_t memory_limit_bytes = 0;          // limit of the whole task process; 0 = worker's default
+  int64_t task_timeout_ms = 600'000;        // without progress
+  uint32_t max_running = 0;                 // running tasks at most; 0 = no limit
+  Priority priority = Priority::kNormal;
+  uint32_t slots_per_task = 1;  // slots that one map or reduce attempt occupies on a worker
+  uint32_t gpu_milli = 0;       // GPUs of each map and reduce attempt, in thousandths (gpus.h)
+  int64_t tie_ms = 0;  // > 0: kill the job if its submitter has not polled it for this long
+  bool operator==(const JobLimits&) const = default;
+};
+
+// What happens when tasks fail, are slow, or disagree.
+struct FaultPolicy {
+  uint32_t max_attempts = 4;  // only failures of user code count
+  // a task that kills its workers fails after at least this many deaths; 0 = never
+  uint32_t max_worker_deaths = 3;
+  // The share of each phase's tasks that may fail without failing the job, in thousandths.
+  uint32_t max_failed_permille = 0;
   OnFailure on_failure = OnFailure::kFail;
-  JobId resume_from;  // take over finished maps of this job if they fit; 0 = none
-  // In a chain, this job is stage `stage` of `stages`; 0 of 0 = no chain. The outputs of earlier
-  // stages are in _stage1, … of the chain's output directory. The last stage leaves these
-  // directories alone.
-  uint32_t stage = 0;
-  uint32_t stages = 0;
   // how many records (map) or groups (reduce) each task may leave out
   uint32_t skip_bad_records = 0;
+  // the share of a phase's records that the job may leave out, in thousandths; 0 = no such limit
+  uint32_t skip_bad_permille = 0;
   // Start a second attempt for stragglers. Off if tasks have effects beyond their output.
   bool backup = true;
   // start a backup attempt if a task is projected to take more than this percentage of the phase
   // median; 100 or more
   uint32_t backup_factor_percent = 150;
-  PluginBuild plugin_build;
-  // a task that kills its workers fails after at least this many deaths; 0 = never
-  uint32_t max_worker_deaths = 3;
   Audit audit = Audit::kWarn;
-  SandboxLevel sandbox = SandboxLevel::kOff;  // at least; a worker may give its tasks a higher one
-  uint32_t umask = 022;                       // of the submitter, for output files
-  std::string delimiter;                      // kDelimited only
-  uint32_t skip_header = 0;                   // records at the beginning of each file to leave out
-  bool growing_inputs = false;   // accept files that have only grown, and read their old part
-  uint32_t splits_per_file = 1;  // kFile only
-  StoreSettings stores;
-  // a file by which workers recognise the output directory (common/output/place_mark.h), or empty
-  std::string output_mark;
-  // Plan map tasks as Hadoop does: one for each split and each empty file, the largest first.
-  bool task_per_split = false;
-  // > 0: files are cut into groups of this many lines (InputFile::cuts), and each is a task
-  uint64_t split_lines = 0;
-  std::string csv_separator;  // as the user wrote it (CsvSeparatorOf); empty = detect it
+  bool operator==(const FaultPolicy&) const = default;
+};
+
+// What the submitter has derived from the plugin, the files and the cluster. No option sets it.
+struct PlanResults {
   // Programs that speak less than protocol 1.`needs_minor` would misread the job.
   uint32_t needs_minor = 0;
-  // kCsv: files may have several splits (RowBounds). The client asks for it, and the coordinator
-  // clears it unless the whole cluster knows this field.
-  bool split_csv = false;
-  // kLines, kBlocks: the inputs are tables, and the records are the values of this text column
-  std::string column;
-  bool all_csv = false;  // tables are CSV files whatever their names
-  // For Parquet outputs. output_compression never applies to them.
-  Compression page_compression = Compression::kZstd;
-  uint64_t row_group_bytes = 64u << 20;  // before compression
-  bool per_file = false;                 // map only: one task for each input file, in their order
-  bool needs_parquet = false;            // its tasks go only to workers with the Parquet module
-  // How the fields of CSV input spell their values.
-  std::string csv_null;        // the words that stand for null, with commas between them
-  bool decimal_comma = false;  // 1,5 instead of 1.5
-  std::string date_format;     // such as "%d.%m.%Y"; empty = ISO 8601
+  bool needs_parquet = false;              // its tasks go only to workers with the Parquet module
+  std::vector<std::string> damaged_files;  // inputs that were left out, each with the reason
   // For a job that reads tables but declares no types: the columns of all of its inputs, as they
   // were decided at submission. Empty for other jobs.
   std::string input_schema;
-  // The job declares no types for its output. Tasks infer them, and the finish task makes the parts
-  // agree.
-  bool infers_output_schema = false;
-  bool dataset_layout = false;  // each part has the suffix of its format
-  // the share of a phase's records that the job may leave out, in thousandths; 0 = no such limit
-  uint32_t skip_bad_permille = 0;
-  bool skip_damaged_files = false;
-  std::vector<std::string> damaged_files;  // inputs that were left out, each with the reason
-  CopyPolicy copy_maps = CopyPolicy::kAuto;
-  std::string copy_dir;  // absolute, or the URL of a store; empty = within the output directory
-  // When small files are packed into a task, each but the first counts as this much larger.
-  uint32_t open_bytes = 0;
-  // Maps may write packed runs. The client asks for it, and the coordinator clears it unless the
-  // whole cluster knows this field.
-  bool pack_shuffle = false;
-  // The columns whose values name the directories of the main output, with commas between them.
-  std::string partition_by;
-  // Each task's main file goes into the directories of its input's InputFile::partition.
-  bool keeps_partitions = false;
-  uint32_t gpu_milli = 0;          // GPUs of each map and reduce attempt, in thousandths (gpus.h)
-  std::vector<std::string> where;  // common/options/conditions.h
   // For a job that does not declare them: the types of the columns that InputFile::partition gives,
   // as in worker/table/schema_text.h. Decided at submission; a column without an entry is text.
   std::string partition_types;
   // By InputFile::table; see worker/input/lake_file.h.
   std::map<std::string, std::string> table_schemas;
-  bool files_as_rows = false;  // kRows: each file is one row, with its path and its content
+  // kCsv: files may have several splits (RowBounds). The client asks for it, and the coordinator
+  // clears it unless the whole cluster knows this field.
+  bool split_csv = false;
+  // When small files are packed into a task, each but the first counts as this much larger.
+  uint32_t open_bytes = 0;
   // > 0: the splits of a Parquet file divide its rows evenly (worker/input/row_division.h) if one
   // row group's share of the file is at least this large. The client asks for it, and the
   // coordinator clears it unless the whole cluster knows this field.
@@ -258,24 +268,75 @@ struct JobConfig {
   // Such a split begins at a multiple of this many rows. 0 = at any row, but only in files without
   // lists. With files_as_rows: the most files of a task; 0 = no limit.
   uint64_t row_step = 0;
+  // total order: reducers-1 ascending keys; partition i gets the keys below bound i
+  std::vector<std::string> range_bounds;
+  // Maps may write packed runs. The client asks for it, and the coordinator clears it unless the
+  // whole cluster knows this field.
+  bool pack_shuffle = false;
+  // The same directory, after the submitter has resolved all links: a directory can have many
+  // names. Used only for comparison; empty = unknown.
+  std::string output_real_dir;
+  // a file by which workers recognise the output directory (common/output/place_mark.h), or empty
+  std::string output_mark;
+  // The job declares no types for its output. Tasks infer them, and the finish task makes the parts
+  // agree.
+  bool infers_output_schema = false;
+  // Each task's main file goes into the directories of its input's InputFile::partition.
+  bool keeps_partitions = false;
   // Map only: the name under which tasks keep and adopt finished work (common/output/kept_work.h),
   // or empty. The coordinator clears it unless the whole cluster knows this field.
   std::string kept_name;
   std::string kept_plugin;  // the plugin_sha256 at submission: no other plugin shares that work
-  MR_FIELDS(JobConfig, name, user, plugin_sha256, plugin_name, job_name, params, side_files,
-            environment, input_format, record_bytes, output_dir, output_real_dir, overwrite,
-            output_compression, reducers, range_bounds, combine, shuffle_codec, split_bytes,
-            task_memory_bytes, memory_limit_bytes, max_attempts, max_failed_permille,
-            task_timeout_ms, max_running, priority, slots_per_task, max_splits, tie_ms,
-            output_format, workdir, seed, job_dir, labels, on_failure, resume_from, stage, stages,
-            skip_bad_records, backup, backup_factor_percent, plugin_build, max_worker_deaths, audit,
-            sandbox, umask, delimiter, skip_header, growing_inputs, splits_per_file, stores,
-            output_mark, task_per_split, split_lines, csv_separator, needs_minor, split_csv, column,
-            all_csv, page_compression, row_group_bytes, per_file, needs_parquet, csv_null,
-            decimal_comma, date_format, input_schema, infers_output_schema, dataset_layout,
-            skip_bad_permille, skip_damaged_files, damaged_files, copy_maps, copy_dir, open_bytes,
-            pack_shuffle, partition_by, keeps_partitions, gpu_milli, where, partition_types,
-            table_schemas, files_as_rows, divided_group_bytes, row_step, kept_name, kept_plugin)
+  bool operator==(const PlanResults&) const = default;
+};
+
+// The facts about a job that its tasks need. Workers get it with their assignments. A function that
+// needs only one part takes that part.
+struct JobConfig {
+  std::string name;  // for display
+  std::string user;
+  std::map<std::string, std::string> labels;
+  JobId resume_from;  // take over finished maps of this job if they fit; 0 = none
+  // In a chain, this job is stage `stage` of `stages`; 0 of 0 = no chain. The outputs of earlier
+  // stages are in _stage1, … of the chain's output directory. The last stage leaves these
+  // directories alone.
+  uint32_t stage = 0;
+  uint32_t stages = 0;
+  StoreSettings stores;
+  JobCode code;
+  ReadingConfig reading;
+  SplitConfig splits;
+  ShuffleConfig shuffle;
+  WritingConfig writing;
+  JobLimits limits;
+  FaultPolicy faults;
+  PlanResults plan;
+
+  // On the wire and on disk, all fields form one list. Add a new field at its end.
+  using Parts = FlatParts<JobCode, ReadingConfig, SplitConfig, ShuffleConfig, WritingConfig,
+                          JobLimits, FaultPolicy, PlanResults>;
+  MR_FIELDS(JobConfig, name, user, code.plugin_sha256, code.plugin_name, code.job_name, code.params,
+            code.side_files, code.environment, reading.input_format, reading.record_bytes,
+            writing.output_dir, plan.output_real_dir, writing.overwrite, writing.output_compression,
+            shuffle.reducers, plan.range_bounds, shuffle.combine, shuffle.shuffle_codec,
+            splits.split_bytes, limits.task_memory_bytes, limits.memory_limit_bytes,
+            faults.max_attempts, faults.max_failed_permille, limits.task_timeout_ms,
+            limits.max_running, limits.priority, limits.slots_per_task, splits.max_splits,
+            limits.tie_ms, writing.output_format, code.workdir, code.seed, code.job_dir, labels,
+            faults.on_failure, resume_from, stage, stages, faults.skip_bad_records, faults.backup,
+            faults.backup_factor_percent, code.plugin_build, faults.max_worker_deaths, faults.audit,
+            code.sandbox, writing.umask, reading.delimiter, reading.skip_header,
+            reading.growing_inputs, splits.splits_per_file, stores, plan.output_mark,
+            splits.task_per_split, splits.split_lines, reading.csv_separator, plan.needs_minor,
+            plan.split_csv, reading.column, reading.all_csv, writing.page_compression,
+            writing.row_group_bytes, splits.per_file, plan.needs_parquet, reading.csv_null,
+            reading.decimal_comma, reading.date_format, plan.input_schema,
+            plan.infers_output_schema, writing.dataset_layout, faults.skip_bad_permille,
+            reading.skip_damaged_files, plan.damaged_files, shuffle.copy_maps, shuffle.copy_dir,
+            plan.open_bytes, plan.pack_shuffle, writing.partition_by, plan.keeps_partitions,
+            limits.gpu_milli, reading.where, plan.partition_types, plan.table_schemas,
+            reading.files_as_rows, plan.divided_group_bytes, plan.row_step, plan.kept_name,
+            plan.kept_plugin)
 };
 
 // Identifies the contents of a job's configuration, which change while the job runs.
@@ -286,7 +347,7 @@ struct ConfigVersion {
   MR_FIELDS(ConfigVersion, job, epoch, number)
 };
 
-// "5%", "0.5%": JobConfig::max_failed_permille as text.
+// "5%", "0.5%": FaultPolicy::max_failed_permille as text.
 inline std::string FormatPermille(uint32_t permille) {
   const std::string tenths = permille % 10 > 0 ? "." + std::to_string(permille % 10) : "";
   return std::to_string(permille / 10) + tenths + "%";

@@ -14,22 +14,22 @@ inline bool IsStreamingJob(std::string_view job_name) {
   return job_name == "stream" || job_name == "stream_as_hadoop" || job_name == "stream_by_fields";
 }
 
-inline std::string KeyTypeOf(const JobConfig& config) {
-  if (config.job_name == "stream_by_fields") return "ordered";
-  std::string type = TermOf(config.plugin_build, term::kKeys);
-  if (!IsPythonJob(config)) return type;
+inline std::string KeyTypeOf(const JobCode& code) {
+  if (code.job_name == "stream_by_fields") return "ordered";
+  std::string type = TermOf(code.plugin_build, term::kKeys);
+  if (!IsPythonJob(code)) return type;
   // The plugin names the layout of its keys in its contract, on which stored jobs depend.
   if (type == "tuple<bytes1,string>") return "python";
   return type == "tuple<tuple<bytes1,string>,uint32>" ? "tuple<python,uint32>" : type;
 }
 
-inline std::string GroupTypeOf(const JobConfig& config) {
-  const std::string groups = TermOf(config.plugin_build, term::kGroups);
-  return groups.starts_with("first ") ? groups + " of " + KeyTypeOf(config) : KeyTypeOf(config);
+inline std::string GroupTypeOf(const JobCode& code) {
+  const std::string groups = TermOf(code.plugin_build, term::kGroups);
+  return groups.starts_with("first ") ? groups + " of " + KeyTypeOf(code) : KeyTypeOf(code);
 }
 
-inline std::string ValueTypeOf(const JobConfig& config) {
-  return TermOf(config.plugin_build, term::kValues);
+inline std::string ValueTypeOf(const JobCode& code) {
+  return TermOf(code.plugin_build, term::kValues);
 }
 
 }  // namespace mr::wire

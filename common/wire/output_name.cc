@@ -49,10 +49,10 @@ std::string_view OutputOfFile(std::string_view file) {
   return rest.starts_with("-r-") || rest.starts_with("-m-") ? name : "";
 }
 
-std::vector<std::string> PartitionColumns(const JobConfig& config) {
+std::vector<std::string> PartitionColumns(const WritingConfig& writing) {
   std::vector<std::string> names;
-  if (config.partition_by.empty()) return names;
-  for (const std::string_view name : mr::Split(config.partition_by, ','))
+  if (writing.partition_by.empty()) return names;
+  for (const std::string_view name : mr::Split(writing.partition_by, ','))
     names.emplace_back(Trim(name));
   return names;
 }
@@ -105,11 +105,11 @@ std::string FlatName(std::string_view name) {
 }
 
 std::optional<PartFormat> MainPartFormat(const JobConfig& config) {
-  if (config.output_format == OutputFormat::kCsv) return PartFormat::kCsv;
-  if (config.output_format == OutputFormat::kParquet) return PartFormat::kParquet;
-  const bool may_keep_rows =
-      config.input_format == InputFormat::kRows && config.output_format == OutputFormat::kPlugins;
-  if (may_keep_rows || config.dataset_layout) return std::nullopt;
+  if (config.writing.output_format == OutputFormat::kCsv) return PartFormat::kCsv;
+  if (config.writing.output_format == OutputFormat::kParquet) return PartFormat::kParquet;
+  const bool may_keep_rows = config.reading.input_format == InputFormat::kRows &&
+                             config.writing.output_format == OutputFormat::kPlugins;
+  if (may_keep_rows || config.writing.dataset_layout) return std::nullopt;
   return PartFormat::kText;
 }
 

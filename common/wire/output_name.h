@@ -14,7 +14,7 @@ namespace mr::wire {
 
 // What the name of a file says about its content. kTsv is a table with a header row, and kPairs has
 // none. kText stands for anything else. kText, kJsonLines and kPairs have a suffix only with
-// JobConfig::dataset_layout.
+// WritingConfig::dataset_layout.
 enum class PartFormat : uint8_t { kText, kParquet, kCsv, kTsv, kJsonLines, kPairs };
 
 // "part-r-00003", "errors-m-00120.gz", "part-m-00001.csv.zst". `compression` does not apply to
@@ -33,11 +33,11 @@ inline constexpr int kPartitionedReceiptVersion = 3;
 // Whether the job's main parts may lie in directories NAME=VALUE (partition_path.h). Their names
 // then include these: "lang=en/part-r-00003.parquet".
 inline bool HasPartitions(const JobConfig& config) {
-  return !config.partition_by.empty() || config.keeps_partitions;
+  return !config.writing.partition_by.empty() || config.plan.keeps_partitions;
 }
-// The names in JobConfig::partition_by.
-std::vector<std::string> PartitionColumns(const JobConfig& config);
-// With JobConfig::keeps_partitions, the directory for the rows of `input`.
+// The names in WritingConfig::partition_by.
+std::vector<std::string> PartitionColumns(const WritingConfig& writing);
+// With PlanResults::keeps_partitions, the directory for the rows of `input`.
 std::string KeptPartition(const InputFile& input);
 // The directories NAME=VALUE directly above a file: "lang=en" for _stage1/lang=en/part-r-00003.
 std::string_view PartitionOfFile(std::string_view name);
@@ -58,8 +58,9 @@ inline constexpr uint64_t kFixedSchemaBit = 1;
 
 // Whether the finish task may have to rewrite parts. Tasks then leave their publication to it.
 inline bool MayRewriteParts(const JobConfig& config) {
-  return config.infers_output_schema && (config.output_format == OutputFormat::kParquet ||
-                                         config.output_format == OutputFormat::kCsv);
+  return config.plan.infers_output_schema &&
+         (config.writing.output_format == OutputFormat::kParquet ||
+          config.writing.output_format == OutputFormat::kCsv);
 }
 
 }  // namespace mr::wire

@@ -8,13 +8,17 @@
 
 namespace mr::wire {
 
+std::vector<std::string_view> SplitFieldNames(std::string_view fields) {
+  std::vector<std::string_view> names = mr::Split(fields, ',');
+  for (std::string_view& name : names) name = Trim(name.substr(name.rfind('.') + 1));
+  return names;
+}
+
 size_t FieldsAt(uint32_t minor, std::string_view type, std::string_view fields, size_t count) {
   for (const Addition& addition : Additions()) {
     if (addition.minor <= minor || addition.type != type) continue;
-    const std::vector<std::string_view> names = mr::Split(fields, ',');
-    const auto added = std::find_if(names.begin(), names.end(), [&](std::string_view name) {
-      return Trim(name) == addition.field;
-    });
+    const std::vector<std::string_view> names = SplitFieldNames(fields);
+    const auto added = std::ranges::find(names, addition.field);
     count = std::min(count, static_cast<size_t>(added - names.begin()));
   }
   return count;

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/result.h"
 #include "common/wire/fields.h"
@@ -38,6 +39,8 @@ struct Addition {
 // All additions since protocol 1.0, oldest first.
 std::span<const Addition> Additions();
 
+// Splits a result of MrFieldNames(). The field "part.name" of FlatParts is called "name".
+std::vector<std::string_view> SplitFieldNames(std::string_view fields);
 // How many fields the struct had in protocol 1.`minor`. `fields`: all of its names, with commas.
 size_t FieldsAt(uint32_t minor, std::string_view type, std::string_view fields, size_t count);
 

@@ -9,29 +9,29 @@
 namespace mr::wire {
 
 // Whether the plugin declares an interpreter, which runs as a child of the task process.
-inline bool RunsPython(const JobConfig& config) {
-  return config.params.contains(kColumnsParam) && config.params.contains("python");
+inline bool RunsPython(const JobCode& code) {
+  return code.params.contains(kColumnsParam) && code.params.contains("python");
 }
 
 // The fallback where no such declaration is available: a JobView has no parameters, and the jobs
 // that only read the input for --inline have no interpreter.
 inline bool IsPythonPlugin(const std::string& name) { return name == "python.so"; }
 
-inline bool IsPythonJob(const JobConfig& config) {
-  return RunsPython(config) || IsPythonPlugin(config.plugin_name);
+inline bool IsPythonJob(const JobCode& code) {
+  return RunsPython(code) || IsPythonPlugin(code.plugin_name);
 }
 
 // 0 if the job has no batch size.
-inline uint32_t BatchRowsOf(const JobConfig& config) {
-  const auto size = config.params.find("mr_batch_size");
-  if (size == config.params.end() || !RunsPython(config)) return 0;
+inline uint32_t BatchRowsOf(const JobCode& code) {
+  const auto size = code.params.find("mr_batch_size");
+  if (size == code.params.end() || !RunsPython(code)) return 0;
   return ParseAs<uint32_t>(size->second).value_or(0);
 }
 
 // Whether the job's class has map_batch(). The parameter is "0" if it has no batch size.
-inline bool MapsBatches(const JobConfig& config) {
-  const auto size = config.params.find("mr_batch_size");
-  return size != config.params.end() && !size->second.empty();
+inline bool MapsBatches(const JobCode& code) {
+  const auto size = code.params.find("mr_batch_size");
+  return size != code.params.end() && !size->second.empty();
 }
 
 // The name by which the job's author knows `function`, which is that of a Failure.

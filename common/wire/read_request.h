@@ -25,7 +25,7 @@ struct ReadRequest {
   // floats that may be versions or lose digits, with a warning instead of a refusal.
   bool takes_mixed_text = false;
   bool omits_metadata = false;  // records that describe an archive, such as warcinfo, are not rows
-  std::string unfiltered_tag;   // JobConfig::where does not apply to the inputs with this tag
+  std::string unfiltered_tag;   // ReadingConfig::where does not apply to the inputs with this tag
 };
 
 inline ReadRequest ReadRequestOf(const std::map<std::string, std::string>& params) {

@@ -186,7 +186,7 @@ struct AttemptFailed {
 };
 
 // A task has used up its attempts, and the job continues without it
-// (JobConfig::max_failed_permille).
+// (FaultPolicy::max_failed_permille).
 struct TaskGivenUp {
   static constexpr uint8_t kTag = 14;
   TaskId task;
@@ -253,7 +253,7 @@ struct HistoryExpired {
   MR_FIELDS(HistoryExpired, job)
 };
 
-// A task has used up its attempts, and the job waits for its user (JobConfig::on_failure). No task
+// A task has used up its attempts, and the job waits for its user (FaultPolicy::on_failure). No task
 // starts until JobChanged brings a new plugin. Running attempts continue.
 struct JobPaused {
   static constexpr uint8_t kTag = 12;

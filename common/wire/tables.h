@@ -12,18 +12,18 @@
 namespace mr::wire {
 
 // Whether the job reads columns of its inputs.
-inline bool ReadsTables(const JobConfig& config) {
-  return config.input_format == InputFormat::kRows || !config.column.empty();
+inline bool ReadsTables(const ReadingConfig& reading) {
+  return reading.input_format == InputFormat::kRows || !reading.column.empty();
 }
 
 // Whether each input is one row, whatever its name and its content.
-inline bool ReadsFilesAsRows(const JobConfig& config) {
-  return config.input_format == InputFormat::kRows && config.files_as_rows;
+inline bool ReadsFilesAsRows(const ReadingConfig& reading) {
+  return reading.input_format == InputFormat::kRows && reading.files_as_rows;
 }
 
-// Whether JobConfig::split_lines counts rows of tables. Such tasks keep the order of the input.
+// Whether SplitConfig::split_lines counts rows of tables. Such tasks keep the order of the input.
 inline bool SplitsByRows(const JobConfig& config) {
-  return config.split_lines > 0 && config.row_step > 0;
+  return config.splits.split_lines > 0 && config.plan.row_step > 0;
 }
 
 // ".csv" or ".tsv" if the name ends so, in any case and before any suffix of a compression;
@@ -37,19 +37,20 @@ std::optional<FileFormat> StreamFormatOf(std::string_view head);
 
 // The format of a table according to the job's options, or else to its name. kCsv and kWholeFile
 // are final; otherwise the content decides when the file is opened.
-inline std::optional<FileFormat> ExpectedFormat(const JobConfig& config, std::string_view path) {
-  if (ReadsFilesAsRows(config)) return FileFormat::kWholeFile;
-  return config.all_csv ? FileFormat::kCsv : FormatByName(path);
+inline std::optional<FileFormat> ExpectedFormat(const ReadingConfig& reading,
+                                                std::string_view path) {
+  if (ReadsFilesAsRows(reading)) return FileFormat::kWholeFile;
+  return reading.all_csv ? FileFormat::kCsv : FormatByName(path);
 }
 
-inline bool IsCsvTable(const JobConfig& config, std::string_view path) {
-  return ReadsTables(config) && ExpectedFormat(config, path) == FileFormat::kCsv;
+inline bool IsCsvTable(const ReadingConfig& reading, std::string_view path) {
+  return ReadsTables(reading) && ExpectedFormat(reading, path) == FileFormat::kCsv;
 }
 
 // Whether the rows that a job reads from a table are exactly those of the file: no condition takes
 // any away, and no directory adds a column.
-inline bool HasOwnRows(const JobConfig& config, const InputFile& file) {
-  return config.where.empty() && file.partition.empty();
+inline bool HasOwnRows(const ReadingConfig& reading, const InputFile& file) {
+  return reading.where.empty() && file.partition.empty();
 }
 
 // The input that names inputs[index] again. A table is named as a whole, so all of its files but

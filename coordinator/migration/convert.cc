@@ -45,8 +45,9 @@ void CompleteSubmission(wire::JobSubmitted& job) {
   job.event = EventAt(job.unix_ms);
   job.job_key = KeyOf(job);
   wire::JobConfig& config = job.spec.config;
-  config.task_timeout_ms = std::min(config.task_timeout_ms, kMaxDurationMs);
-  if (config.tie_ms > 0) config.tie_ms = std::clamp(config.tie_ms, kMinTieMs, kMaxDurationMs);
+  config.limits.task_timeout_ms = std::min(config.limits.task_timeout_ms, kMaxDurationMs);
+  if (config.limits.tie_ms > 0)
+    config.limits.tie_ms = std::clamp(config.limits.tie_ms, kMinTieMs, kMaxDurationMs);
   // The plan is not stored, and must have the same tasks as before. The planner of layout 1 left
   // out all empty files; today's leaves out only the uncompressed ones.
   for (wire::InputFile& file : job.spec.inputs) {

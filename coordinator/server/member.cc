@@ -100,8 +100,8 @@ Result<std::unique_ptr<Replica>> OpenMember(Env& env, net::NetContext& context,
 
 void WarnOfMissingPlugins(const State& state, const BlobStore& blobs) {
   for (const auto& [id, job] : state.jobs) {
-    if (job.stage == JobStage::kEnded || blobs.Has(job.spec.config.plugin_sha256)) continue;
-    LOG(WARNING) << "the plugin " << job.spec.config.plugin_name << " of " << ToString(id)
+    if (job.stage == JobStage::kEnded || blobs.Has(job.spec.config.code.plugin_sha256)) continue;
+    LOG(WARNING) << "the plugin " << job.spec.config.code.plugin_name << " of " << ToString(id)
                  << " is missing or damaged in the state directory: workers that do not have it "
                     "cannot run its tasks. "
                     "Submit a job with the same plugin to store it again";

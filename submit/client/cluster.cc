@@ -44,25 +44,26 @@ ProtocolNeed ProtocolOfJob(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   const ProtocolNeed of_options = ProtocolOfOptions(config);
   if (of_options.minor > 2) return of_options;
-  if (!config.table_schemas.empty()) return {2, "a Delta Lake or Iceberg table"};
-  if (config.files_as_rows) return {2, "--input-format files"};
+  if (!config.plan.table_schemas.empty()) return {2, "a Delta Lake or Iceberg table"};
+  if (config.reading.files_as_rows) return {2, "--input-format files"};
   if (wire::SplitsByRows(config)) return {2, "--split-lines for tables"};
-  if (config.needs_minor > 1) return {2, "a column that a directory gives"};
-  if (!config.input_schema.empty() || config.infers_output_schema)
+  if (config.plan.needs_minor > 1) return {2, "a column that a directory gives"};
+  if (!config.plan.input_schema.empty() || config.plan.infers_output_schema)
     return {2, "a job that does not declare its columns"};
   // The message must not name --layout dataset, which partitions imply.
-  if (!config.partition_by.empty() || config.keeps_partitions)
+  if (!config.writing.partition_by.empty() || config.plan.keeps_partitions)
     return JobOptionNamed("partition-by").traits.protocol;
-  if (config.output_format == wire::OutputFormat::kCsv) return {2, "--output-format csv"};
+  if (config.writing.output_format == wire::OutputFormat::kCsv) return {2, "--output-format csv"};
   if (of_options.minor == 2) return of_options;
-  if (config.skip_bad_permille > 0) return {2, "--skip-bad-records with a share"};
-  if (config.skip_bad_records > kMaxSkipBadRecords) return {2, "--skip-bad-records above 100"};
-  if (!config.damaged_files.empty()) return {2, "--skip-damaged-files"};
+  if (config.faults.skip_bad_permille > 0) return {2, "--skip-bad-records with a share"};
+  if (config.faults.skip_bad_records > kMaxSkipBadRecords)
+    return {2, "--skip-bad-records above 100"};
+  if (!config.plan.damaged_files.empty()) return {2, "--skip-damaged-files"};
 
-  if (wire::ReadsTables(config)) return {1, "reading tables"};
-  if (config.output_format == wire::OutputFormat::kParquet) return {1, "output in Parquet"};
+  if (wire::ReadsTables(config.reading)) return {1, "reading tables"};
+  if (config.writing.output_format == wire::OutputFormat::kParquet) return {1, "output in Parquet"};
   if (of_options.minor == 1) return of_options;
-  if (config.needs_minor > 0) return {1, "an output directory with _work"};
+  if (config.plan.needs_minor > 0) return {1, "an output directory with _work"};
   for (const wire::S3Settings& s3 : config.stores.s3) {
     if (s3.anonymous || s3.requester_pays || !s3.encryption.empty() || !s3.kms_key.empty())
       return {1, "anonymous access, encryption or requester-pays in S3"};
@@ -287,7 +288,7 @@ Status Cluster::AwaitProtocol(uint32_t minor, std::string_view needed_for) {
 
 Result<wire::SubmitJobResponse> Cluster::Submit(wire::SubmitJobRequest request) {
   if (const ProtocolNeed need = ProtocolOfJob(request.spec); need.minor > 0) {
-    request.spec.config.needs_minor = need.minor;
+    request.spec.config.plan.needs_minor = need.minor;
     MR_RETURN_IF_ERROR(AwaitProtocol(need.minor, need.feature));
   }
   std::vector<wire::RequestBody> pages;

@@ -97,8 +97,8 @@ Result<PrintedFiles> FindPrintedFiles(const Invocation& invocation, const std::s
   };
   MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(env, reading.config, list));
   for (const std::string& warning : selected.warnings) invocation.console.Warn(warning);
-  DecidePartitionTypes(env, selected.files, selected.skipped, reading.config);
-  PrintedFiles printed{std::move(selected.files), {}, !reading.config.where.empty()};
+  DecidePartitionTypes(env, selected.files, selected.skipped, reading.config.plan);
+  PrintedFiles printed{std::move(selected.files), {}, !reading.config.reading.where.empty()};
   printed.paths.reserve(printed.files.size());
   for (const wire::InputFile& file : printed.files) {
     printed.paths.push_back(file.path);
@@ -173,7 +173,7 @@ int PrintPieces(Invocation& invocation, const PrintedFiles& parts, const OutputR
                 const Json& table) {
   const ByteSink print = [&](std::string_view bytes) { return invocation.console.OutBytes(bytes); };
   wire::JobSpec tables{reading.config, parts.files};
-  tables.config.output_format = wire::OutputFormat::kParquet;
+  tables.config.writing.output_format = wire::OutputFormat::kParquet;
   const Status read = ReadTables(tables, DumpJson(table), std::nullopt, print);
   return read ? kExitDone : StopWith(invocation, read.error());
 }
@@ -249,7 +249,8 @@ int CatCommand(Invocation& invocation) {
       FindPrintedFiles(invocation, output->job ? output->directory : text, *output, reading);
   if (!parts) return StopWith(invocation, parts.error());
   const bool has_fields = !columns->empty() || parts->needs_rows;
-  if (const std::string_view option = CsvSpellingOption(*config); !option.empty() && !has_fields)
+  if (const std::string_view option = CsvSpellingOption(config->reading);
+      !option.empty() && !has_fields)
     return UsageStop(invocation,
                      StrCat(option, " needs --columns: without it, CSV is printed as it is"));
   const Result<Json> table =

@@ -26,7 +26,7 @@ Status CheckValue(const Option& option, const std::string& text) {
   if (!IsValidUtf8(text)) return wrong(StrCat("'", Printable(text), "' is not UTF-8"));
   if (option.name == "input-format") {
     wire::JobConfig config;
-    return ParseInputFormat(text, config);
+    return ParseInputFormat(text, config.reading);
   }
   const JobOption* const row = FindJobOption(option.name);
   if (row != nullptr && row->job.scope == StageScope::kCsvStages && option.needs_value()) {

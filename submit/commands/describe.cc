@@ -71,29 +71,32 @@ std::string SpecText(const std::string& id, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   uint64_t bytes = 0;
   for (const wire::InputFile& file : spec.inputs) bytes += file.size_bytes;
-  std::string text =
-      StrCat(id, " ", config.name, "\n  plugin    ", config.plugin_name, ":", config.job_name,
-             "   sha256 ", config.plugin_sha256, "\n  user      ", config.user, "\n");
+  std::string text = StrCat(id, " ", config.name, "\n  plugin    ", config.code.plugin_name, ":",
+                            config.code.job_name, "   sha256 ", config.code.plugin_sha256,
+                            "\n  user      ", config.user, "\n");
   text += StrCat("  input     ", FormatCounted(spec.inputs.size(), "file"), ", ", FormatSize(bytes),
                  "\n");
   for (size_t i = 0; i < spec.inputs.size() && i < 10; ++i)
     text += StrCat("            ", spec.inputs[i].path, "\n");
   if (spec.inputs.size() > 10)
     text += StrCat("            … and ", spec.inputs.size() - 10, " more\n");
-  for (const std::string& condition : config.where)
+  for (const std::string& condition : config.reading.where)
     text += StrCat("  where     ", Printable(condition), "\n");
-  text += StrCat("  output    ", config.output_dir, config.overwrite ? " (replaced)" : "",
-                 "\n  reducers  ", config.reducers, "\n");
-  for (const auto& [name, value] : config.params) text += StrCat("  -P ", name, "=", value, "\n");
-  for (const auto& [name, path] : config.side_files) text += StrCat("  -f ", name, "=", path, "\n");
+  text += StrCat("  output    ", config.writing.output_dir,
+                 config.writing.overwrite ? " (replaced)" : "", "\n  reducers  ",
+                 config.shuffle.reducers, "\n");
+  for (const auto& [name, value] : config.code.params)
+    text += StrCat("  -P ", name, "=", value, "\n");
+  for (const auto& [name, path] : config.code.side_files)
+    text += StrCat("  -f ", name, "=", path, "\n");
   std::string skips;
-  if (config.skip_bad_permille > 0)
-    skips = StrCat(wire::FormatPermille(config.skip_bad_permille), " bad records, ");
-  else if (config.skip_bad_records > 0)
-    skips = StrCat(config.skip_bad_records, " bad records per task, ");
-  text += StrCat("  limits    ", config.max_attempts, " attempts, ", skips,
-                 FormatSize(config.task_memory_bytes), " task memory, ",
-                 config.task_timeout_ms / 1000, " s without progress\n");
+  if (config.faults.skip_bad_permille > 0)
+    skips = StrCat(wire::FormatPermille(config.faults.skip_bad_permille), " bad records, ");
+  else if (config.faults.skip_bad_records > 0)
+    skips = StrCat(config.faults.skip_bad_records, " bad records per task, ");
+  text += StrCat("  limits    ", config.faults.max_attempts, " attempts, ", skips,
+                 FormatSize(config.limits.task_memory_bytes), " task memory, ",
+                 config.limits.task_timeout_ms / 1000, " s without progress\n");
   return text;
 }
 
@@ -108,7 +111,7 @@ int DescribeJob(Invocation& invocation, const std::string& text) {
   if (invocation.settings.Flag("spec"))
     invocation.console.Out(SpecToml(invocation.env, *spec));
   else if (invocation.settings.Flag("params"))
-    invocation.console.Out(ParamsToml(spec->config.params));
+    invocation.console.Out(ParamsToml(spec->config.code.params));
   else
     invocation.console.Out(invocation.console.json() ? SpecJson(*spec) + "\n"
                                                      : SpecText(ToString(*id), *spec));
@@ -176,7 +179,7 @@ Result<Json> FindTables(const Invocation& invocation, const std::string& text) {
   if (const std::string skipped = TellSkippedInputs(selected.skipped); !skipped.empty())
     invocation.console.Note("mrsubmit: --where leaves out " + skipped);
   spec.inputs = std::move(selected.files);
-  DecidePartitionTypes(invocation.env, spec.inputs, selected.skipped, spec.config);
+  DecidePartitionTypes(invocation.env, spec.inputs, selected.skipped, spec.config.plan);
   std::string path = text;
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   spec.config.name = BaseName(path).substr(0, BaseName(path).find('.'));

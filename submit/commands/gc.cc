@@ -127,7 +127,8 @@ Status AddMarksOfEndedJobs(Env& env, Cluster& cluster, Sweep& sweep) {
     // The job may be another user's, or have been forgotten since.
     const Result<wire::JobConfig> config = FetchConfig(cluster, job.id);
     if (!config) continue;
-    const auto [first, last] = sweep.marks.equal_range(std::string(BaseName(config->output_mark)));
+    const auto [first, last] =
+        sweep.marks.equal_range(std::string(BaseName(config->plan.output_mark)));
     const auto mark = std::find_if(first, last, concerns);
     if (mark == last) continue;
     Leftover& leftover = sweep.leftovers.emplace_back();
@@ -143,8 +144,8 @@ Status RemoveSwept(Env& env, const Leftover& leftover) {
   // Only marks belong to no output directory.
   if (!leftover.output_dir.empty()) return RemoveLeftover(env, leftover);
   wire::JobConfig config;
-  config.output_mark = leftover.path;
-  RemovePlaceMark(env, config);
+  config.plan.output_mark = leftover.path;
+  RemovePlaceMark(env, config.plan);
   if (!env.Exists(leftover.path)) return {};
   return Fail(ErrorCode::kPermission, StrCat("cannot remove ", leftover.path,
                                              "; check that you may write to its directory"));

@@ -102,8 +102,8 @@ Stage CopyOfLoop(const Stage& loop, size_t index) {
   Stage copy{.name = loop.name, .origin = loop.origin, .after = {index}};
   RunOptions& options = copy.job.options = OptionsOfAddedJob(loop.job.options);
   options.input_compression = wire::Compression::kNone;
-  options.config.per_file = true;
-  options.config.max_splits = kMaxMapTasks;
+  options.config.splits.per_file = true;
+  options.config.splits.max_splits = kMaxMapTasks;
   return copy;
 }
 
@@ -161,7 +161,7 @@ Status LoadStages(const RunSite& site, MakePlan& plan) {
   }
   for (size_t i = 0; i < jobs.size(); ++i)
     MR_RETURN_IF_ERROR(
-        CheckSideDirectories(site.in, jobs[i], pipeline.stages[i].job.options.config));
+        CheckSideDirectories(site.in, jobs[i], pipeline.stages[i].job.options.config.code));
   if (!pipeline.stages.back().repeat) return {};
   Stage copy = CopyOfLoop(pipeline.stages.back(), pipeline.stages.size() - 1);
   MR_ASSIGN_OR_RETURN(copy.job.options.plugin, FindBundledPlugin(site.in.env, "copy.so"));
@@ -174,9 +174,9 @@ Status LoadStages(const RunSite& site, MakePlan& plan) {
 
 Status PlaceStages(const Settings& settings, MakePlan& plan) {
   const RunOptions& whole = plan.pipeline.whole;
-  const std::string& output_dir = whole.config.output_dir;
+  const std::string& output_dir = whole.config.writing.output_dir;
   plan.dataset_layout =
-      plan.pipeline.stages[plan.file_stages - 1].job.options.config.dataset_layout;
+      plan.pipeline.stages[plan.file_stages - 1].job.options.config.writing.dataset_layout;
   if (plan.dataset_layout && !settings.Has("work") && plan.stages.size() > 1)
     MR_RETURN_IF_ERROR(CheckHasRoomBeside(output_dir));
   const std::string shown =
@@ -296,8 +296,8 @@ PipelineCallbacks MakePipelineCallbacks(RunSite& site, const MakePlan& plan) {
   // A local run cannot share its jobs, so it keeps all other commands away until it ends.
   callbacks.claim = [&]() -> Status {
     if (!whole.local_slots) return {};
-    MR_ASSIGN_OR_RETURN(site.hold,
-                        OutputHold::Acquire(site.in.env, whole.config.output_dir, RandomSeed()));
+    MR_ASSIGN_OR_RETURN(
+        site.hold, OutputHold::Acquire(site.in.env, whole.config.writing.output_dir, RandomSeed()));
     return {};
   };
   callbacks.active_jobs = [&]() -> Result<std::vector<wire::JobView>> {
@@ -441,7 +441,7 @@ void CleanWorkDirectories(const RunSite& site, const MakePlan& plan) {
     else if (!left->empty())
       site.in.console.Warn(StrCat(why_kept, NameSome(*left)));
   };
-  const std::string& output = plan.pipeline.whole.config.output_dir;
+  const std::string& output = plan.pipeline.whole.config.writing.output_dir;
   const std::string inside = DefaultWorkDirectory(output, /*dataset_layout=*/false);
   const std::string beside = DefaultWorkDirectory(output, /*dataset_layout=*/true);
   constexpr std::string_view kKept = "--clean keeps what no receipt lists: ";
@@ -456,7 +456,7 @@ void CleanWorkDirectories(const RunSite& site, const MakePlan& plan) {
 void TellWorkInOutput(const Invocation& invocation, const MakePlan& plan) {
   const RunOptions& whole = plan.pipeline.whole;
   if (plan.stages.size() == 1 || invocation.settings.Flag("clean") || invocation.console.json() ||
-      !IsInWorkOf(whole.config.output_dir, plan.work))
+      !IsInWorkOf(whole.config.writing.output_dir, plan.work))
     return;
   invocation.console.Note(StrCat(
       Printable(JoinPath(whole.output, kWorkDirectory), 4096),
@@ -491,7 +491,7 @@ int MakeCommand(Invocation& invocation) {
   const bool has_output = exit_code == kExitDone && plan->stages.back().node.is_wanted;
   if (has_output) CleanWorkDirectories(site, *plan);
   if (has_output && invocation.settings.Flag("clean"))
-    display.Cleaned(pipeline.whole.config.output_dir);
+    display.Cleaned(pipeline.whole.config.writing.output_dir);
   display.Clear();
   if (exit_code == kExitDone) TellUnwatchedOfStages(invocation.console, *plan, outputs);
   if (has_output) TellWorkInOutput(invocation, *plan);

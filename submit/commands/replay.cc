@@ -85,7 +85,7 @@ std::string NextStep(const wire::JobView& job, const std::string& plugin) {
 Status ChangeToNewPlugin(Invocation& in, Capsule& capsule) {
   if (!in.settings.Has("plugin")) return {};
   MR_ASSIGN_OR_RETURN(const NewPlugin plugin, ChangePlugin(in.env, in.settings.Get("plugin"),
-                                                           capsule.order.assignment.config));
+                                                           capsule.order.assignment.config.code));
   for (const std::string& note : plugin.notes) in.console.Note(note);
   return ReplaceFile(in.env, JoinPath(capsule.directory, wire::kCapsulePluginFile),
                      plugin.copy.bytes());
@@ -167,15 +167,15 @@ Status CheckForValgrind(Env& env, const Capsule& capsule) {
   MR_ASSIGN_OR_RETURN(const PluginInfo info, DescribePlugin(copy, Sanitized::kAccept));
   if (!info.HasFlag("asan") && !info.HasFlag("tsan")) return {};
   return Fail(ErrorCode::kInvalidArgument,
-              StrCat(capsule.order.assignment.config.plugin_name,
+              StrCat(capsule.order.assignment.config.code.plugin_name,
                      " was built with a sanitizer, which does not work in valgrind; use one or the "
                      "other"));
 }
 
 int Debug(Invocation& in, const Choices& choices, Capsule& capsule) {
   const std::optional<wire::Failure>& failure = capsule.order.failure;
-  const std::string& plugin = capsule.order.assignment.config.plugin_name;
-  if (choices.tool == Tool::kPdb && !wire::IsPythonJob(capsule.order.assignment.config)) {
+  const std::string& plugin = capsule.order.assignment.config.code.plugin_name;
+  if (choices.tool == Tool::kPdb && !wire::IsPythonJob(capsule.order.assignment.config.code)) {
     return UsageStop(in, StrCat("--pdb is for Python jobs, but this task belongs to ", plugin,
                                 "; for a plugin, use --gdb"));
   }

@@ -52,8 +52,8 @@ Status AddEarlierJob(RunSite& site) {
   auto layer = SettingsOf(site.like->spec, ToString(job));
   // Another format has another default codec.
   const wire::JobConfig& config = site.like->spec.config;
-  const bool was_parquet = config.output_format == wire::OutputFormat::kParquet;
-  if (HasDefaultCompression(config) && settings.Has("output-format") &&
+  const bool was_parquet = config.writing.output_format == wire::OutputFormat::kParquet;
+  if (HasDefaultCompression(config.writing) && settings.Has("output-format") &&
       was_parquet != (settings.Get("output-format") == "parquet"))
     layer.erase("compress-output");
   if (new_inputs)
@@ -129,7 +129,7 @@ Status CheckDirectoryIsFree(RunSite& site, const RunOptions& options,
   if (!options.dry_run) MR_RETURN_IF_ERROR(CleanUpAfterKilledRun(env, directory));
   if (!options.dry_run && !options.local_slots && options.config.labels.contains(kRecipeLabel))
     MR_RETURN_IF_ERROR(RecoverOutput(env, directory, [&](JobId job) { return IsLost(site, job); }));
-  MR_RETURN_IF_ERROR(CheckOutput(env, directory, options.config.overwrite));
+  MR_RETURN_IF_ERROR(CheckOutput(env, directory, options.config.writing.overwrite));
   if (!options.local_slots)
     return CheckNotHeld(env, directory, [&](JobId job) { return IsOver(site, job); });
   // A local run finds out when it claims the directory.
@@ -138,9 +138,9 @@ Status CheckDirectoryIsFree(RunSite& site, const RunOptions& options,
 
 Status CheckOutputIsFree(RunSite& site, const RunOptions& options) {
   if (site.prints_output) return {};
-  const std::string& output = options.config.output_dir;
+  const std::string& output = options.config.writing.output_dir;
   MR_RETURN_IF_ERROR(CheckDirectoryIsFree(site, options, output));
-  if (options.then.empty() || !options.config.dataset_layout) return {};
+  if (options.then.empty() || !options.config.writing.dataset_layout) return {};
   MR_RETURN_IF_ERROR(CheckHasRoomBeside(output));
   return CheckDirectoryIsFree(site, options, HomeOfStages(options, output));
 }
@@ -149,14 +149,14 @@ Status CheckOutputIsFree(RunSite& site, const RunOptions& options) {
 // waits for the disk.
 Status StartIfLocal(RunSite& site, const RunOptions& options, uint64_t nonce) {
   if (!options.local_slots) return {};
-  const auto jobs =
-      static_cast<uint32_t>(options.then.size() + (options.config.skip_damaged_files ? 2 : 1));
+  const auto jobs = static_cast<uint32_t>(options.then.size() +
+                                          (options.config.reading.skip_damaged_files ? 2 : 1));
   if (!options.dry_run) site.keeper = std::make_unique<RunKeeper>(site.in, jobs);
   MR_RETURN_IF_ERROR(StartLocalCluster(site, *options.local_slots));
   if (site.prints_output || options.dry_run) return {};
   // A chain holds the directory until its last stage writes there, as the job with this nonce.
   MR_ASSIGN_OR_RETURN(site.hold,
-                      OutputHold::Acquire(site.in.env, options.config.output_dir, nonce));
+                      OutputHold::Acquire(site.in.env, options.config.writing.output_dir, nonce));
   return {};
 }
 
@@ -200,7 +200,7 @@ int Detach(const Console& console, JobId job, const std::string& page) {
 int RunJob(RunSite& site, RunOptions options, JobParts parts, uint64_t nonce) {
   const Step<DamagedFiles> damaged = LeaveOutDamagedFiles(site, options, parts.inputs);
   if (!damaged) return damaged.error();
-  options.config.damaged_files = ListDamagedFiles(*damaged);
+  options.config.plan.damaged_files = ListDamagedFiles(*damaged);
   const Step<WatchedJob> job = StartJob(site, options, std::move(parts), nonce);
   if (!job) return job.error();
   const Console& console = site.in.console;
@@ -243,7 +243,8 @@ int RunCommand(Invocation& invocation) {
   if (ready) ready = CheckOutputIsFree(site, *options);
   if (ready) ready = StartIfLocal(site, *options, nonce);
   if (!ready) return StopBefore(invocation, ready.error()).value();
-  if (site.prints_output) options->config.output_dir = JoinPath(site.local->directory(), "out");
+  if (site.prints_output)
+    options->config.writing.output_dir = JoinPath(site.local->directory(), "out");
 
   if (!options->then.empty()) return RunChain(site, *options);
   Step<JobParts> found = parts ? std::move(*parts) : FindJobParts(site, *options);

@@ -25,9 +25,9 @@ Status SetPlugin(const Change& change, const std::string& value) {
   Env& env = change.invocation.env;
   const PluginReference reference =
       env.Exists(value) ? PluginReference{value, ""} : ParsePluginReference(value);
-  if (!reference.job.empty() && reference.job != change.config.job_name) {
+  if (!reference.job.empty() && reference.job != change.config.code.job_name) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("the job runs ", change.config.job_name,
+                StrCat("the job runs ", change.config.code.job_name,
                        " of its plugin and cannot change to ", reference.job));
   }
   MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
@@ -50,7 +50,7 @@ Status SetPriority(const Change& change, const std::string& value) {
   wire::JobConfig config;
   if (const Status known = SetNumber(JobOptionNamed("priority"), value, config); !known)
     return Fail(kUsage, StrCat("priority: ", known.error().text));
-  change.request.priority = config.priority;
+  change.request.priority = config.limits.priority;
   if (!change.invocation.settings.Flag("over-users")) return {};
   if (value != "high") return Fail(kUsage, "--over-users needs --priority high");
   change.request.priority = wire::Priority::kUrgent;

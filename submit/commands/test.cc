@@ -65,7 +65,7 @@ Result<RunOptions> ReadAsRun(Invocation& in) {
 Status CheckOnlyFiles(const wire::JobSpec& spec) {
   std::vector<std::string> paths;
   for (const wire::InputFile& input : spec.inputs) paths.push_back(input.path);
-  for (const auto& [name, path] : spec.config.side_files) paths.push_back(path);
+  for (const auto& [name, path] : spec.config.code.side_files) paths.push_back(path);
   const auto remote = std::find_if(paths.begin(), paths.end(),
                                    [](const std::string& path) { return !IsLocalPath(path); });
   if (remote == paths.end()) return {};
@@ -89,9 +89,9 @@ Result<wire::JobSpec> MakeSpec(const Invocation& in, const RunOptions& options,
                                 std::move(inputs.files), ClusterSize{1, true}));
   MR_RETURN_IF_ERROR(CheckOnlyFiles(spec));
   if (InfersColumns(plugin.job))
-    DecidePartitionTypes(env, spec.inputs, inputs.skipped, spec.config);
+    DecidePartitionTypes(env, spec.inputs, inputs.skipped, spec.config.plan);
   MR_RETURN_IF_ERROR(JudgeInputs(env, options.input_compression, spec));
-  spec.config.plugin_build = BuildOf(plugin.info, plugin.job);
+  spec.config.code.plugin_build = BuildOf(plugin.info, plugin.job);
   return spec;
 }
 
@@ -99,7 +99,7 @@ Result<wire::JobSpec> MakeSpec(const Invocation& in, const RunOptions& options,
 Status CheckTestedTables(const Invocation& in, wire::JobSpec& spec, const PluginJob& job) {
   MR_ASSIGN_OR_RETURN(const auto side_warnings, CheckSideTables(in.env, job, spec));
   for (const std::string& warning : side_warnings) in.console.Warn(warning);
-  if (!wire::ReadsTables(spec.config)) {
+  if (!wire::ReadsTables(spec.config.reading)) {
     if (!in.settings.Has("input-format")) return {};
     return in.settings.Wrong("input-format", "is only for jobs that read tables");
   }
@@ -113,7 +113,7 @@ Status CheckExpected(const Invocation& in, const wire::JobSpec& spec, const std:
   if (!in.settings.Flag("update")) return {};
   std::vector<std::string> read = {plugin};
   for (const wire::InputFile& input : spec.inputs) read.push_back(input.path);
-  for (const auto& [name, path] : spec.config.side_files) {
+  for (const auto& [name, path] : spec.config.code.side_files) {
     MR_ASSIGN_OR_RETURN(const std::vector<SidePart> parts, ListSideParts(in.env, path));
     for (const SidePart& part : parts) read.push_back(part.path);
   }
@@ -333,14 +333,15 @@ Status Complete(const Invocation& in, const PluginJob& job, const std::vector<In
     const bool are_own = report.failing_inputs.empty() || report.failing_records == report.records;
     // Otherwise the smallest input of a table is JSON lines.
     const bool is_csv_table =
-        config.column.empty() &&
+        config.reading.column.empty() &&
         std::ranges::all_of(result.order.inputs, [&](const wire::InputFile& file) {
-          return wire::IsCsvTable(config, file.path) && wire::HasOwnRows(config, file);
+          return wire::IsCsvTable(config.reading, file.path) &&
+                 wire::HasOwnRows(config.reading, file);
         });
     const bool has_headers =
-        config.input_format == wire::InputFormat::kCsv || is_csv_table || are_own;
+        config.reading.input_format == wire::InputFormat::kCsv || is_csv_table || are_own;
     result.again = CommandAgain(in, *inputs, report.finding->seed, needs_expect, has_headers,
-                                are_own ? config.all_csv : is_csv_table, are_own);
+                                are_own ? config.reading.all_csv : is_csv_table, are_own);
   } else if (!result.order.output_path.empty()) {
     MR_ASSIGN_OR_RETURN(result.difference, CompareExpected(in, result.order.output_path));
   }

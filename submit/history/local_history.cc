@@ -146,7 +146,7 @@ Result<std::string> LocalHistory::ReadPlugin(const std::string& sha256) const {
 
 Status LocalHistory::WriteSpec(const KeptRun& run, const wire::JobSpec& spec,
                                std::string_view plugin) const {
-  const std::string& sha256 = spec.config.plugin_sha256;
+  const std::string& sha256 = spec.config.code.plugin_sha256;
   MR_RETURN_IF_ERROR(StorePlugin(sha256, plugin));
   MR_RETURN_IF_ERROR(run.WriteOrigin({MarkOfThisProcess(env_), sha256}));
   return run.WriteAnswer(wire::GetSpecResponse{spec});

@@ -49,26 +49,26 @@ RunOptions OptionsOfAddedJob(const RunOptions& options) {
   config.name = options.config.name;
   config.stores = options.config.stores;
   config.labels = options.config.labels;
-  config.priority = options.config.priority;
-  config.max_running = options.config.max_running;
-  config.max_attempts = options.config.max_attempts;
-  config.sandbox = options.config.sandbox;
-  config.tie_ms = options.config.tie_ms;
+  config.limits.priority = options.config.limits.priority;
+  config.limits.max_running = options.config.limits.max_running;
+  config.faults.max_attempts = options.config.faults.max_attempts;
+  config.code.sandbox = options.config.code.sandbox;
+  config.limits.tie_ms = options.config.limits.tie_ms;
   return added;
 }
 
 RunOptions OptionsOfCheck(const RunOptions& options) {
   RunOptions check = OptionsOfAddedJob(options);
-  check.config.task_memory_bytes = options.config.task_memory_bytes;
-  check.config.memory_limit_bytes = options.config.memory_limit_bytes;
-  check.config.growing_inputs = options.config.growing_inputs;
-  check.config.skip_damaged_files = true;  // older workers would pass on the content
+  check.config.limits.task_memory_bytes = options.config.limits.task_memory_bytes;
+  check.config.limits.memory_limit_bytes = options.config.limits.memory_limit_bytes;
+  check.config.reading.growing_inputs = options.config.reading.growing_inputs;
+  check.config.reading.skip_damaged_files = true;  // older workers would pass on the content
   return check;
 }
 
 bool SkipsDamagedFiles(const Pipeline& pipeline) {
   return std::ranges::any_of(pipeline.stages, [](const Stage& stage) {
-    return stage.job.options.config.skip_damaged_files;
+    return stage.job.options.config.reading.skip_damaged_files;
   });
 }
 
@@ -84,12 +84,12 @@ void AddCheckStage(const std::string& plugin, Pipeline& pipeline) {
     if (RenumberReferences(stage.job)) stage.after.insert(stage.after.begin(), 0);
     // The inputs in a stage's recipe say what is left out. So adding the option after a failure
     // does not repeat the batches that have succeeded.
-    stage.job.options.config.skip_damaged_files = false;
+    stage.job.options.config.reading.skip_damaged_files = false;
     auto& repeat = stage.repeat;
     if (!repeat) continue;
     auto& later = repeat->later;
     RenumberReferences(later);
-    later.options.config.skip_damaged_files = false;
+    later.options.config.reading.skip_damaged_files = false;
   }
   pipeline.stages.insert(pipeline.stages.begin(), std::move(check));
 }

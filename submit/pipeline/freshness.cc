@@ -46,7 +46,7 @@ std::vector<std::string> DifferingNames(const DigestsByName& first, const Digest
 
 std::string WhyParamsDiffer(const Receipt& receipt, const Recipe& recipe) {
   std::vector<std::string> names;
-  if (receipt.run) names = DifferingNames(receipt.run->config.params, recipe.params);
+  if (receipt.run) names = DifferingNames(receipt.run->config.code.params, recipe.params);
   std::erase(names, std::string(wire::kHotKeysParam));  // no recipe has its value
   // The Python SDK derives these from the job's class.
   const size_t of_columns =
@@ -117,7 +117,7 @@ std::string WhyOutputIsStale(const StoredOutput& output, const Recipe& recipe) {
   // `mrsubmit set` changes the plugin of a job, but not its labels.
   std::string submitted = output.Label(kSubmittedPluginLabel);
   if (submitted.empty()) submitted = recipe.plugin_sha256;
-  if (!receipt.run || receipt.run->config.plugin_sha256 != submitted)
+  if (!receipt.run || receipt.run->config.code.plugin_sha256 != submitted)
     return StrCat(ToString(receipt.job), " was finished with another plugin");
   if (receipt.failed_tasks > 0)
     return StrCat(FormatCounted(receipt.failed_tasks, "task"), " of ", ToString(receipt.job),

@@ -16,7 +16,7 @@ struct Freshness {
   enum class State : uint8_t {
     kAbsent,
     kNoRecipe,  // may be replaced only with --overwrite
-    kStale,     // replace it: submit the job with JobConfig::overwrite
+    kStale,     // replace it: submit the job with WritingConfig::overwrite
     kCurrent,
   };
   State state = State::kAbsent;

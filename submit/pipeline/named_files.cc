@@ -101,7 +101,7 @@ const std::vector<std::string>& SharedLibrariesOf(const std::string& path,
 class NamedFileFinder {
  public:
   NamedFileFinder(Env& env, const RunOptions& options)
-      : env_(env), options_(options), variables_(options.config.environment) {}
+      : env_(env), options_(options), variables_(options.config.code.environment) {}
 
   void AddLibrariesOf(const std::string& path) {
     for (const std::string& library : SharedLibrariesOf(path, ValueOf("LD_LIBRARY_PATH")))
@@ -221,7 +221,8 @@ class NamedFileFinder {
       return true;
     }
     // Only tasks that run where their worker was started can use a relative path.
-    if (!text.starts_with('/') && options_.config.workdir != wire::Workdir::kWorkers) return false;
+    if (!text.starts_with('/') && options_.config.code.workdir != wire::Workdir::kWorkers)
+      return false;
     const std::string path = AbsolutePath(text).value_or("");
     if (path.starts_with("/dev/") && !path.starts_with("/dev/shm/")) return false;
     if (path.starts_with("/proc/") || path.starts_with("/sys/")) return false;
@@ -361,7 +362,7 @@ void AddNamedFiles(Env& env, const RunOptions& options, const PluginJob& job,
   if (const Result<std::string> plugin = AbsolutePath(plugin_path);
       plugin && env.Exists(*plugin) && !IsBundledPlugin(*plugin))
     finder.AddLibrariesOf(*plugin);
-  for (const auto& [name, value] : options.config.environment) {
+  for (const auto& [name, value] : options.config.code.environment) {
     // `mrsubmit stream` tells its commands of the inputs and the output, as Hadoop does.
     if (!name.starts_with("mapred")) finder.AddVariable(name, value);
   }

@@ -75,7 +75,7 @@ Status CheckStageParams(const Stage& stage, const PluginJob& plugin) {
 // Drops the side files of the command that the job does not declare, and adds the rest to `taken`.
 Status CheckStageSideFiles(const Stage& stage, const PluginJob& plugin, StageJob& job,
                            std::set<std::string>& taken) {
-  std::map<std::string, std::string>& paths = job.options.config.side_files;
+  std::map<std::string, std::string>& paths = job.options.config.code.side_files;
   const auto declaration = [&](const std::string& name) {
     return std::ranges::find(plugin.side_files, name, &SideFileInfo::name);
   };
@@ -84,20 +84,20 @@ Status CheckStageSideFiles(const Stage& stage, const PluginJob& plugin, StageJob
            !stage.origins.contains(StrCat("file.", entry.first));
   });
   wire::JobConfig all;
-  all.side_files = paths;
+  all.code.side_files = paths;
   for (StageSideFile& side : job.side_files) {
-    all.side_files[side.name] = "";
+    all.code.side_files[side.name] = "";
     side.is_table = !SideColumnsOf(plugin, side.name).empty();
     const auto declared = declaration(side.name);
     side.required = declared == plugin.side_files.end() || declared->required;
   }
-  for (const auto& [name, path] : all.side_files) taken.insert(name);
+  for (const auto& [name, path] : all.code.side_files) taken.insert(name);
   PluginJob lenient = plugin;
   for (SideFileInfo& file : lenient.side_files) file.required = false;
   if (const Status known = CheckSideFiles(lenient, all); !known)
     return RefuseAt(OriginOfKey(stage, "file"), stage.name, known.error());
   for (const SideFileInfo& file : plugin.side_files) {
-    if (!file.required || all.side_files.contains(file.name)) continue;
+    if (!file.required || all.code.side_files.contains(file.name)) continue;
     return RefuseAt(
         OriginOfKey(stage, "file"), stage.name,
         StrCat(plugin.name, " needs the side file ", file.name,
@@ -136,7 +136,7 @@ Status CheckStageSpec(const Stage& stage, const PluginJob& plugin, const StageJo
   if (!shown) return RefuseOption(stage, shown.error());
   if (const Status parquet = CheckHasParquet(spec->config); !parquet)
     return RefuseOption(stage, parquet.error());
-  if (!stage.incremental || spec->config.reducers == 0) return {};
+  if (!stage.incremental || spec->config.shuffle.reducers == 0) return {};
   return RefuseAt(OriginOfKey(stage, "incremental"), stage.name,
                   StrCat("only a stage without reduce tasks can be incremental, but ", plugin.name,
                          " has them. Remove the key, or set reducers = 0 and reduce in the next "
@@ -180,7 +180,7 @@ bool UsesSameSource(const StageJob& job, const StageInput& input) {
     else
       add_path(own.pattern.text);
   }
-  for (const auto& [name, path] : job.options.config.side_files) add_path(path);
+  for (const auto& [name, path] : job.options.config.code.side_files) add_path(path);
   for (const StageSideFile& side : job.side_files) stages.insert(side.output.stage);
   for (const CounterParam& param : job.counters) stages.insert(param.stage);
   return input.output ? stages.contains(input.output->stage) : reads_it;
@@ -269,13 +269,13 @@ class StageConnector {
       }
       const OutputReference& output = *input.output;
       const wire::JobConfig& written = stages_[output.stage].job.options.config;
-      if (written.output_compression != wire::Compression::kNone) is_uncompressed = false;
+      if (written.writing.output_compression != wire::Compression::kNone) is_uncompressed = false;
       if (jobs_[output.stage].keeps_rows) PassOnCsvOptions(written, plugin, config);
-      const std::string columns = config.column.empty()
+      const std::string columns = config.reading.column.empty()
                                       ? ChosenColumnsOf(plugin, input.pattern.tag, params)
-                                      : OneTextColumn(config.column);
+                                      : OneTextColumn(config.reading.column);
       MR_RETURN_IF_ERROR(CheckColumns(index, input.origin, output, columns));
-      if (!ReadsText(plugin) || !config.column.empty()) continue;
+      if (!ReadsText(plugin) || !config.reading.column.empty()) continue;
       if (const Stage* const writer = AskForText(output)) {
         return RefuseAt(input.origin, stages_[index].name,
                         StrCat(plugin.name, " reads text, but stage ", writer->name,
@@ -335,7 +335,7 @@ Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline) 
       MR_RETURN_IF_ERROR(CheckStageSideFiles(stages[i], jobs[i], *job, side_files));
       MR_RETURN_IF_ERROR(CheckStageTags(stages[i], jobs[i], *job));
       job->reading = RowReadingOf(jobs[i], job->options.config);
-      job->needs_partition_types = NeedsPartitionTypes(jobs[i], job->options.config);
+      job->needs_partition_types = NeedsPartitionTypes(jobs[i], job->options.config.writing);
     }
     MR_RETURN_IF_ERROR(StageConnector(jobs, stages).Connect(i));
   }
@@ -345,7 +345,7 @@ Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline) 
       MR_RETURN_IF_ERROR(CheckStageSpec(stages[i], jobs[i], *job));
   }
   const std::vector<std::string> names(side_files.begin(), side_files.end());
-  for (const auto& [name, path] : pipeline.whole.config.side_files) {
+  for (const auto& [name, path] : pipeline.whole.config.code.side_files) {
     if (side_files.contains(name)) continue;
     return Refuse(
         kCodeSideFile, ErrorCode::kInvalidArgument,
@@ -375,7 +375,7 @@ Result<std::vector<Stage>> ConnectChain(std::span<const PluginJob> jobs, const R
 }
 
 std::string FailedTasksWarning(std::span<const Stage> stages, const Stage& stage) {
-  if (stage.job.options.config.max_failed_permille == 0) return "";
+  if (stage.job.options.config.faults.max_failed_permille == 0) return "";
   for (const StageInput& input : stage.job.inputs) {
     for (const Stage& other : stages) {
       const bool is_own = &other == &stage;

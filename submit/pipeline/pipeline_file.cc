@@ -253,7 +253,8 @@ Status CheckStageInputsExist(const PipelineScope& scope, const Stage& stage) {
           StrCat("there is no file '", name, "'. For the stage, write \"@", name, "\""));
     }
   }
-  MR_ASSIGN_OR_RETURN(auto conditions, where::ParseConditions(stage.job.options.config.where));
+  MR_ASSIGN_OR_RETURN(auto conditions,
+                      where::ParseConditions(stage.job.options.config.reading.where));
   DirectoryFilter filter(conditions);
   const auto files =
       ExpandInputs(scope.env, patterns, "", nullptr, {}, conditions.empty() ? nullptr : &filter);

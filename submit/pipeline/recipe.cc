@@ -70,8 +70,9 @@ std::vector<std::string> ShapingValue(const JobOption& row, const RunOptions& op
   // For these, the default is a choice of Millrace or of the plugin, and no value means the same.
   if (name == "reducers")
     return only_if(options.reducers.has_value(), StrCat(options.reducers.value_or(0)));
-  if (name == "split-size") return only_if(options.split_given, StrCat(config.split_bytes));
-  if (name == "input-format") return only_if(options.input_format_given, InputFormatText(config));
+  if (name == "split-size") return only_if(options.split_given, StrCat(config.splits.split_bytes));
+  if (name == "input-format")
+    return only_if(options.input_format_given, InputFormatText(config.reading));
   if (name == "input-compression") {
     const wire::Compression codec = options.input_compression.value_or(wire::Compression::kAuto);
     return {StrCat(static_cast<int>(codec))};
@@ -79,8 +80,9 @@ std::vector<std::string> ShapingValue(const JobOption& row, const RunOptions& op
   if (name == "output-format")
     return {options.output_format, StrCat(options.next_stage_reads_text)};
   if (name == "compress-output") {
-    return {StrCat(options.compression_given), StrCat(static_cast<int>(config.output_compression)),
-            StrCat(static_cast<int>(config.page_compression))};
+    return {StrCat(options.compression_given),
+            StrCat(static_cast<int>(config.writing.output_compression)),
+            StrCat(static_cast<int>(config.writing.page_compression))};
   }
   if (name == "skip-bad-records") return TextsOf(row, config);  // a number, or a share
   if (name == "part-size") return {StrCat(PartBytesOf(config))};
@@ -101,10 +103,10 @@ void AddOptionDigests(const RunOptions& options, Recipe& recipe) {
   }
 }
 
-Status AddSideDigest(Env& env, const wire::JobConfig& config, Recipe& recipe) {
-  if (config.side_files.empty()) return {};
+Status AddSideDigest(Env& env, const wire::JobCode& code, Recipe& recipe) {
+  if (code.side_files.empty()) return {};
   RecipeText text;
-  for (const auto& [name, path] : config.side_files) {
+  for (const auto& [name, path] : code.side_files) {
     MR_ASSIGN_OR_RETURN(std::vector<wire::InputFile> listed, ListSideTable(env, path));
     std::vector<RecipeFile> files = IdentifyFiles(env, std::move(listed));
     for (RecipeFile& file : files) file.is_stage_part = file.checksum.has_value();
@@ -121,7 +123,7 @@ Status AddSideDigest(Env& env, const wire::JobConfig& config, Recipe& recipe) {
 Result<Recipe> MakeRecipe(Env& env, const RunOptions& options, const std::string& plugin_sha256,
                           const PluginJob& job, std::vector<RecipeFile> inputs) {
   Recipe recipe;
-  recipe.always_runs = !options.config.job_dir.empty();
+  recipe.always_runs = !options.config.code.job_dir.empty();
   recipe.plugin_sha256 = plugin_sha256;
   MR_ASSIGN_OR_RETURN(recipe.params, CheckParams(job, options.params));
   // --like copies the hot keys of a join, but they are found anew and shape no row.
@@ -130,13 +132,13 @@ Result<Recipe> MakeRecipe(Env& env, const RunOptions& options, const std::string
   recipe.digests[kRecipeJob] = RecipeText().Add(job.name).Digest();
   recipe.digests["param"] = RecipeText().AddPairs(recipe.params).Digest();
   AddOptionDigests(options, recipe);
-  if (!options.config.damaged_files.empty())  // the receipt lists them
+  if (!options.config.plan.damaged_files.empty())  // the receipt lists them
     recipe.digests[kRecipeDamaged] =
-        RecipeText().Add(Join(options.config.damaged_files, "\n")).Digest();
-  if (!options.config.partition_types.empty())
+        RecipeText().Add(Join(options.config.plan.damaged_files, "\n")).Digest();
+  if (!options.config.plan.partition_types.empty())
     recipe.digests[kRecipePartitionTypes] =
-        RecipeText().Add(options.config.partition_types).Digest();
-  MR_RETURN_IF_ERROR(AddSideDigest(env, options.config, recipe));
+        RecipeText().Add(options.config.plan.partition_types).Digest();
+  MR_RETURN_IF_ERROR(AddSideDigest(env, options.config.code, recipe));
   return WithInputs(std::move(recipe), std::move(inputs));
 }
 

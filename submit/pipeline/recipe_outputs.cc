@@ -55,8 +55,8 @@ std::vector<T> MemberOfEach(const std::vector<StageSetup>& setups, T StageSetup:
 void ChooseEncodingBetweenStages(const PluginJob& job, RunOptions& options) {
   const bool is_text = options.output_format == "jsonl" || options.output_format == "csv";
   if (options.compression_given || !WritesRows(job) || is_text) return;
-  const bool is_in_store = !IsLocalPath(options.config.output_dir);
-  options.config.output_compression =
+  const bool is_in_store = !IsLocalPath(options.config.writing.output_dir);
+  options.config.writing.output_compression =
       is_in_store ? wire::Compression::kSnappy : wire::Compression::kNone;
   options.compression_given = true;
 }
@@ -142,7 +142,7 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
   if (described.unique_inputs) MR_RETURN_IF_ERROR(sources_.CheckUniqueInputs(described.job));
   if (described.repeat) MR_RETURN_IF_ERROR(sources_.ListOwnInputs(described.repeat->later));
   MR_ASSIGN_OR_RETURN(ResolvedJob job, Resolve(stage));
-  if (IsLast(stage)) job.options.config.damaged_files = ListDamagedFiles(sources_.damaged());
+  if (IsLast(stage)) job.options.config.plan.damaged_files = ListDamagedFiles(sources_.damaged());
   record.options = job.options;
   record.has_empty_reference = job.has_empty_reference;
   std::vector<RecipeFile> batched;  // only the batches need digests of them
@@ -211,7 +211,7 @@ Status RecipeOutputs::RefreshRound(size_t stage, uint32_t round, StageProgress& 
   // Parameters from counters differ in each round, and explain nothing.
   if (std::optional<ReceiptRun>& run = output.receipt.run) {
     for (const CounterParam& param : described.job.counters)
-      run->config.params[param.name] = record.loop.params[param.name];
+      run->config.code.params[param.name] = record.loop.params[param.name];
   }
   if (!is_absent) record.reason = JudgeFreshness(output, record.loop).reason;
   return {};
@@ -240,7 +240,7 @@ Status RecipeOutputs::CheckLastOutput() {
   if (!writes_output_) return {};
   view_.Forget();
   MR_ASSIGN_OR_RETURN(const StoredOutput output, Read(setups_.back().directory));
-  if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.overwrite)
+  if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.writing.overwrite)
     return RefuseWithoutRecipe(output);
   return CheckOutput(env_, output.directory, /*overwrite=*/true);
 }
@@ -328,12 +328,12 @@ bool RecipeOutputs::ColumnsAreDeclared(const StageJob& job) const {
 Status RecipeOutputs::PrepareOutputDirectory(size_t stage, const std::string& directory,
                                              wire::JobConfig& config) {
   MR_ASSIGN_OR_RETURN(const StoredOutput output, ReadStoredOutput(view_, directory));
-  if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.overwrite)
+  if (output.state == StoredOutput::State::kNoRecipe && !pipeline_.whole.config.writing.overwrite)
     return RefuseWithoutRecipe(output);
   if (!IsLast(stage)) MR_RETURN_IF_ERROR(RemoveIfBroken(env_, output));
-  config.output_dir = directory;
-  config.overwrite = output.state != StoredOutput::State::kAbsent;
-  return config.overwrite ? CheckOutput(env_, directory, /*overwrite=*/true) : Status();
+  config.writing.output_dir = directory;
+  config.writing.overwrite = output.state != StoredOutput::State::kAbsent;
+  return config.writing.overwrite ? CheckOutput(env_, directory, /*overwrite=*/true) : Status();
 }
 
 // Every round has the loop's recipe, because the rounds that have led to it will be gone.
@@ -362,7 +362,7 @@ Result<PlannedJob> RecipeOutputs::PlanRound(size_t stage, uint32_t round) {
   record.has_planned_round = true;
   planned.inputs.need_column_check =
       !planned.inputs.is_repetition && !resolved.has_empty_reference && !ColumnsAreDeclared(job);
-  if (!planned.options.config.side_files.empty()) {
+  if (!planned.options.config.code.side_files.empty()) {
     // Tasks notice only changes to a side file during their own job.
     MR_ASSIGN_OR_RETURN(const Recipe own, RecipeOf(stage, std::move(resolved)));
     recipe.side_stamp = own.side_stamp;
@@ -411,7 +411,7 @@ Result<PlannedJob> RecipeOutputs::PlanJob(size_t stage, uint32_t unit) {
                       described.repeat ? PlanRound(stage, unit) : PlanBatch(stage, unit));
   view_.Forget();
   RunOptions& options = planned.options;
-  options.output = setup.shown + options.config.output_dir.substr(setup.directory.size());
+  options.output = setup.shown + options.config.writing.output_dir.substr(setup.directory.size());
   if (!IsLast(stage)) ChooseEncodingBetweenStages(setup.job, options);
   std::vector<std::string> after;
   after.reserve(described.after.size());
@@ -518,7 +518,7 @@ Status RecipeOutputs::Complete(size_t stage, uint32_t unit) {
       if (!batch.runs() && !pipeline_.whole.dry_run)
         MR_RETURN_IF_ERROR(WriteBatchList(env_, batch));
     }
-    const bool per_file = record.options.config.per_file || setups_[stage].job.keeps_rows;
+    const bool per_file = record.options.config.splits.per_file || setups_[stage].job.keeps_rows;
     sources_.SetResult(stage, record.plan.batches, per_file);
     if (described.is_check) MR_RETURN_IF_ERROR(sources_.LeaveOutDamaged(stage));
   } else {

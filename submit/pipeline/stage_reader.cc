@@ -449,8 +449,9 @@ class StageTableReader {
       job.inputs.push_back({std::move(job.options.inputs[i]), {}, OriginOfKey(stage_, list)});
     job.options.inputs.clear();
     job.options.output.clear();
-    job.options.config.output_dir.clear();
-    for (const StageSideFile& side : job.side_files) job.options.config.side_files.erase(side.name);
+    job.options.config.writing.output_dir.clear();
+    for (const StageSideFile& side : job.side_files)
+      job.options.config.code.side_files.erase(side.name);
     if (!job.inputs.empty()) return job;
     return RefuseAt(OriginOfKey(stage_, "input"), stage_.name,
                     "it has no input. Write input = [\"@input\"] for the inputs of the command, or "

@@ -89,9 +89,9 @@ Result<StageSources::Listing*> StageSources::List(const std::vector<InputPattern
   // The patterns have one tag. TableReader::Open() exempts the rows of its files.
   const std::string& tag = patterns.front().tag;
   if (!tag.empty() && std::ranges::count(job.options.params, StrCat("mr_where_exempt=", tag)) > 0)
-    config.where.clear();
+    config.reading.where.clear();
   for (Listing& listing : lists_) {
-    if (listing.patterns == patterns && listing.where == config.where) return &listing;
+    if (listing.patterns == patterns && listing.where == config.reading.where) return &listing;
   }
   const auto list = [&](DirectoryFilter* filter, std::vector<std::string>& warnings) {
     return Expand(patterns, filter, warnings);
@@ -99,14 +99,14 @@ Result<StageSources::Listing*> StageSources::List(const std::vector<InputPattern
   MR_ASSIGN_OR_RETURN(SelectedInputs selected, SelectInputs(env_, config, list));
   warn_(selected.warnings);
   warn_(CheckInputReceipts(env_, selected.files));
-  return &lists_.emplace_back(Listing{patterns, config.where,
+  return &lists_.emplace_back(Listing{patterns, config.reading.where,
                                       IdentifyFiles(env_, std::move(selected.files)),
                                       std::move(selected.skipped)});
 }
 
 Status StageSources::SelectParts(const wire::JobConfig& config, std::vector<RecipeFile>& parts,
                                  SkippedInputs& skipped) const {
-  if (config.where.empty()) return {};
+  if (config.reading.where.empty()) return {};
   const auto list = [&](DirectoryFilter*,
                         std::vector<std::string>&) -> Result<std::vector<wire::InputFile>> {
     return InputFilesOf(parts);
@@ -232,10 +232,10 @@ Status StageSources::AddSideFile(const StageSideFile& side, wire::JobConfig& con
                            Counted(parts.size(), "file"),
                            ". Let a stage with reducers = 1 write it as its main output"));
     }
-    config.side_files[side.name] = parts.front().file.path;
+    config.code.side_files[side.name] = parts.front().file.path;
     return {};
   }
-  std::string& path = config.side_files[side.name] = batches.front().output.directory;
+  std::string& path = config.code.side_files[side.name] = batches.front().output.directory;
   if (batches.size() > 1) {
     // Naming each batch leaves out whatever else is in the stage's directory.
     std::vector<std::string> ids;
@@ -296,7 +296,7 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
     config.labels[kSkippedInputsLabel] = text;
   // For all batches together, so that they agree.
   if (job.needs_partition_types)
-    DecidePartitionTypes(env_, InputFilesOf(resolved.inputs), skipped, config);
+    DecidePartitionTypes(env_, InputFilesOf(resolved.inputs), skipped, config.plan);
   return resolved;
 }
 

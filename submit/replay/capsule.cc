@@ -98,7 +98,7 @@ Result<Capsule> MakeCapsule(Env& env, wire::CapsuleOrder order, std::string_view
 
 Result<std::vector<std::string>> AdoptInputs(Env& env, wire::Assignment& assignment) {
   std::vector<std::string> changes;
-  for (const auto& [name, path] : assignment.config.side_files)
+  for (const auto& [name, path] : assignment.config.code.side_files)
     MR_RETURN_IF_ERROR(CheckSideFile(env, name, path));
   auto* map = std::get_if<wire::MapWork>(&assignment.work);
   if (map == nullptr) return changes;

@@ -90,7 +90,7 @@ bool StopsAtRecord(const wire::CapsuleOrder& order) {
 
 // "Totals::map"
 std::string UserFunction(const wire::CapsuleOrder& order) {
-  return StrCat(order.assignment.config.job_name, "::", FunctionOf(order));
+  return StrCat(order.assignment.config.code.job_name, "::", FunctionOf(order));
 }
 
 // gdb would ask the servers in this variable for debug information of system libraries.
@@ -123,7 +123,7 @@ std::string MovedSources(Env& env, const Capsule& capsule) {
   if (!program) return "";
   // Only `list` selects a file for `info source`, but optimised code may begin in another one.
   const std::string type =
-      StrCat("info types -q \\b", capsule.order.assignment.config.job_name, "$");
+      StrCat("info types -q \\b", capsule.order.assignment.config.code.job_name, "$");
   const std::string list = StrCat("list ", UserFunction(capsule.order));
   std::vector<std::string> command = GdbCommand(*program);
   command.insert(command.end(), {"-nx", "-batch", "-ex", type, "-ex", list, "-ex", "info source",

@@ -40,7 +40,7 @@ struct InputRange {
 // Whether a part of the file is enough. Records end with their line, or have a fixed size.
 bool IsCut(const wire::Split& split, const wire::JobConfig& config) {
   using End = InputFormatRow::End;
-  const End end = FormatRow(config.input_format).end;
+  const End end = FormatRow(config.reading.input_format).end;
   return (end == End::kLineEnd || end == End::kFixedSize) &&
          split.file.compression == wire::Compression::kNone;
 }
@@ -74,16 +74,16 @@ Result<InputRange> NeededBytes(Env& env, const wire::CapsuleOrder& order,
   const wire::JobConfig& config = order.assignment.config;
   // Parquet needs its footer, which refers to all of the file. In a stream, a row is known only
   // by its number.
-  if (!IsCut(split, config) ||
-      (wire::ReadsTables(config) && (IsParquetFile(env, split.file.path) ||
-                                     IsStreamTable(env, split.file.path, split.file.compression))))
+  if (!IsCut(split, config) || (wire::ReadsTables(config.reading) &&
+                                (IsParquetFile(env, split.file.path) ||
+                                 IsStreamTable(env, split.file.path, split.file.compression))))
     return InputRange{0, split.file.size_bytes};
   // CSV needs the layout from the beginning of the file, and a row may end in any later line.
-  const bool is_csv = FormatOfFile(config, split.file.path) == wire::InputFormat::kCsv;
+  const bool is_csv = FormatOfFile(config.reading, split.file.path) == wire::InputFormat::kCsv;
   uint64_t end = is_csv ? split.file.size_bytes : split.end;
   // The size of a column's value says nothing about the end of its row.
-  if (config.column.empty()) end = EndOfLastRecord(order, split).value_or(end);
-  if (!IsText(config.input_format)) return InputRange{split.begin, end};
+  if (config.reading.column.empty()) end = EndOfLastRecord(order, split).value_or(end);
+  if (!IsText(config.reading.input_format)) return InputRange{split.begin, end};
   // Whether a line begins at the split's first byte depends on the byte before it.
   InputRange range{is_csv ? 0 : split.begin - std::min<uint64_t>(split.begin, 1), end};
   if (end == 0) return range;
@@ -179,7 +179,7 @@ class Exporter {
   }
 
   Status CopySideFiles() {
-    for (auto& [name, path] : order_.assignment.config.side_files) {
+    for (auto& [name, path] : order_.assignment.config.code.side_files) {
       const std::string place = StrCat("side/", side_files_++);
       const Result<FileStat> stat = env_.Stat(path);
       const bool is_file = stat && stat->is_regular;
@@ -228,9 +228,9 @@ class Exporter {
     json["job"] = ToString(assignment.attempt.task.job);
     json["task"] = ToString(assignment.attempt.task);
     json["attempt"] = ToString(assignment.attempt);
-    json["plugin"] = {{"name", config.plugin_name},
-                      {"sha256", config.plugin_sha256},
-                      {"build_id", config.plugin_build.build_id}};
+    json["plugin"] = {{"name", config.code.plugin_name},
+                      {"sha256", config.code.plugin_sha256},
+                      {"build_id", config.code.plugin_build.build_id}};
     Json inputs = Json::array();
     if (const auto* map = std::get_if<wire::MapWork>(&capsule_.order.assignment.work)) {
       for (const wire::Split& split : map->splits)
@@ -297,7 +297,7 @@ Result<wire::CapsuleOrder> ReadCapsuleOrder(Env& env, const std::string& directo
 // must be in it. `order`: with absolute paths.
 Status CheckFiles(Env& env, const std::string& directory, const wire::CapsuleOrder& order) {
   std::vector<std::string> files{JoinPath(directory, wire::kCapsulePluginFile)};
-  for (const auto& [name, path] : order.assignment.config.side_files) {
+  for (const auto& [name, path] : order.assignment.config.code.side_files) {
     files.push_back(path);
     if (!IsLocalPath(path)) continue;  // refused below, without any request
     // If the table cannot be listed here, its task fails in the same way.

@@ -9,7 +9,7 @@
 namespace mr::submit {
 namespace {
 
-Status CheckTypes(const wire::JobConfig& old, const std::string& name,
+Status CheckTypes(const wire::JobCode& old, const std::string& name,
                   const wire::PluginBuild& build) {
   for (const char* term : {wire::term::kKeys, wire::term::kValues, wire::term::kGroups}) {
     const std::string now = TermOf(build, term), before = TermOf(old.plugin_build, term);
@@ -23,28 +23,28 @@ Status CheckTypes(const wire::JobConfig& old, const std::string& name,
 
 }  // namespace
 
-Result<NewPlugin> ChangePlugin(Env& env, const std::string& plugin, wire::JobConfig& config) {
+Result<NewPlugin> ChangePlugin(Env& env, const std::string& plugin, wire::JobCode& code) {
   MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
   MR_ASSIGN_OR_RETURN(const std::string path, FindPlugin(env, plugin, programs));
   MR_ASSIGN_OR_RETURN(PluginCopy copy, PluginCopy::Read(env, path));
   MR_ASSIGN_OR_RETURN(const PluginInfo info, DescribePlugin(copy, Sanitized::kAccept));
-  MR_ASSIGN_OR_RETURN(const PluginJob* job, ChooseJob(info, {path, config.job_name}));
+  MR_ASSIGN_OR_RETURN(const PluginJob* job, ChooseJob(info, {path, code.job_name}));
   const std::string name = BaseName(path);
   wire::PluginBuild build = BuildOf(info, *job);
   build.file_unix_ms = copy.file_unix_ms();
-  MR_RETURN_IF_ERROR(CheckTypes(config, name, build));
+  MR_RETURN_IF_ERROR(CheckTypes(code, name, build));
   std::vector<std::string> given;
-  for (const auto& [param, value] : config.params) given.push_back(StrCat(param, "=", value));
+  for (const auto& [param, value] : code.params) given.push_back(StrCat(param, "=", value));
   MR_ASSIGN_OR_RETURN(auto params, CheckParams(*job, given));
   NewPlugin result{std::move(copy), {}};
   for (const auto& [param, value] : params) {
-    if (!config.params.contains(param))
+    if (!code.params.contains(param))
       result.notes.push_back(StrCat("parameter ", param, " is new in ", name, ": ", value));
   }
-  config.params = std::move(params);
-  config.plugin_build = std::move(build);
-  config.plugin_name = name;
-  config.plugin_sha256 = result.copy.sha256();
+  code.params = std::move(params);
+  code.plugin_build = std::move(build);
+  code.plugin_name = name;
+  code.plugin_sha256 = result.copy.sha256();
   return result;
 }
 

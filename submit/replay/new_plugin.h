@@ -15,9 +15,9 @@ struct NewPlugin {
   std::vector<std::string> notes;  // one sentence for each parameter that is new
 };
 
-// Finds the plugin as `run` does, and changes `config` to it. The new plugin must have the same
+// Finds the plugin as `run` does, and changes `code` to it. The new plugin must have the same
 // job, with equal types of keys and values and equal groups, and take all of the job's parameters.
 // Errors: kInvalidArgument naming the difference, kNotFound.
-Result<NewPlugin> ChangePlugin(Env& env, const std::string& plugin, wire::JobConfig& config);
+Result<NewPlugin> ChangePlugin(Env& env, const std::string& plugin, wire::JobCode& code);
 
 }  // namespace mr::submit

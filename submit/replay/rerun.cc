@@ -110,7 +110,7 @@ Result<wire::GetTaskResponse> FetchTask(Cluster& cluster, const TaskId& task,
 
 Result<Capsule> MakeWholeCapsule(const RerunSite& site, const wire::GetTaskResponse& task) {
   MR_ASSIGN_OR_RETURN(const std::string plugin,
-                      site.cluster.Download(task.assignment.config.plugin_sha256));
+                      site.cluster.Download(task.assignment.config.code.plugin_sha256));
   wire::CapsuleOrder order = OrderOf(task);
   MR_ASSIGN_OR_RETURN(const auto changes, AdoptInputs(site.env, order.assignment));
   for (const std::string& change : changes)

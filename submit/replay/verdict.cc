@@ -112,10 +112,10 @@ std::string RangeText(const wire::CapsuleOrder& order) {
 
 std::string CapsuleLine(const wire::CapsuleOrder& order) {
   const wire::JobConfig& config = order.assignment.config;
-  const std::string& id = config.plugin_build.build_id;
+  const std::string& id = config.code.plugin_build.build_id;
   return StrCat(
       "capsule ", ToString(order.assignment.attempt), ": ", RangeText(order), ", plugin ",
-      config.plugin_name,
+      config.code.plugin_name,
       id.empty() ? std::string() : StrCat(" (build-id ", id.substr(0, kBuildIdDigits), ")"));
 }
 

@@ -74,7 +74,7 @@ Result<std::vector<StageOptions>> ReadStages(const Settings& settings) {
 }
 
 std::string HomeOfStages(const RunOptions& whole, const std::string& output) {
-  return whole.config.dataset_layout ? BesideOutput(output, wire::kStagesSuffix) : output;
+  return whole.config.writing.dataset_layout ? BesideOutput(output, wire::kStagesSuffix) : output;
 }
 
 std::string StageName(uint32_t stage) { return StrCat("_stage", stage); }
@@ -104,11 +104,12 @@ RunOptions StageRunOptions(const RunOptions& whole, uint32_t stage) {
   }
   if (stage < stages) {
     // The next stage reads this output at once, and compressed files cannot be split.
-    config.output_dir = StageDirectory(HomeOfStages(whole, whole.config.output_dir), stage);
-    config.output_compression = wire::Compression::kNone;
-    config.partition_by.clear();
+    config.writing.output_dir =
+        StageDirectory(HomeOfStages(whole, whole.config.writing.output_dir), stage);
+    config.writing.output_compression = wire::Compression::kNone;
+    config.writing.partition_by.clear();
     options.compression_given = false;
-    options.output = whole.output == "-" ? config.output_dir
+    options.output = whole.output == "-" ? config.writing.output_dir
                                          : StageDirectory(HomeOfStages(whole, whole.output), stage);
   }
   return options;

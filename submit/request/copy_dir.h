@@ -8,7 +8,7 @@
 
 namespace mr::submit {
 
-// Returns the value for JobConfig::copy_dir; empty if `text` is. A job may first use the place
+// Returns the value for ShuffleConfig::copy_dir; empty if `text` is. A job may first use the place
 // after hours, and a failed copy does not fail the job, so mistakes must be found now. Errors:
 // kInvalidArgument; those of the store.
 Result<std::string> CheckCopyDir(Env& env, const std::string& text, const std::string& output_dir);

@@ -39,44 +39,46 @@ bool MayReadFormat(const PluginJob& job, std::string_view letters) {
 
 Status ReadCsvOptions(const Settings& settings, wire::JobConfig& config) {
   MR_RETURN_IF_ERROR(ReadJobFields(settings, "cat", config));
-  config.decimal_comma = settings.Flag("decimal-comma");  // unlike other flags, [] means off
-  if (const Result<char> separator = CsvSeparatorOf(config); !separator)
+  config.reading.decimal_comma =
+      settings.Flag("decimal-comma");  // unlike other flags, [] means off
+  if (const Result<char> separator = CsvSeparatorOf(config.reading); !separator)
     return Fail(separator.error());
-  const reading::Spelling spelling{config.csv_null, config.decimal_comma, config.date_format};
+  const reading::Spelling spelling{config.reading.csv_null, config.reading.decimal_comma,
+                                   config.reading.date_format};
   const std::string problem = spelling.Problem();
   return problem.empty() ? Status() : Fail(ErrorCode::kInvalidArgument, problem);
 }
 
-std::string_view CsvSpellingOption(const wire::JobConfig& config) {
-  if (!config.csv_null.empty()) return "--csv-null";
-  if (config.decimal_comma) return "--decimal-comma";
-  return config.date_format.empty() ? "" : "--date-format";
+std::string_view CsvSpellingOption(const wire::ReadingConfig& reading) {
+  if (!reading.csv_null.empty()) return "--csv-null";
+  if (reading.decimal_comma) return "--decimal-comma";
+  return reading.date_format.empty() ? "" : "--date-format";
 }
 
 Status CheckCsvSpellingApplies(const PluginJob& job, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  const std::string_view given = CsvSpellingOption(config);
+  const std::string_view given = CsvSpellingOption(config.reading);
   if (given.empty()) return {};
   const auto refuse = [](std::string_view option, const auto&... why) {
     return Fail(ErrorCode::kInvalidArgument, StrCat(option, " would have no effect: ", why...));
   };
-  if (!wire::ReadsTables(config)) {
+  if (!wire::ReadsTables(config.reading)) {
     return refuse(given, "job ", job.name,
                   " does not read tables (mr::Rows, or --columns), but gets their text as it is. "
                   "Leave the option out");
   }
-  if (config.decimal_comma && !MayReadFormat(job, kNumberFormatLetters)) {
+  if (config.reading.decimal_comma && !MayReadFormat(job, kNumberFormatLetters)) {
     return refuse("--decimal-comma", "job ", job.name,
                   " reads no column as a number. Leave the option out");
   }
-  if (!config.date_format.empty() && !MayReadFormat(job, kTimeFormatLetters)) {
+  if (!config.reading.date_format.empty() && !MayReadFormat(job, kTimeFormatLetters)) {
     return refuse("--date-format", "job ", job.name,
                   " reads no column as a date or a timestamp. Leave the option out");
   }
   // A stage may get the options for files that only another stage or batch reads.
   if (spec.inputs.empty() || config.stage > 1 || config.labels.contains(kPipelineLabel)) return {};
   const auto is_csv = [&](const wire::InputFile& file) {
-    return wire::IsCsvTable(config, file.path);
+    return wire::IsCsvTable(config.reading, file.path);
   };
   if (std::ranges::any_of(spec.inputs, is_csv)) return {};
   return refuse(given,
@@ -86,7 +88,7 @@ Status CheckCsvSpellingApplies(const PluginJob& job, const wire::JobSpec& spec) 
 
 void PassOnCsvOptions(const wire::JobConfig& writer, const PluginJob& job,
                       wire::JobConfig& config) {
-  if (!ReadsRows(job) && config.column.empty()) return;
+  if (!ReadsRows(job) && config.reading.column.empty()) return;
   Json options = CsvOptionsJson(writer);
   if (!MayReadFormat(job, kNumberFormatLetters)) options.erase("decimal_comma");
   if (!MayReadFormat(job, kTimeFormatLetters)) options.erase("date_format");

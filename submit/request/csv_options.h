@@ -13,8 +13,8 @@ namespace mr::submit {
 // Copies all options for reading tables (those that `cat` takes) to `config`, and checks these four.
 Status ReadCsvOptions(const Settings& settings, wire::JobConfig& config);
 
-// One of the last three options, which say how values are spelled. Empty if `config` has none.
-std::string_view CsvSpellingOption(const wire::JobConfig& config);
+// One of the last three options, which say how values are spelled. Empty if `reading` has none.
+std::string_view CsvSpellingOption(const wire::ReadingConfig& reading);
 
 // Fails if one of these three would have no effect on the job.
 Status CheckCsvSpellingApplies(const PluginJob& job, const wire::JobSpec& spec);

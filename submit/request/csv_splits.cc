@@ -38,22 +38,25 @@ Result<bool> MayBeginWithHeader(Env& env, const wire::InputFile& input) {
 Result<UnsplitCsv> DecideCsvSplits(Env& env, bool reads_header, bool has_own_size,
                                    wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
-  config.split_csv = false;
-  const bool reads_tables = wire::ReadsTables(config);
-  if (config.per_file || (config.input_format != wire::InputFormat::kCsv && !reads_tables))
+  config.plan.split_csv = false;
+  const bool reads_tables = wire::ReadsTables(config.reading);
+  if (config.splits.per_file ||
+      (config.reading.input_format != wire::InputFormat::kCsv && !reads_tables))
     return UnsplitCsv();
   std::string why;
   if (!MaySplitCsv(config)) why = "the job has --max-failed-tasks or --task-per-split";
-  const bool is_safe = reads_header || reads_tables || has_own_size || config.skip_header > 0;
+  const bool is_safe =
+      reads_header || reads_tables || has_own_size || config.reading.skip_header > 0;
   const uint64_t whole_bytes =
-      wire::SplitsByRows(config) ? 0
-                                 : std::max(config.split_bytes, has_own_size ? 0 : kWholeCsvBytes);
+      wire::SplitsByRows(config)
+          ? 0
+          : std::max(config.splits.split_bytes, has_own_size ? 0 : kWholeCsvBytes);
   const wire::InputFile* largest = nullptr;
   std::vector<size_t> inspected;
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const wire::InputFile& file = spec.inputs[i];
     if (file.compression != wire::Compression::kNone || file.size_bytes <= whole_bytes) continue;
-    if (FormatOfFile(config, file.path) != wire::InputFormat::kCsv) continue;
+    if (FormatOfFile(config.reading, file.path) != wire::InputFormat::kCsv) continue;
     if (largest == nullptr || file.size_bytes > largest->size_bytes) largest = &file;
     if (why.empty() && !is_safe && inspected.size() < kInspectedCsvFiles) inspected.push_back(i);
   }
@@ -68,9 +71,9 @@ Result<UnsplitCsv> DecideCsvSplits(Env& env, bool reads_header, bool has_own_siz
                  " may be a header that the job handles itself. ",
                  "To split the file, use mr::CsvHead or --skip-header 1, or give --split-size");
   }
-  config.split_csv = largest != nullptr && why.empty();
+  config.plan.split_csv = largest != nullptr && why.empty();
   UnsplitCsv unsplit;
-  if (largest == nullptr || config.split_csv) return unsplit;
+  if (largest == nullptr || config.plan.split_csv) return unsplit;
   unsplit.reason = StrCat("CSV files are not split, because ", why);
   if (largest->size_bytes > kNotedCsvBytes) {
     unsplit.note = StrCat("a single map task reads all ", FormatSize(largest->size_bytes), " of ",

@@ -14,7 +14,7 @@ struct UnsplitCsv {
   std::string note;    // only if the file is very large
 };
 
-// Sets spec.config.split_csv, which a cluster with protocol 1.0 ignores.
+// Sets spec.config.plan.split_csv, which a cluster with protocol 1.0 ignores.
 //
 // A job that gets a header as a record may take the first record of its task for it, and would
 // lose a row in each further split. So a file that seems to begin with a header is split only if

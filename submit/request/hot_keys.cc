@@ -89,14 +89,14 @@ uint64_t TextBytesOf(const wire::InputFile& file) {
   return file.size_bytes * (IsPackedTable(file) ? kAssumedPackingFactor : 1);
 }
 
-bool TakesHotKeys(const wire::JobConfig& config) {
-  return config.params.contains(wire::kHotKeysParam) && config.params.contains(wire::kFindHotParam);
+bool TakesHotKeys(const wire::JobCode& code) {
+  return code.params.contains(wire::kHotKeysParam) && code.params.contains(wire::kFindHotParam);
 }
 
 bool WantsHotKeySearch(const PluginJob& job, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (!TakesHotKeys(config) || config.reducers < 2) return false;
-  const std::string& wanted = config.params.at(wire::kFindHotParam);
+  if (!TakesHotKeys(config.code) || config.shuffle.reducers < 2) return false;
+  const std::string& wanted = config.code.params.at(wire::kFindHotParam);
   if (wanted != "auto") return wanted == "on";
   return MaySpreadKeys(job, config) && RightSideBytes(spec) >= kSearchedBytesMin;
 }
@@ -109,14 +109,15 @@ bool MaySpreadKeys(const PluginJob& job, const wire::JobConfig& config) {
       std::ranges::find(job.params, std::string(wire::kFindHotParam), &ParamInfo::name);
   const bool keeps_state = declared == job.params.end() || declared->default_value != "auto";
   // The C++ SDK sees only the members of a job, whereas Python's also sees global variables.
-  if (job.may_have_globals && !HasColumnsByTag(config)) return false;
-  const bool skips = config.skip_bad_records > 0 || config.skip_bad_permille > 0;
+  if (job.may_have_globals && !HasColumnsByTag(config.code)) return false;
+  const bool skips = config.faults.skip_bad_records > 0 || config.faults.skip_bad_permille > 0;
   return !keeps_state && !skips;
 }
 
 SampleSize HotKeySampleSize(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (config.params.at(wire::kFindHotParam) == "on") return SampleSizeFor(config.reducers);
+  if (config.code.params.at(wire::kFindHotParam) == "on")
+    return SampleSizeFor(config.shuffle.reducers);
   // Most joins have no hot key, and all their slots wait for the sample. So it reads only this
   // share of the input.
   constexpr uint64_t kSampledOneIn = 32, kScannedOneIn = 64, kScanBytesMax = 256u << 20;
@@ -135,11 +136,11 @@ SampleSize HotKeySampleSize(const wire::JobSpec& spec) {
       largest_uncut_bytes = std::max(largest_uncut_bytes, file.size_bytes);
   }
   // Python pays for a round trip with each of these records.
-  const uint64_t records_min = HasColumnsByTag(config) ? kRecordsMin / 8 : kRecordsMin;
-  size.records = std::max(records_min, kRecordsPerReduce * config.reducers);
-  size.places = std::clamp(
-      std::min(static_cast<uint64_t>(affordable_places), kPlacesPerReduce * config.reducers),
-      kPlacesMin, kPlacesMax);
+  const uint64_t records_min = HasColumnsByTag(config.code) ? kRecordsMin / 8 : kRecordsMin;
+  size.records = std::max(records_min, kRecordsPerReduce * config.shuffle.reducers);
+  size.places = std::clamp(std::min(static_cast<uint64_t>(affordable_places),
+                                    kPlacesPerReduce * config.shuffle.reducers),
+                           kPlacesMin, kPlacesMax);
   size.scan_bytes = std::min(bytes / kScannedOneIn, kScanBytesMax);
   // With any other value, one such file would be read to its end, which takes as long as its map.
   if (largest_uncut_bytes > size.scan_bytes) size.scan_bytes = 0;
@@ -164,11 +165,11 @@ std::string ChooseHotKeys(std::span<const WeightedKey> sample, uint32_t reducers
   return text.empty() ? wire::kNoHotKeys : text;
 }
 
-bool InheritHotKeys(const wire::JobConfig& resumed, wire::JobConfig& config) {
-  if (!TakesHotKeys(resumed) || wire::BroadcastOf(resumed) || !TakesHotKeys(config) ||
-      resumed.params.at(wire::kFindHotParam) != config.params.at(wire::kFindHotParam))
+bool InheritHotKeys(const wire::JobConfig& resumed, wire::JobCode& code) {
+  if (!TakesHotKeys(resumed.code) || wire::BroadcastOf(resumed) || !TakesHotKeys(code) ||
+      resumed.code.params.at(wire::kFindHotParam) != code.params.at(wire::kFindHotParam))
     return false;
-  config.params[wire::kHotKeysParam] = resumed.params.at(wire::kHotKeysParam);
+  code.params[wire::kHotKeysParam] = resumed.code.params.at(wire::kHotKeysParam);
   return true;
 }
 
@@ -176,13 +177,13 @@ void SetHotKeys(Env& env, const PluginCopy& plugin, const PluginJob& job,
                 const wire::JobConfig* resumed, const std::function<void(double)>& on_progress,
                 wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
-  if (!TakesHotKeys(config) || wire::BroadcastOf(config)) return;
-  if (resumed != nullptr && InheritHotKeys(*resumed, config)) return;
-  config.params[wire::kHotKeysParam].clear();  // --like has copied those of another input
+  if (!TakesHotKeys(config.code) || wire::BroadcastOf(config)) return;
+  if (resumed != nullptr && InheritHotKeys(*resumed, config.code)) return;
+  config.code.params[wire::kHotKeysParam].clear();  // --like has copied those of another input
   if (!WantsHotKeySearch(job, spec)) return;
   const Result<KeySample> sample = SampleJoin(env, plugin, spec, on_progress);
-  config.params[wire::kHotKeysParam] =
-      sample ? ChooseHotKeys(sample->keys, config.reducers) : wire::kNoHotKeys;
+  config.code.params[wire::kHotKeysParam] =
+      sample ? ChooseHotKeys(sample->keys, config.shuffle.reducers) : wire::kNoHotKeys;
 }
 
 }  // namespace mr::submit

@@ -19,7 +19,7 @@ namespace mr::submit {
 uint64_t TextBytesOf(const wire::InputFile& file);
 
 // Whether the job is a join with the parameters of common/wire/join_params.h. Pure.
-bool TakesHotKeys(const wire::JobConfig& config);
+bool TakesHotKeys(const wire::JobCode& code);
 
 // Whether such a job has the same rows if several tasks share the pairs of a key. Pure.
 bool MaySpreadKeys(const PluginJob& job, const wire::JobConfig& config);
@@ -35,7 +35,7 @@ std::string ChooseHotKeys(std::span<const WeightedKey> sample, uint32_t reducers
 
 // Gives a job the hot keys of the one that it resumes, without which no map could be reused.
 // Returns false unless both are joins that search in the same way. Pure.
-bool InheritHotKeys(const wire::JobConfig& resumed, wire::JobConfig& config);
+bool InheritHotKeys(const wire::JobConfig& resumed, wire::JobCode& code);
 
 // Sets the parameter, if the job has it. `resumed` may be null. If no sample can be taken, the job
 // runs without hot keys, and reports what is wrong with its input or code.

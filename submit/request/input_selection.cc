@@ -109,9 +109,9 @@ bool RulesOutLakeFile(const std::vector<where::Condition>& conditions, const Jso
 // The first partitioned file of a tag stays if no other does, to show the columns.
 void DropRuledOutFiles(const std::vector<where::Condition>& conditions, SelectedInputs& selected) {
   wire::JobConfig lakes;
-  SetTableSchemas(selected.files, lakes);
+  SetTableSchemas(selected.files, lakes.plan);
   std::map<std::string, Json> schemas;
-  for (const auto& [table, text] : lakes.table_schemas) schemas[table] = ParseJson(text);
+  for (const auto& [table, text] : lakes.plan.table_schemas) schemas[table] = ParseJson(text);
   std::set<std::string> partitioned_tags;
   std::map<std::pair<std::string, std::string>, bool> is_ruled_out;  // by table and partition
   for (const wire::InputFile& file : selected.files) {
@@ -290,14 +290,14 @@ std::string TellSkippedInputs(const SkippedInputs& skipped) {
 Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
                                     const InputLister& list) {
   MR_ASSIGN_OR_RETURN(std::vector<where::Condition> conditions,
-                      where::ParseConditions(config.where));
+                      where::ParseConditions(config.reading.where));
   SelectedInputs selected;
   DirectoryFilter filter(conditions);
   MR_ASSIGN_OR_RETURN(selected.files,
                       list(conditions.empty() ? nullptr : &filter, selected.warnings));
   if (conditions.empty()) return selected;
   MR_RETURN_IF_ERROR(DropOverriddenConditions(config, selected, conditions));
-  if (conditions.size() < config.where.size() && !filter.skipped().empty()) {
+  if (conditions.size() < config.reading.where.size() && !filter.skipped().empty()) {
     filter = DirectoryFilter(conditions);
     std::vector<std::string> warnings;
     MR_ASSIGN_OR_RETURN(selected.files, list(&filter, warnings));
@@ -317,8 +317,8 @@ Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
 }
 
 void DecidePartitionTypes(Env& env, const std::vector<wire::InputFile>& files,
-                          const SkippedInputs& skipped, wire::JobConfig& config) {
-  if (!config.partition_types.empty()) return;
+                          const SkippedInputs& skipped, wire::PlanResults& plan) {
+  if (!plan.partition_types.empty()) return;
   std::map<std::string, std::string_view> formats;  // empty: only nulls so far
   for (const std::string_view partition : UntypedPartitions(files, skipped)) {
     for (const wire::PartitionValue& given : wire::ParsePartitionPath(partition)) {
@@ -337,7 +337,7 @@ void DecidePartitionTypes(Env& env, const std::vector<wire::InputFile>& files,
         {"name", name}, {"format", std::string(format.empty() ? "u" : format)}, {"nullable", true}};
     columns.push_back(recorded.contains(name) ? recorded.at(name) : inferred);
   }
-  config.partition_types = DumpJson(columns);
+  plan.partition_types = DumpJson(columns);
 }
 
 }  // namespace mr::submit

@@ -39,16 +39,16 @@ struct SelectedInputs {
 using InputLister = std::function<Result<std::vector<wire::InputFile>>(
     DirectoryFilter* filter, std::vector<std::string>& warnings)>;
 
-// The files that may have rows for config.where. If no partitioned file of a tag can, one stays to
+// The files that may have rows for config.reading.where. If no partitioned file of a tag can, one stays to
 // show the columns. Errors: those of `list`, which may be called twice, and of CheckConditions();
 // kInvalidArgument if a condition does not fit the type of a column that directories give.
 Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
                                     const InputLister& list);
 
-// Sets JobConfig::partition_types, unless it is set. A type that a receipt has recorded comes
+// Sets PlanResults::partition_types, unless it is set. A type that a receipt has recorded comes
 // first. Otherwise a column is text, unless all its values are integers, dates or times in their
 // standard spelling, so that no value changes. Skipped partitions count too.
 void DecidePartitionTypes(Env& env, const std::vector<wire::InputFile>& files,
-                          const SkippedInputs& skipped, wire::JobConfig& config);
+                          const SkippedInputs& skipped, wire::PlanResults& plan);
 
 }  // namespace mr::submit

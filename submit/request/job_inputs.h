@@ -13,12 +13,12 @@
 namespace mr::submit {
 
 inline RowReading RowReadingOf(const PluginJob& job, const wire::JobConfig& config) {
-  if (config.files_as_rows) return RowReading::kFiles;
-  if (job.input_format == "csv" || config.input_format == wire::InputFormat::kCsv)
+  if (config.reading.files_as_rows) return RowReading::kFiles;
+  if (job.input_format == "csv" || config.reading.input_format == wire::InputFormat::kCsv)
     return RowReading::kAnyText;
-  if (job.input_format != "rows" && config.column.empty()) return RowReading::kNone;
-  const bool skips =
-      config.skip_header > 0 || config.skip_bad_records > 0 || config.skip_bad_permille > 0;
+  if (job.input_format != "rows" && config.reading.column.empty()) return RowReading::kNone;
+  const bool skips = config.reading.skip_header > 0 || config.faults.skip_bad_records > 0 ||
+                     config.faults.skip_bad_permille > 0;
   return skips ? RowReading::kAnyText : RowReading::kTables;
 }
 

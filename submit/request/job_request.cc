@@ -179,12 +179,13 @@ Status CheckNoDetachedValue(Env& env, const Settings& settings,
 Status ReadSizingOptions(const Settings& settings, RunOptions& options) {
   options.split_given = settings.Get("split-size", "auto") != "auto";
   // Files and --like give a split size to any job, and a chain has other stages that need one.
-  if (options.config.per_file && options.split_given && options.then.empty() &&
+  if (options.config.splits.per_file && options.split_given && options.then.empty() &&
       settings.values().at("split-size").origin == "--split-size") {
     return Fail(ErrorCode::kInvalidArgument,
                 "--per-file and --split-size cannot be combined: each task reads one whole file");
   }
-  if (settings.Get("reducers", "auto") != "auto") options.reducers = options.config.reducers;
+  if (settings.Get("reducers", "auto") != "auto")
+    options.reducers = options.config.shuffle.reducers;
   // The printed command of a broadcast join has its plan and -r 0, but each job is planned anew.
   const std::string plan = StrCat(wire::kHotKeysParam, "=", wire::kBroadcastPrefix);
   const auto is_plan = [&](const std::string& param) { return param.starts_with(plan); };
@@ -246,7 +247,7 @@ Status CheckCombinations(const RunOptions& options) {
     return Fail(ErrorCode::kInvalidArgument,
                 "-o - needs --local; on a cluster, use -o DIR, then: mrsubmit cat DIR");
   }
-  if (options.detach && options.config.tie_ms > 0) {
+  if (options.detach && options.config.limits.tie_ms > 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 "--tie and --detach cannot be combined: a tied job ends with this command");
   }
@@ -347,27 +348,27 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   MR_RETURN_IF_ERROR(CheckCombinations(options));
   wire::JobConfig& config = options.config;
   if (settings.Has("input-format")) {
-    MR_RETURN_IF_ERROR(ParseInputFormat(settings.Get("input-format"), config));
+    MR_RETURN_IF_ERROR(ParseInputFormat(settings.Get("input-format"), config.reading));
     options.input_format_given = true;
   }
-  if (!config.partition_by.empty()) config.dataset_layout = true;
+  if (!config.writing.partition_by.empty()) config.writing.dataset_layout = true;
   MR_RETURN_IF_ERROR(ReadCsvOptions(settings, config));
   MR_ASSIGN_OR_RETURN(options.input_compression,
                       ParseInputCompression(settings.Get("input-compression")));
-  MR_RETURN_IF_ERROR(where::ParseConditions(config.where));
+  MR_RETURN_IF_ERROR(where::ParseConditions(config.reading.where));
   if (options.output != "-") {
-    MR_ASSIGN_OR_RETURN(config.output_dir, OfOption("output", OutputPath(options.output)));
+    MR_ASSIGN_OR_RETURN(config.writing.output_dir, OfOption("output", OutputPath(options.output)));
   }
   if (settings.Has("job-dir")) {
-    MR_ASSIGN_OR_RETURN(config.job_dir, OptionPath("job-dir", settings.Get("job-dir")));
-    const Result<FileStat> stat = env.Stat(config.job_dir);
+    MR_ASSIGN_OR_RETURN(config.code.job_dir, OptionPath("job-dir", settings.Get("job-dir")));
+    const Result<FileStat> stat = env.Stat(config.code.job_dir);
     if (!stat || !stat->is_directory) {
       return Fail(ErrorCode::kInvalidArgument,
-                  StrCat("--job-dir: ", config.job_dir, " is not a directory"));
+                  StrCat("--job-dir: ", config.code.job_dir, " is not a directory"));
     }
   }
-  MR_ASSIGN_OR_RETURN(config.copy_dir,
-                      CheckCopyDir(env, settings.Get("copy-dir"), config.output_dir));
+  MR_ASSIGN_OR_RETURN(config.shuffle.copy_dir,
+                      CheckCopyDir(env, settings.Get("copy-dir"), config.writing.output_dir));
   MR_ASSIGN_OR_RETURN(config.stores, StoresOf(settings));
   MR_ASSIGN_OR_RETURN(config.labels, Pairs(settings, "labels"));
   for (const auto& [name, value] : config.labels) {
@@ -378,8 +379,8 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
                "' is reserved for pipelines; choose a name that does not begin with 'mr.'"));
   }
   MR_RETURN_IF_ERROR(ReadSizingOptions(settings, options));
-  MR_ASSIGN_OR_RETURN(config.environment, ReadEnvironment(settings));
-  MR_ASSIGN_OR_RETURN(config.side_files, ReadSideFiles(env, settings));
+  MR_ASSIGN_OR_RETURN(config.code.environment, ReadEnvironment(settings));
+  MR_ASSIGN_OR_RETURN(config.code.side_files, ReadSideFiles(env, settings));
   MR_ASSIGN_OR_RETURN(options.files, ReadShippedPaths(settings));
   return options;
 }
@@ -392,7 +393,7 @@ std::map<std::string, Setting> SettingsOf(const wire::JobSpec& spec, const std::
   wire::JobConfig config = spec.config;
   std::erase_if(config.labels, [](const auto& label) { return IsReservedLabel(label.first); });
   const bool is_broadcast = wire::BroadcastOf(config).has_value();
-  if (is_broadcast) config.params[wire::kHotKeysParam].clear();
+  if (is_broadcast) config.code.params[wire::kHotKeysParam].clear();
   std::vector<std::string> inputs;
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const std::string path = wire::InputNaming(spec.inputs, i);

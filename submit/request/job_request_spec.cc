@@ -25,8 +25,10 @@ namespace {
 
 // The plugin decides whether the engine or the job's own code formats keys and values.
 Status SetOutputFormat(const RunOptions& options, const PluginJob& job, wire::JobConfig& config) {
-  config.output_format = wire::OutputFormat::kPlugins;  // a stage of a chain may drop the option
-  config.infers_output_schema = WritesRows(job) && !job.keeps_rows && job.output_columns.empty();
+  config.writing.output_format =
+      wire::OutputFormat::kPlugins;  // a stage of a chain may drop the option
+  config.plan.infers_output_schema =
+      WritesRows(job) && !job.keeps_rows && job.output_columns.empty();
   if (WritesRows(job)) return SetRowOutput(options, job, config);
   const std::string& format = options.output_format;
   if (format.empty()) return {};
@@ -45,23 +47,23 @@ Status SetOutputFormat(const RunOptions& options, const PluginJob& job, wire::Jo
                     : StrCat("--output-format raw: job ", job.name,
                              " writes keys and values; use tsv or jsonl"));
   }
-  config.output_format = format == "jsonl" ? wire::OutputFormat::kJsonLines
-                         : format == "tsv" ? wire::OutputFormat::kTsv
-                                           : wire::OutputFormat::kPlugins;
+  config.writing.output_format = format == "jsonl" ? wire::OutputFormat::kJsonLines
+                                 : format == "tsv" ? wire::OutputFormat::kTsv
+                                                   : wire::OutputFormat::kPlugins;
   return {};
 }
 
 // Jobs that read files themselves have no use for records, and others have none for files.
 Status CheckFileAccess(const PluginJob& job, const wire::JobConfig& config) {
   const bool reads_files = job.input_format == "file";
-  if (reads_files != (config.input_format == wire::InputFormat::kFile)) {
+  if (reads_files != (config.reading.input_format == wire::InputFormat::kFile)) {
     return Fail(ErrorCode::kInvalidArgument,
                 reads_files ? StrCat("--input-format: job ", job.name,
                                      " reads files itself: leave the option out")
                             : StrCat("--input-format file: job ", job.name,
                                      " reads records, not files: choose another format"));
   }
-  if (config.splits_per_file == 1 || job.splits_files) return {};
+  if (config.splits.splits_per_file == 1 || job.splits_files) return {};
   return Fail(ErrorCode::kInvalidArgument,
               StrCat("--splits-per-file: job ", job.name,
                      " does not read parts of files (mr::FileParts): leave the option out"));
@@ -95,41 +97,44 @@ Sizing SizeJob(const RunOptions& options, const PluginJob& job, ClusterSize clus
   facts.compressed_bytes += facts.parquet_bytes;
   const uint32_t slots =
       options.expected_slots.value_or(cluster.slots > 0 ? cluster.slots : kAssumedSlots);
-  facts.slots = std::max(slots / config.slots_per_task, 1u);
+  facts.slots = std::max(slots / config.limits.slots_per_task, 1u);
   facts.local = cluster.local;
   facts.has_reduce = job.has_reduce && !job.map_only;
   facts.has_combiner = CombinesMapOutput(config);
   facts.measured = std::move(measured);
   facts.expected_seconds = expected_seconds;
   facts.part_bytes = PartBytesOf(config);
-  if (options.split_given) facts.split_bytes = options.config.split_bytes;
-  if (config.per_file) facts.split_bytes = wire::JobConfig().split_bytes;  // without effect
+  if (options.split_given) facts.split_bytes = options.config.splits.split_bytes;
+  if (config.splits.per_file)
+    facts.split_bytes = wire::JobConfig().splits.split_bytes;  // without effect
   facts.reducers = options.reducers;
   facts.rows = rows;
   DescribeRecords(config, cluster, options.expected_slots.has_value(), facts);
   Sizing sizing = ChooseSizing(facts);
-  if (wire::ReadsTables(config) && config.split_lines > 0) {
-    sizing.row_step = config.split_lines;
+  if (wire::ReadsTables(config.reading) && config.splits.split_lines > 0) {
+    sizing.row_step = config.splits.split_lines;
     sizing.divided_group_bytes = facts.files_as_rows ? 0 : 1;
   }
-  config.row_step = sizing.row_step;
-  sizing.splits_small_tables &= wire::ReadsTables(config);
-  config.split_bytes = sizing.split_bytes;
-  config.open_bytes = sizing.open_bytes;
-  config.reducers = sizing.reducers;
-  config.pack_shuffle = config.reducers > 0;
+  config.plan.row_step = sizing.row_step;
+  sizing.splits_small_tables &= wire::ReadsTables(config.reading);
+  config.splits.split_bytes = sizing.split_bytes;
+  config.plan.open_bytes = sizing.open_bytes;
+  config.shuffle.reducers = sizing.reducers;
+  config.plan.pack_shuffle = config.shuffle.reducers > 0;
   // These options make the coordinator cut the input by other rules.
-  if (config.per_file) {
+  if (config.splits.per_file) {
     sizing.maps_reason = job.keeps_rows ? "one for each file, as the job is a filter"
                                         : "one for each file, as given";
-  } else if (config.split_lines > 0) {
+  } else if (config.splits.split_lines > 0) {
     sizing.maps_reason = StrCat(
-        Counted(config.split_lines, wire::ReadsTables(config) ? "row" : "line"), " each, as given");
-  } else if (config.splits_per_file > 1) {
-    sizing.maps_reason = StrCat(config.splits_per_file, " per file, as given");
-  } else if (facts.input_bytes / config.max_splits > config.split_bytes) {
-    sizing.maps_reason = StrCat("at least ", FormatSize(facts.input_bytes / config.max_splits),
-                                " each, to stay within --max-splits ", config.max_splits);
+        Counted(config.splits.split_lines, wire::ReadsTables(config.reading) ? "row" : "line"),
+        " each, as given");
+  } else if (config.splits.splits_per_file > 1) {
+    sizing.maps_reason = StrCat(config.splits.splits_per_file, " per file, as given");
+  } else if (facts.input_bytes / config.splits.max_splits > config.splits.split_bytes) {
+    sizing.maps_reason =
+        StrCat("at least ", FormatSize(facts.input_bytes / config.splits.max_splits),
+               " each, to stay within --max-splits ", config.splits.max_splits);
   }
   return sizing;
 }
@@ -142,31 +147,33 @@ Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,
   wire::JobConfig& config = spec.config;
   spec.inputs = std::move(inputs);
   config.stores = StoresFor(spec, config.stores);
-  SetTableSchemas(spec.inputs, config);
-  config.job_name = job.name;
+  SetTableSchemas(spec.inputs, config.plan);
+  config.code.job_name = job.name;
   if (config.name.empty()) config.name = job.name;
-  config.plugin_sha256 = plugin_sha256;
-  config.plugin_name = BaseName(plugin_path);
-  MR_ASSIGN_OR_RETURN(config.params, CheckParams(job, options.params));
-  if (!options.input_format_given) MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config));
+  config.code.plugin_sha256 = plugin_sha256;
+  config.code.plugin_name = BaseName(plugin_path);
+  MR_ASSIGN_OR_RETURN(config.code.params, CheckParams(job, options.params));
+  if (!options.input_format_given)
+    MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config.reading));
   MR_RETURN_IF_ERROR(SetFilesAsRows(options, job, config));
   MR_RETURN_IF_ERROR(SetTableInput(job, config));
-  const bool rows = config.input_format == wire::InputFormat::kCsv ||
-                    config.input_format == wire::InputFormat::kLines;
+  const bool rows = config.reading.input_format == wire::InputFormat::kCsv ||
+                    config.reading.input_format == wire::InputFormat::kLines;
   if (job.input_format == "csv" && !rows) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--input-format: job ", job.name,
                        " reads CSV rows: omit the option, or use lines if no field "
                        "contains a line break"));
   }
-  if (!config.csv_separator.empty() && job.input_format != "csv" &&
-      config.input_format != wire::InputFormat::kCsv && !wire::ReadsTables(config)) {
+  if (!config.reading.csv_separator.empty() && job.input_format != "csv" &&
+      config.reading.input_format != wire::InputFormat::kCsv &&
+      !wire::ReadsTables(config.reading)) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--csv-separator: job ", job.name,
                        " does not read CSV rows: omit the option, or add --input-format csv"));
   }
   MR_RETURN_IF_ERROR(CheckCsvSpellingApplies(job, spec));
-  MR_RETURN_IF_ERROR(CheckInputFormat(config));
+  MR_RETURN_IF_ERROR(CheckInputFormat(config.reading));
   MR_RETURN_IF_ERROR(CheckFileAccess(job, config));
   if (!KeepJsonLines(options, job, spec)) MR_RETURN_IF_ERROR(SetOutputFormat(options, job, config));
   if (job.map_only && options.reducers.value_or(0) > 0) {
@@ -177,8 +184,8 @@ Result<wire::JobSpec> BuildSpec(const RunOptions& options, const PluginJob& job,
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("--combiner on: job ", job.name, " has no combiner"));
   }
-  config.combine = config.combine && job.has_combine;
-  config.per_file = config.per_file || job.keeps_rows;
+  config.shuffle.combine = config.shuffle.combine && job.has_combine;
+  config.splits.per_file = config.splits.per_file || job.keeps_rows;
   SizeJob(options, job, cluster, std::nullopt, spec);
   MR_RETURN_IF_ERROR(CheckPerFile(job, spec));
   MR_RETURN_IF_ERROR(SetOutputPartitions(options, job, spec));

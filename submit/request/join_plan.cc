@@ -51,18 +51,18 @@ JoinSide JoinSideOf(const wire::JobSpec& spec, const std::string& tag) {
 // Returns an option whose meaning depends on the reduce tasks or on the splits, or "".
 std::string_view OptionThatNeedsShuffle(const RunOptions& options, const wire::JobConfig& config) {
   if (options.reducers) return "--reducers";
-  if (config.params.at(wire::kFindHotParam) != "auto") return "-P find_hot";
+  if (config.code.params.at(wire::kFindHotParam) != "auto") return "-P find_hot";
   if (config.labels.contains(kPartSizeLabel)) return "--part-size";
-  if (!config.partition_by.empty()) return "--partition-by";
+  if (!config.writing.partition_by.empty()) return "--partition-by";
   if (config.resume_from.value != 0 || options.resume) return "--resume";
-  if (config.on_failure != wire::OnFailure::kFail) return "--on-failure";
-  if (config.max_failed_permille > 0) return "--max-failed-tasks";
-  if (!config.job_dir.empty()) return "--job-dir";
-  if (!config.side_files.empty()) return "side files";  // which compete for the memory
-  if (config.growing_inputs) return "--growing-inputs";
-  if (config.task_per_split) return "--task-per-split";
-  if (config.split_lines > 0) return "--split-lines";
-  if (config.files_as_rows) return "--input-format files";
+  if (config.faults.on_failure != wire::OnFailure::kFail) return "--on-failure";
+  if (config.faults.max_failed_permille > 0) return "--max-failed-tasks";
+  if (!config.code.job_dir.empty()) return "--job-dir";
+  if (!config.code.side_files.empty()) return "side files";  // which compete for the memory
+  if (config.reading.growing_inputs) return "--growing-inputs";
+  if (config.splits.task_per_split) return "--task-per-split";
+  if (config.splits.split_lines > 0) return "--split-lines";
+  if (config.reading.files_as_rows) return "--input-format files";
   return "";
 }
 
@@ -99,7 +99,7 @@ std::optional<uint64_t> MeasureJoinTable(Env& env, const PluginCopy& plugin,
   constexpr uint64_t kAll = uint64_t{1} << 50;
   wire::SampleOrder order;
   order.config = spec.config;
-  order.config.params[wire::kHotKeysParam] = StrCat(wire::kMeasurePrefix, small.tag);
+  order.config.code.params[wire::kHotKeysParam] = StrCat(wire::kMeasurePrefix, small.tag);
   for (size_t i = small.first_input; small.HasInput(i); ++i) {
     const wire::InputFile& file = spec.inputs[i];
     if (file.size_bytes == 0) continue;
@@ -133,7 +133,7 @@ void ChooseJoinPlan(Env& env, const RunOptions& options, const PluginCopy& plugi
                     const PluginJob& job, ClusterSize cluster, wire::JobSpec& spec,
                     Sizing& sizing) {
   wire::JobConfig& config = spec.config;
-  if (!TakesHotKeys(config) || HasColumnsByTag(config)) return;  // not a join in C++
+  if (!TakesHotKeys(config.code) || HasColumnsByTag(config.code)) return;  // not a join in C++
   JoinSide small = JoinSideOf(spec, "left"), large = JoinSideOf(spec, "right");
   if (small.cost > large.cost) std::swap(small, large);
   if (large.cost < kLargeSideCostMin) return;
@@ -147,17 +147,17 @@ void ChooseJoinPlan(Env& env, const RunOptions& options, const PluginCopy& plugi
   if (!cluster.local && (!cluster.can_broadcast || cluster.slots == 0))
     return shuffle("the cluster has older programs, or no worker");
   wire::Broadcast& plan = small.inputs;
-  const uint64_t budget = wire::BroadcastBudget(config, config.memory_limit_bytes);
+  const uint64_t budget = wire::BroadcastBudget(config.limits, config.limits.memory_limit_bytes);
   if (small.cost > std::min(budget, large.cost / kSideRatioMin) ||
       plan.input_count > kSmallFilesMax)
     return shuffle("neither side is small");
   if (!AreSidesSeparate(spec, plan)) return shuffle("the files of the sides overlap or alternate");
 
   const uint32_t slots =
-      std::max(options.expected_slots.value_or(cluster.slots) / config.slots_per_task, 1u);
+      std::max(options.expected_slots.value_or(cluster.slots) / config.limits.slots_per_task, 1u);
   const auto split_bytes_for = [&](uint64_t table_bytes) {
     const uint64_t cost = std::max(small.cost + plan.input_count * kSmallFileCost, table_bytes);
-    return BroadcastSplitBytes(large, cost, slots, config.split_bytes, options.split_given);
+    return BroadcastSplitBytes(large, cost, slots, config.splits.split_bytes, options.split_given);
   };
   constexpr std::string_view kTooLittleWork = "the large side has too little work for each task";
   if (!split_bytes_for(0)) return shuffle(kTooLittleWork);
@@ -172,7 +172,7 @@ void ChooseJoinPlan(Env& env, const RunOptions& options, const PluginCopy& plugi
 
   plan.table_bytes = static_cast<uint32_t>(*bytes);
   wire::SetBroadcast(plan, config);
-  sizing.split_bytes = config.split_bytes = *split_bytes;
+  sizing.split_bytes = config.splits.split_bytes = *split_bytes;
   sizing.reducers = 0;
   sizing.maps_reason = StrCat(FormatSize(*split_bytes), " of the ", large.inputs.tag, " side each");
   sizing.reduces_reason = StrCat("none: the ", plan.tag, " side is broadcast, and takes ",

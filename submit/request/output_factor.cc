@@ -9,24 +9,25 @@ namespace mr::submit {
 namespace {
 
 // The command with this role in a job of `mrsubmit stream`; empty for every other job.
-std::string StreamingCommandOf(const wire::JobConfig& config, const std::string& role) {
-  const std::string& name = config.job_name;
+std::string StreamingCommandOf(const wire::JobCode& code, const std::string& role) {
+  const std::string& name = code.job_name;
   if (name != "stream" && name != "stream_as_hadoop" && name != "stream_by_fields") return "";
-  const auto command = config.params.find(role);
-  return command == config.params.end() ? "" : command->second;
+  const auto command = code.params.find(role);
+  return command == code.params.end() ? "" : command->second;
 }
 
 // All streaming jobs share one plugin, so their commands tell them apart.
 bool RunsSameMapCode(const wire::JobConfig& a, const wire::JobConfig& b) {
-  return a.plugin_sha256 == b.plugin_sha256 && a.job_name == b.job_name && a.combine == b.combine &&
-         StreamingCommandOf(a, "map") == StreamingCommandOf(b, "map") &&
-         StreamingCommandOf(a, "combine") == StreamingCommandOf(b, "combine");
+  return a.code.plugin_sha256 == b.code.plugin_sha256 && a.code.job_name == b.code.job_name &&
+         a.shuffle.combine == b.shuffle.combine &&
+         StreamingCommandOf(a.code, "map") == StreamingCommandOf(b.code, "map") &&
+         StreamingCommandOf(a.code, "combine") == StreamingCommandOf(b.code, "combine");
 }
 
 }  // namespace
 
 bool CombinesMapOutput(const wire::JobConfig& config) {
-  return config.combine || !StreamingCommandOf(config, "combine").empty();
+  return config.shuffle.combine || !StreamingCommandOf(config.code, "combine").empty();
 }
 
 std::optional<OutputFactor> FactorOfRun(const wire::JobConfig& config, JobId job,
@@ -37,7 +38,7 @@ std::optional<OutputFactor> FactorOfRun(const wire::JobConfig& config, JobId job
     return found == counters.end() ? 0.0 : std::max(static_cast<double>(found->second), 0.0);
   };
   const double input_bytes = counter("mr.map_input_bytes");
-  if (!RunsSameMapCode(config, earlier) || earlier.reducers == 0 || input_bytes == 0)
+  if (!RunsSameMapCode(config, earlier) || earlier.shuffle.reducers == 0 || input_bytes == 0)
     return std::nullopt;
   // No counter has the size after combining and before compression. The files of the maps are too
   // small if they were compressed. The share of the records that reached a reduce is too small if

@@ -107,8 +107,8 @@ Status CheckStageOutput(Env& env, const std::string& stage_dir, JobId job) {
 
 Status CheckReadsNoOutput(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (!config.overwrite) return {};
-  const std::string output = RealPath(config.output_dir);
+  if (!config.writing.overwrite) return {};
+  const std::string output = RealPath(config.writing.output_dir);
   const auto check = [&](const std::string& path, std::string_view what) -> Status {
     const std::string real = RealPath(path);
     if (!IsWithin(real, output) || IsInWorkOf(output, real)) return {};
@@ -121,27 +121,28 @@ Status CheckReadsNoOutput(const wire::JobSpec& spec) {
   for (const wire::InputFile& input : spec.inputs) {
     if (config.stage <= 1) MR_RETURN_IF_ERROR(check(input.path, "an input"));
   }
-  for (const auto& [name, path] : config.side_files) MR_RETURN_IF_ERROR(check(path, "a side file"));
-  if (!config.job_dir.empty()) MR_RETURN_IF_ERROR(check(config.job_dir, "the --job-dir"));
+  for (const auto& [name, path] : config.code.side_files)
+    MR_RETURN_IF_ERROR(check(path, "a side file"));
+  if (!config.code.job_dir.empty()) MR_RETURN_IF_ERROR(check(config.code.job_dir, "the --job-dir"));
   return {};
 }
 
 void ProtectWorkDirectory(Env& env, wire::JobConfig& config) {
   // A pipeline may create the directory while its last stage runs.
   if (config.labels.contains(kPipelineLabel) ||
-      env.Exists(JoinPath(config.output_dir, kWorkDirectory)))
-    config.needs_minor = std::max(config.needs_minor, 1u);
+      env.Exists(JoinPath(config.writing.output_dir, kWorkDirectory)))
+    config.plan.needs_minor = std::max(config.plan.needs_minor, 1u);
 }
 
-std::string TellIfElsewhere(Env& env, JobId job, const wire::JobConfig& config) {
+std::string TellIfElsewhere(Env& env, JobId job, const wire::WritingConfig& writing) {
   // Listing the parent directory makes network file systems drop their cached answer that the name
   // does not exist.
-  if (IsLocalPath(config.output_dir)) [[maybe_unused]]
-    const auto names = env.ListDirectory(ParentPath(config.output_dir));
-  const auto receipt = ReadReceipt(env, JoinPath(config.output_dir, kSuccessFile));
+  if (IsLocalPath(writing.output_dir)) [[maybe_unused]]
+    const auto names = env.ListDirectory(ParentPath(writing.output_dir));
+  const auto receipt = ReadReceipt(env, JoinPath(writing.output_dir, kSuccessFile));
   if (receipt && *receipt && (*receipt)->job == job) return "";
   return StrCat(
-      "the workers wrote the output to ", config.output_dir,
+      "the workers wrote the output to ", writing.output_dir,
       ", but this machine does not see it: the directory is not shared, or not up to date yet");
 }
 

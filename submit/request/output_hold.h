@@ -62,6 +62,6 @@ void ProtectWorkDirectory(Env& env, wire::JobConfig& config);
 
 // A note for the user if only the workers can see the output of a successful job on a cluster, else
 // "".
-std::string TellIfElsewhere(Env& env, JobId job, const wire::JobConfig& config);
+std::string TellIfElsewhere(Env& env, JobId job, const wire::WritingConfig& writing);
 
 }  // namespace mr::submit

@@ -21,7 +21,7 @@ std::string WhyNotPartitioned(const RunOptions& options, const PluginJob& job) {
         "job ", job.name,
         " is a filter, which writes rows as its input has them. Partition its output in "
         "a second step: mrsubmit make shuffle OUTPUT -o DIR --partition-by ",
-        ShellWord(Printable(options.config.partition_by)),
+        ShellWord(Printable(options.config.writing.partition_by)),
         ". With --layout dataset, a filter keeps the directories NAME=VALUE of its input, "
         "unless that is a Delta Lake or Iceberg table");
   }
@@ -35,7 +35,7 @@ std::string WhyNotPartitioned(const RunOptions& options, const PluginJob& job) {
     for (const Json& column : ParseJson(job.output_columns))
       declared.push_back(column.value("name", ""));
   }
-  const std::vector<std::string> names = wire::PartitionColumns(options.config);
+  const std::vector<std::string> names = wire::PartitionColumns(options.config.writing);
   for (const std::string& name : names) {
     const std::string column = StrCat("column '", Printable(name), "'");
     if (name.empty()) return "write names with commas between them, such as lang,day";
@@ -52,19 +52,20 @@ std::string WhyNotPartitioned(const RunOptions& options, const PluginJob& job) {
 
 Status SetOutputPartitions(const RunOptions& options, const PluginJob& job, wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
-  config.keeps_partitions = false;
-  if (!config.partition_by.empty()) {
+  config.plan.keeps_partitions = false;
+  if (!config.writing.partition_by.empty()) {
     const std::string why = WhyNotPartitioned(options, job);
     if (why.empty()) return {};
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("--partition-by ", Printable(config.partition_by), ": ", why));
+                StrCat("--partition-by ", Printable(config.writing.partition_by), ": ", why));
   }
-  const bool is_dataset_filter = job.keeps_rows && config.dataset_layout && options.output != "-";
+  const bool is_dataset_filter =
+      job.keeps_rows && config.writing.dataset_layout && options.output != "-";
   if (!is_dataset_filter && !wire::IsCopyJob(config)) return {};
   for (const wire::InputFile& file : spec.inputs) {
     const std::string directory = wire::KeptPartition(file);
     if (directory.empty()) continue;
-    config.keeps_partitions = true;
+    config.plan.keeps_partitions = true;
     if (wire::IsWritablePartition(directory)) continue;
     return Fail(
         ErrorCode::kInvalidArgument,

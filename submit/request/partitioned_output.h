@@ -7,7 +7,7 @@
 
 namespace mr::submit {
 
-// Sets JobConfig::keeps_partitions, and checks --partition-by. Call it when the inputs have their
+// Sets PlanResults::keeps_partitions, and checks --partition-by. Call it when the inputs have their
 // partitions. Errors: kInvalidArgument.
 Status SetOutputPartitions(const RunOptions& options, const PluginJob& job, wire::JobSpec& spec);
 

@@ -23,11 +23,11 @@ constexpr uint64_t kMostScannedFiles = 64;  // unless all are scanned
 enum class Entry : uint8_t { kAnywhere, kCsvRow, kBgzfBlock, kBzip2Block, kRowGroup, kBeginning };
 
 Entry EntryOfFile(const wire::JobConfig& config, const wire::InputFile& file) {
-  if (wire::ReadsTables(config) && HasParquetSuffix(file.path)) return Entry::kRowGroup;
+  if (wire::ReadsTables(config.reading) && HasParquetSuffix(file.path)) return Entry::kRowGroup;
   if (!CanBeCut(config, file)) return Entry::kBeginning;
   if (file.compression == wire::Compression::kBgzf) return Entry::kBgzfBlock;
   if (file.compression == wire::Compression::kBzip2) return Entry::kBzip2Block;
-  const bool is_csv = FormatOfFile(config, file.path) == wire::InputFormat::kCsv;
+  const bool is_csv = FormatOfFile(config.reading, file.path) == wire::InputFormat::kCsv;
   return is_csv ? Entry::kCsvRow : Entry::kAnywhere;
 }
 
@@ -67,7 +67,7 @@ struct FileClass {
 class SamplePlanner {
  public:
   SamplePlanner(const wire::JobSpec& spec, const SampleSize& size)
-      : spec_(spec), size_(size), random_(spec.config.seed) {}
+      : spec_(spec), size_(size), random_(spec.config.code.seed) {}
 
   std::vector<wire::SampleProbe> Plan() {
     std::map<Entry, FileClass> classes;
@@ -81,7 +81,7 @@ class SamplePlanner {
     for (const auto& [entry, same] : classes) {
       const size_t first = probes_.size();
       AddClass(entry, same);
-      if (entry == Entry::kBeginning && HasRecords(spec_.config.input_format))
+      if (entry == Entry::kBeginning && HasRecords(spec_.config.reading.input_format))
         ChooseScans(first, same.bytes);
     }
     return std::move(probes_);
@@ -94,7 +94,8 @@ class SamplePlanner {
     if (cost == 0) return places;
     const uint64_t mean_bytes = same.bytes / same.files.size();
     if (entry == Entry::kBeginning)
-      cost = HasRecords(spec_.config.input_format) ? std::min(cost, mean_bytes) : mean_bytes;
+      cost =
+          HasRecords(spec_.config.reading.input_format) ? std::min(cost, mean_bytes) : mean_bytes;
     return std::min(places, std::max(size_.scan_bytes / cost, kFewestPlaces));
   }
 

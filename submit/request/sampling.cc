@@ -45,15 +45,15 @@ Result<KeySample> RunSampleOrder(Env& env, const Sampler& sampler, const wire::S
     return true;
   };
   const Result<CapturedRun> ran =
-      RunStreamed({program, "sample", sampler.plugin_path, "--name", config.plugin_name, "--order",
-                   order_path, "--report", report_path},
+      RunStreamed({program, "sample", sampler.plugin_path, "--name", config.code.plugin_name,
+                   "--order", order_path, "--report", report_path},
                   follow, kSampleSilenceMax);
   const std::string failed =
-      StrCat("cannot sample the keys of ", config.job_name, " for ", purpose);
+      StrCat("cannot sample the keys of ", config.code.job_name, " for ", purpose);
   if (!ran && ran.error().code == ErrorCode::kTimeout) {
     return Refuse(kCodePlugin, ErrorCode::kInvalidArgument,
                   StrCat(failed, ": no progress for ", kSampleSilenceMax.count(),
-                         " s. Does map() of ", config.plugin_name, " hang?"));
+                         " s. Does map() of ", config.code.plugin_name, " hang?"));
   }
   if (!ran) return Fail(ran.error());
   if (ran->exit_code == kExitRefused && !Trim(ran->err).empty())
@@ -68,16 +68,17 @@ Result<KeySample> RunSampleOrder(Env& env, const Sampler& sampler, const wire::S
 Result<std::string> SetRangeBounds(Env& env, const Sampler& sampler, wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
   const std::string purpose = "its total order";
-  const SampleSize size = SampleSizeFor(config.reducers);
+  const SampleSize size = SampleSizeFor(config.shuffle.reducers);
   MR_ASSIGN_OR_RETURN(KeySample sample, SampleMapKeys(env, sampler, spec, size, purpose));
-  const std::optional<SampleSize> larger = LargerSampleSize(size, sample.keys, config.reducers);
+  const std::optional<SampleSize> larger =
+      LargerSampleSize(size, sample.keys, config.shuffle.reducers);
   if (larger && sample.failure.empty()) {
     MR_ASSIGN_OR_RETURN(KeySample second, SampleMapKeys(env, sampler, spec, *larger, purpose));
     if (second.failure.empty()) sample = std::move(second);
   }
-  config.range_bounds = QuantileBounds(sample.keys, config.reducers);
+  config.plan.range_bounds = QuantileBounds(sample.keys, config.shuffle.reducers);
   if (sample.failure.empty()) return std::string();
-  return StrCat(config.job_name, " ", sample.failure,
+  return StrCat(config.code.job_name, " ", sample.failure,
                 " while its keys were sampled, so one part will get all records");
 }
 

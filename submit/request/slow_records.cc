@@ -14,53 +14,56 @@ namespace mr::submit {
 namespace {
 
 bool HasSlowRecords(const wire::JobConfig& config) {
-  return config.gpu_milli > 0 || wire::BatchRowsOf(config) > 0;
+  return config.limits.gpu_milli > 0 || wire::BatchRowsOf(config.code) > 0;
 }
 
 }  // namespace
 
 uint64_t RowsForSizing(const RunOptions& options, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  const bool is_given = options.split_given || config.split_lines > 0 || config.per_file;
+  const bool is_given =
+      options.split_given || config.splits.split_lines > 0 || config.splits.per_file;
   return HasSlowRecords(config) && !is_given ? EstimateRows(spec) : 0;
 }
 
 void CopySplitRules(const wire::JobConfig& earlier, wire::JobConfig& config, Sizing& sizing) {
-  config.open_bytes = earlier.open_bytes;
+  config.plan.open_bytes = earlier.plan.open_bytes;
   // These options give row_step another meaning.
-  if (config.split_lines > 0 || earlier.split_lines > 0 ||
-      config.files_as_rows != earlier.files_as_rows)
+  if (config.splits.split_lines > 0 || earlier.splits.split_lines > 0 ||
+      config.reading.files_as_rows != earlier.reading.files_as_rows)
     return;
-  config.row_step = earlier.row_step;
-  sizing.divided_group_bytes = earlier.divided_group_bytes;
+  config.plan.row_step = earlier.plan.row_step;
+  sizing.divided_group_bytes = earlier.plan.divided_group_bytes;
 }
 
 void DescribeRecords(const wire::JobConfig& config, ClusterSize cluster, bool expects_slots,
                      SizingFacts& facts) {
   using RecordCost = SizingFacts::RecordCost;
-  facts.files_as_rows = wire::ReadsFilesAsRows(config);
-  facts.batch_rows = std::max(wire::BatchRowsOf(config), 1u);
+  facts.files_as_rows = wire::ReadsFilesAsRows(config.reading);
+  facts.batch_rows = std::max(wire::BatchRowsOf(config.code), 1u);
   facts.slow_slots = facts.slots;
-  if (config.max_running > 0) facts.slow_slots = std::min(facts.slow_slots, config.max_running);
-  if (config.gpu_milli > 0 && cluster.gpus > 0 && !expects_slots) {
-    facts.slow_slots =
-        std::clamp(cluster.gpus * wire::kMilliPerGpu / config.gpu_milli, 1u, facts.slow_slots);
+  if (config.limits.max_running > 0)
+    facts.slow_slots = std::min(facts.slow_slots, config.limits.max_running);
+  if (config.limits.gpu_milli > 0 && cluster.gpus > 0 && !expects_slots) {
+    facts.slow_slots = std::clamp(cluster.gpus * wire::kMilliPerGpu / config.limits.gpu_milli, 1u,
+                                  facts.slow_slots);
   }
   // Slots that are only assumed do not justify a part for each.
   const bool knows_slots = expects_slots || cluster.slots > 0;
   if (HasSlowRecords(config))
     facts.record_cost = RecordCost::kSlow;
-  else if (wire::RunsPython(config) && wire::ReadsTables(config) && knows_slots)
+  else if (wire::RunsPython(config.code) && wire::ReadsTables(config.reading) && knows_slots)
     facts.record_cost = RecordCost::kUnknown;
   // The offsets of a column's values would depend on the splits.
-  const bool keeps_offsets = !config.column.empty() && facts.record_cost == RecordCost::kCheap;
-  facts.may_divide_groups =
-      wire::ReadsTables(config) && !facts.files_as_rows && !config.per_file && !keeps_offsets;
-  facts.reads_all_rows = facts.may_divide_groups && config.where.empty();
+  const bool keeps_offsets =
+      !config.reading.column.empty() && facts.record_cost == RecordCost::kCheap;
+  facts.may_divide_groups = wire::ReadsTables(config.reading) && !facts.files_as_rows &&
+                            !config.splits.per_file && !keeps_offsets;
+  facts.reads_all_rows = facts.may_divide_groups && config.reading.where.empty();
 }
 
 Status SetFilesAsRows(const RunOptions& options, const PluginJob& job, wire::JobConfig& config) {
-  if (!config.files_as_rows) return {};
+  if (!config.reading.files_as_rows) return {};
   const auto refuse = [](const auto&... why) {
     return Fail(ErrorCode::kInvalidArgument, StrCat("--input-format files", why...));
   };
@@ -75,11 +78,11 @@ Status SetFilesAsRows(const RunOptions& options, const PluginJob& job, wire::Job
   }
   if (options.input_compression.value_or(wire::Compression::kNone) != wire::Compression::kNone)
     return refuse(" passes each file as it is: leave out --input-compression");
-  if (config.skip_damaged_files) {
+  if (config.reading.skip_damaged_files) {
     return refuse(
         " does not look into files: use --skip-bad-records instead of --skip-damaged-files");
   }
-  config.needs_minor = std::max(config.needs_minor, 2u);
+  config.plan.needs_minor = std::max(config.plan.needs_minor, 2u);
   return {};
 }
 

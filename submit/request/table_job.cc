@@ -115,38 +115,38 @@ bool HoldsOwnOutput(const std::string& directory, const std::string& output_dir)
 // `request` counts if `columns` is empty. Errors do not name the table.
 Result<TableCheck> CheckSideTable(Env& env, const std::string& path, const std::string& columns,
                                   const TableRequest& request, wire::JobConfig& config) {
-  if (HoldsOwnOutput(path, config.output_dir)) {
+  if (HoldsOwnOutput(path, config.writing.output_dir)) {
     return Fail(ErrorCode::kAlreadyExists,
                 StrCat(path, " contains the job's own output. Choose another -o"));
   }
   wire::JobSpec table;
-  table.config.input_format = wire::InputFormat::kRows;
+  table.config.reading.input_format = wire::InputFormat::kRows;
   table.config.stores = config.stores;
   table.config.user = config.user;
-  table.config.params = request;
-  table.config.task_memory_bytes = config.task_memory_bytes;
+  table.config.code.params = request;
+  table.config.limits.task_memory_bytes = config.limits.task_memory_bytes;
   MR_ASSIGN_OR_RETURN(table.inputs, ListSideTable(env, path));
   if (table.inputs.empty()) return TableCheck{{StrCat(path, " has no parts, so it is empty")}};
-  table.config.needs_parquet = std::ranges::any_of(
+  table.config.plan.needs_parquet = std::ranges::any_of(
       table.inputs, [](const wire::InputFile& file) { return HasParquetSuffix(file.path); });
   MR_RETURN_IF_ERROR(CheckHasParquet(table.config));
-  if (columns.empty()) DecidePartitionTypes(env, table.inputs, {}, table.config);
+  if (columns.empty()) DecidePartitionTypes(env, table.inputs, {}, table.config.plan);
   MR_ASSIGN_OR_RETURN(TableCheck check, CheckTables(table, columns));
-  config.needs_parquet |= table.config.needs_parquet || check.parquet_bytes > 0;
-  if (check.reads_partitions) NeedPartitionColumns(config);
+  config.plan.needs_parquet |= table.config.plan.needs_parquet || check.parquet_bytes > 0;
+  if (check.reads_partitions) NeedPartitionColumns(config.plan);
   return check;
 }
 
 // Decides the columns of a side table that the plugin does not declare.
 Result<TableCheck> CheckRequestedSideTable(Env& env, const std::string& name,
                                            const TableRequest& request, wire::JobConfig& config) {
-  if (!config.side_files.contains(name))
+  if (!config.code.side_files.contains(name))
     return Fail(ErrorCode::kNotFound, StrCat("it was not given; add -f ", name, "=PATH"));
-  const std::string& path = config.side_files.at(name);
+  const std::string& path = config.code.side_files.at(name);
   MR_ASSIGN_OR_RETURN(const std::vector<std::string> warnings, CheckSideDirectory(env, path));
   MR_ASSIGN_OR_RETURN(TableCheck check, CheckSideTable(env, path, "", request, config));
   check.warnings.insert(check.warnings.end(), warnings.begin(), warnings.end());
-  AddSideSchema(name, check.input_schema, config);
+  AddSideSchema(name, check.input_schema, config.plan);
   return check;
 }
 
@@ -159,42 +159,42 @@ Error SideTableRefusal(const std::string& name, Error error) {
 
 bool ReadsText(const PluginJob& job) {
   wire::JobConfig config;
-  return !ReadsRows(job) && ParseInputFormat(job.input_format, config) &&
-         IsText(config.input_format);
+  return !ReadsRows(job) && ParseInputFormat(job.input_format, config.reading) &&
+         IsText(config.reading.input_format);
 }
 
 Status SetTableInput(const PluginJob& job, wire::JobConfig& config) {
-  config.input_schema.clear();  // --like: it was decided for other inputs
-  const bool has_column = !config.column.empty();
+  config.plan.input_schema.clear();  // --like: it was decided for other inputs
+  const bool has_column = !config.reading.column.empty();
   if (ReadsRows(job) && has_column) {
     return WrongTableOption(StrCat("--columns: job ", job.name,
                                    " declares its own columns (mr::Rows): leave the option out"));
   }
-  if (config.input_format == wire::InputFormat::kCsv && (ReadsRows(job) || has_column)) {
-    config.all_csv = true;
-    MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config));
+  if (config.reading.input_format == wire::InputFormat::kCsv && (ReadsRows(job) || has_column)) {
+    config.reading.all_csv = true;
+    MR_RETURN_IF_ERROR(ParseInputFormat(job.input_format, config.reading));
   }
-  if (ReadsRows(job) != (config.input_format == wire::InputFormat::kRows)) {
+  if (ReadsRows(job) != (config.reading.input_format == wire::InputFormat::kRows)) {
     return WrongTableOption(StrCat(
-        "--input-format ", InputFormatText(config), ": job ", job.name,
+        "--input-format ", InputFormatText(config.reading), ": job ", job.name,
         ReadsRows(job) ? " reads rows: leave the option out, or use csv for CSV files of any name"
                        : " declares no columns. Choose a text column with --columns NAME instead"));
   }
-  if (has_column && (!IsLineFormat(config.input_format) || job.input_format == "csv")) {
-    return WrongTableOption(
-        StrCat("--columns is for jobs that read lines or blocks, but the input format of job ",
-               job.name, " is ", job.input_format == "csv" ? "csv" : InputFormatText(config)));
+  if (has_column && (!IsLineFormat(config.reading.input_format) || job.input_format == "csv")) {
+    return WrongTableOption(StrCat(
+        "--columns is for jobs that read lines or blocks, but the input format of job ", job.name,
+        " is ", job.input_format == "csv" ? "csv" : InputFormatText(config.reading)));
   }
-  if (wire::ReadsTables(config) && config.split_lines > 0) {
-    if (config.skip_header > 0)
+  if (wire::ReadsTables(config.reading) && config.splits.split_lines > 0) {
+    if (config.reading.skip_header > 0)
       return WrongTableOption(
           "--split-lines cannot be combined with --skip-header; use --split-size");
-    config.needs_minor = std::max(config.needs_minor, 2u);
+    config.plan.needs_minor = std::max(config.plan.needs_minor, 2u);
   }
-  if (!config.where.empty() && !wire::ReadsTables(config)) {
+  if (!config.reading.where.empty() && !wire::ReadsTables(config.reading)) {
     return WrongTableOption(
         StrCat("--where selects rows of tables, but job ", job.name, " reads no columns. ",
-               IsLineFormat(config.input_format) && job.input_format != "csv"
+               IsLineFormat(config.reading.input_format) && job.input_format != "csv"
                    ? "Choose a text column with --columns NAME, or declare columns in the job"
                    : "Declare columns in the job"));
   }
@@ -211,7 +211,7 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
                "out. mrsubmit cat prints Parquet as JSON lines"));
   }
   if (format == "csv") {
-    config.output_format = wire::OutputFormat::kCsv;
+    config.writing.output_format = wire::OutputFormat::kCsv;
     return {};
   }
   if (!format.empty() && format != "parquet" && format != "jsonl") {
@@ -220,13 +220,13 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
   }
   // Standard output gets JSON lines in any case.
   if (!job.keeps_rows && (format == "jsonl" || (format.empty() && options.output == "-"))) {
-    config.output_format = wire::OutputFormat::kJsonLines;
+    config.writing.output_format = wire::OutputFormat::kJsonLines;
     return {};
   }
-  const wire::Compression codec = config.output_compression;
-  if (options.compression_given) config.page_compression = codec == kBgzf ? kGzip : codec;
+  const wire::Compression codec = config.writing.output_compression;
+  if (options.compression_given) config.writing.page_compression = codec == kBgzf ? kGzip : codec;
   if (job.keeps_rows) {
-    if (codec == kSnappy) config.output_compression = kNone;  // only pages can have it
+    if (codec == kSnappy) config.writing.output_compression = kNone;  // only pages can have it
     return {};
   }
   if (codec == kBgzf) {
@@ -234,9 +234,9 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
         "--compress-output bgzf is for text. Parquet can be split with any codec: use zstd, "
         "snappy, gzip or none");
   }
-  config.output_format = wire::OutputFormat::kParquet;
-  config.output_compression = kNone;
-  config.needs_parquet = true;
+  config.writing.output_format = wire::OutputFormat::kParquet;
+  config.writing.output_compression = kNone;
+  config.plan.needs_parquet = true;
   return {};
 }
 
@@ -249,39 +249,42 @@ bool KeepJsonLines(const RunOptions& options, const PluginJob& job, wire::JobSpe
     return wire::FormatByName(file.path) == wire::FileFormat::kJsonLines;
   };
   const bool keeps = (options.output_format.empty() || options.output_format == "jsonl") &&
-                     config.partition_by.empty() && !config.all_csv && !spec.inputs.empty() &&
-                     std::ranges::all_of(spec.inputs, is_json);
-  config.params[wire::kJsonParam] = keeps ? "text" : "keep";
+                     config.writing.partition_by.empty() && !config.reading.all_csv &&
+                     !spec.inputs.empty() && std::ranges::all_of(spec.inputs, is_json);
+  config.code.params[wire::kJsonParam] = keeps ? "text" : "keep";
   if (!keeps) return false;
-  config.output_format = wire::OutputFormat::kJsonLines;
-  config.infers_output_schema = true;
+  config.writing.output_format = wire::OutputFormat::kJsonLines;
+  config.plan.infers_output_schema = true;
   return true;
 }
 
 Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (!config.per_file) return {};
+  if (!config.splits.per_file) return {};
   const auto refuse = [&](const std::string& conflict) {
     return WrongTableOption(
         StrCat(job.keeps_rows ? StrCat("job ", job.name, " is a filter, and so") : "--per-file",
                " has one task and one part for each input file, but ", conflict));
   };
-  if (config.reducers > 0) return refuse("the job has reduce tasks: give -r 0, or leave it out");
-  if (config.split_lines > 0) return refuse("--split-lines divides files: leave that option out");
-  if (config.task_per_split) return refuse("--task-per-split divides files: leave that option out");
-  if (config.splits_per_file > 1)
+  if (config.shuffle.reducers > 0)
+    return refuse("the job has reduce tasks: give -r 0, or leave it out");
+  if (config.splits.split_lines > 0)
+    return refuse("--split-lines divides files: leave that option out");
+  if (config.splits.task_per_split)
+    return refuse("--task-per-split divides files: leave that option out");
+  if (config.splits.splits_per_file > 1)
     return refuse("--splits-per-file divides files: leave that option out");
-  if (spec.inputs.size() <= config.max_splits) return {};
+  if (spec.inputs.size() <= config.splits.max_splits) return {};
   return refuse(StrCat("there are ", FormatCount(spec.inputs.size()),
-                       " files, and --max-splits is ", FormatCount(config.max_splits),
+                       " files, and --max-splits is ", FormatCount(config.splits.max_splits),
                        ": give fewer files to each job"));
 }
 
 Status CheckHasParquet(const wire::JobConfig& config) {
-  if (!config.needs_parquet) return {};
+  if (!config.plan.needs_parquet) return {};
   const Result<std::string> module = FindParquetModule();
   if (module) return {};
-  const bool writes_parquet = config.output_format == wire::OutputFormat::kParquet;
+  const bool writes_parquet = config.writing.output_format == wire::OutputFormat::kParquet;
   return Refuse(kCodeNoParquet, module.error().code,
                 StrCat(module.error().text,
                        writes_parquet ? ". --output-format jsonl writes rows without it" : ""));
@@ -289,12 +292,12 @@ Status CheckHasParquet(const wire::JobConfig& config) {
 
 Result<TableCheck> CheckInputColumns(const PluginJob& job, wire::JobSpec& spec) {
   const auto chosen = [&](std::string_view tag) {
-    return ChosenColumnsOf(job, tag, spec.config.params);
+    return ChosenColumnsOf(job, tag, spec.config.code.params);
   };
   if (job.input_tags.empty()) {
     MR_ASSIGN_OR_RETURN(TableCheck check, InfersColumns(job) ? DecideInputColumns(job, spec)
                                                              : CheckTables(spec, chosen("")));
-    spec.config.input_schema = check.input_schema;
+    spec.config.plan.input_schema = check.input_schema;
     if (!check.has_guesses || !spec.config.labels.contains(kBatchLabel)) return check;
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("job ", job.name,
@@ -324,13 +327,13 @@ Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
                                                  wire::JobSpec& spec) {
   wire::JobConfig& config = spec.config;
   TableCheck all;
-  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(config, wire::kLookupsParam));
+  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(config.code, wire::kLookupsParam));
   for (const auto& [name, request] : requests) {
     const auto checked = CheckRequestedSideTable(env, name, request, config);
     if (!checked) return Fail(SideTableRefusal(name, checked.error()));
     all.Add(*checked, StrCat("side table ", name, ": "));
   }
-  for (const auto& [name, path] : config.side_files) {
+  for (const auto& [name, path] : config.code.side_files) {
     if (requests.contains(name)) continue;
     if (const std::string columns = SideColumnsOf(job, name); !columns.empty()) {
       const auto checked = CheckSideTable(env, path, columns, {}, config);
@@ -355,8 +358,8 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
                                  wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   MR_RETURN_IF_ERROR(CheckHasParquet(config));
-  if (!wire::ReadsTables(config)) return TableCheck();
-  if (job.keeps_rows && config.needs_parquet && options.next_stage_reads_text) {
+  if (!wire::ReadsTables(config.reading)) return TableCheck();
+  if (job.keeps_rows && config.plan.needs_parquet && options.next_stage_reads_text) {
     return Refuse(kCodeInputContent, ErrorCode::kInvalidArgument,
                   StrCat("job ", job.name,
                          " keeps rows of Parquet files as Parquet, but a later stage reads text. "
@@ -366,17 +369,17 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
   if (check || !IsAboutTable(check.error())) return check;
   Error& error = check.error();
   error.help_page = kCodeTable;
-  if (config.column.find(',') != std::string::npos)
+  if (config.reading.column.find(',') != std::string::npos)
     error.text += ". --columns takes one name; to read several columns, declare them with mr::Rows";
   return check;
 }
 
 Error WithTextColumns(const wire::JobSpec& spec, const RefusedInput& refused, Error refusal) {
-  if (refused.looks_like != "Parquet" || wire::ReadsTables(spec.config)) return refusal;
+  if (refused.looks_like != "Parquet" || wire::ReadsTables(spec.config.reading)) return refusal;
   DCHECK_LT(refused.index, spec.inputs.size());
   wire::JobSpec one{spec.config, {spec.inputs[refused.index]}};
-  one.config.input_format = wire::InputFormat::kRows;
-  one.config.where.clear();
+  one.config.reading.input_format = wire::InputFormat::kRows;
+  one.config.reading.where.clear();
   one.inputs.front().compression = wire::Compression::kNone;
   const Result<Json> tables = DescribeTables(one);
   if (!tables || tables->empty()) return refusal;

@@ -21,14 +21,14 @@ inline bool WritesRows(const PluginJob& job) { return job.output_format == "rows
 inline bool InfersColumns(const PluginJob& job) {
   return ReadsRows(job) && job.input_columns.empty() && job.input_tags.empty();
 }
-// Whether the job needs JobConfig::partition_types. A filter that keeps the directories of its
+// Whether the job needs PlanResults::partition_types. A filter that keeps the directories of its
 // input passes their types on to its receipt.
-inline bool NeedsPartitionTypes(const PluginJob& job, const wire::JobConfig& config) {
-  return InfersColumns(job) || (job.keeps_rows && config.dataset_layout);
+inline bool NeedsPartitionTypes(const PluginJob& job, const wire::WritingConfig& writing) {
+  return InfersColumns(job) || (job.keeps_rows && writing.dataset_layout);
 }
 // Earlier releases would read nulls for the columns that directories give.
-inline void NeedPartitionColumns(wire::JobConfig& config) {
-  config.needs_minor = std::max(config.needs_minor, 2u);
+inline void NeedPartitionColumns(wire::PlanResults& plan) {
+  plan.needs_minor = std::max(plan.needs_minor, 2u);
 }
 // Whether the job takes its input for text, so that it cannot read Parquet without --columns.
 bool ReadsText(const PluginJob& job);
@@ -43,7 +43,7 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
 // For a job that writes the rows that it reads, whatever their columns (mr_json is "keep"). Returns
 // whether they stay lines of JSON, and if so, sets the formats instead of SetRowOutput().
 bool KeepJsonLines(const RunOptions& options, const PluginJob& job, wire::JobSpec& spec);
-// Checks that a job with JobConfig::per_file can have one task and one part for each file.
+// Checks that a job with SplitConfig::per_file can have one task and one part for each file.
 Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec);
 
 // ---- checks of the data
@@ -52,7 +52,7 @@ Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec);
 Status CheckHasParquet(const wire::JobConfig& config);
 
 // Checks the tags of the inputs, and compares the inputs of each tag with its columns. Sets
-// JobConfig::input_schema. Errors: those of CheckInputTags() and CheckTables().
+// PlanResults::input_schema. Errors: those of CheckInputTags() and CheckTables().
 Result<TableCheck> CheckInputColumns(const PluginJob& job, wire::JobSpec& spec);
 
 // Compares the job's side tables with their columns, and sets needs_parquet if one has Parquet

@@ -71,16 +71,16 @@ Status CheckKeysCanMatch(const std::vector<Json>& left, const std::vector<Json>&
   return {};
 }
 
-// JobConfig::partition_types without the columns that only the inputs of other tags have.
+// PlanResults::partition_types without the columns that only the inputs of other tags have.
 std::string OwnPartitionTypes(const wire::JobSpec& table) {
-  if (table.config.partition_types.empty()) return "";
+  if (table.config.plan.partition_types.empty()) return "";
   std::set<std::string> names;
   for (const wire::InputFile& file : table.inputs) {
     for (const wire::PartitionValue& given : wire::ParsePartitionPath(file.partition))
       names.insert(Lowercase(given.name));
   }
   Json own = Json::array();
-  for (const Json& column : ParseJson(table.config.partition_types)) {
+  for (const Json& column : ParseJson(table.config.plan.partition_types)) {
     if (names.contains(Lowercase(column.value("name", "")))) own.push_back(column);
   }
   return own.empty() ? "" : DumpJson(own);
@@ -88,11 +88,11 @@ std::string OwnPartitionTypes(const wire::JobSpec& table) {
 
 }  // namespace
 
-Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobConfig& config,
+Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobCode& code,
                                                             const std::string& param) {
   using Requests = std::map<std::string, TableRequest>;
-  const auto found = config.params.find(param);
-  if (found == config.params.end() || found->second.empty()) return Requests();
+  const auto found = code.params.find(param);
+  if (found == code.params.end() || found->second.empty()) return Requests();
   try {
     return ParseJsonOrThrow(found->second).get<Requests>();
   } catch (const Json::exception& error) {
@@ -102,7 +102,7 @@ Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobConfi
 }
 
 Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec& spec) {
-  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(spec.config, wire::kTagsParam));
+  MR_ASSIGN_OR_RETURN(const auto requests, TableRequestsIn(spec.config.code, wire::kTagsParam));
   if (requests.empty()) return CheckTables(spec, "");
   PluginJob tagged = job;
   tagged.name = spec.config.name;
@@ -120,8 +120,8 @@ Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec&
   for (const auto& [tag, request] : requests) {
     const std::string which = StrCat("input ", tag, ": ");
     wire::JobSpec table{spec.config, std::move(files[tag])};
-    table.config.params = request;
-    table.config.partition_types = OwnPartitionTypes(table);
+    table.config.code.params = request;
+    table.config.plan.partition_types = OwnPartitionTypes(table);
     const Result<TableCheck> check = CheckTables(table, "");
     if (!check) return Fail(WithPrefix(which, check.error()));
     all.Add(*check, which);
@@ -137,10 +137,10 @@ Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec&
   return all;
 }
 
-void AddSideSchema(const std::string& name, const std::string& schema, wire::JobConfig& config) {
-  Json all = config.input_schema.empty() ? Json::object() : ParseJson(config.input_schema);
+void AddSideSchema(const std::string& name, const std::string& schema, wire::PlanResults& plan) {
+  Json all = plan.input_schema.empty() ? Json::object() : ParseJson(plan.input_schema);
   all["sides"][name] = schema.empty() ? Json::object() : ParseJson(schema);
-  config.input_schema = DumpJson(all);
+  plan.input_schema = DumpJson(all);
 }
 
 }  // namespace mr::submit

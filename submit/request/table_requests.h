@@ -13,14 +13,14 @@
 
 namespace mr::submit {
 
-inline bool HasColumnsByTag(const wire::JobConfig& config) {
-  return config.params.contains(wire::kTagsParam) && !config.params.at(wire::kTagsParam).empty();
+inline bool HasColumnsByTag(const wire::JobCode& code) {
+  return code.params.contains(wire::kTagsParam) && !code.params.at(wire::kTagsParam).empty();
 }
 
 using TableRequest = std::map<std::string, std::string>;  // the parameters for one table
 
 // The tables of one of those parameters, by name. Errors: kInvalidArgument if it is malformed.
-Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobConfig& config,
+Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobCode& code,
                                                             const std::string& param);
 
 // Decides TableCheck::input_schema: one schema for each tag of kTagsParam, or else one for all
@@ -28,7 +28,7 @@ Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobConfi
 // join cannot match.
 Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec& spec);
 
-// Adds a side table's schema to JobConfig::input_schema. It is empty if the table has no files.
-void AddSideSchema(const std::string& name, const std::string& schema, wire::JobConfig& config);
+// Adds a side table's schema to PlanResults::input_schema. It is empty if the table has no files.
+void AddSideSchema(const std::string& name, const std::string& schema, wire::PlanResults& plan);
 
 }  // namespace mr::submit

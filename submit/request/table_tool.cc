@@ -39,7 +39,7 @@ Result<Json> RunTableTool(
   wire::RunAttempt run;
   run.assignment.attempt = AttemptId{TaskId{JobId{1}, Phase::kMap, 0}, 0, 1};
   run.assignment.config = spec.config;
-  SetTableSchemas(spec.inputs, run.assignment.config);
+  SetTableSchemas(spec.inputs, run.assignment.config.plan);
   run.assignment.work = std::move(work);
   MR_RETURN_IF_ERROR(ReplaceFile(env, spec_path, wire::Encode(wire::ToTaskMessage{run})));
   MR_RETURN_IF_ERROR(ReplaceFile(env, columns_path, columns));
@@ -105,9 +105,9 @@ std::set<std::string> OutputsOf(const wire::JobSpec& spec) {
 }
 
 wire::JobConfig ForCountingRows(wire::JobConfig config) {
-  config.where.clear();
-  config.all_csv |= config.input_format == wire::InputFormat::kCsv;
-  config.split_csv = true;  // so that reading ends with the sample
+  config.reading.where.clear();
+  config.reading.all_csv |= config.reading.input_format == wire::InputFormat::kCsv;
+  config.plan.split_csv = true;  // so that reading ends with the sample
   return config;
 }
 
@@ -134,23 +134,23 @@ Result<wire::JobConfig> TableSettings(const Settings& settings) {
   wire::JobConfig config;
   MR_ASSIGN_OR_RETURN(config.stores, StoresOf(settings));
   MR_RETURN_IF_ERROR(settings.Choice("input-format", {"csv"}, 0));
-  config.all_csv = settings.Has("input-format");
+  config.reading.all_csv = settings.Has("input-format");
   if (const Status valid = ReadCsvOptions(settings, config); !valid)
     return Fail(kUsage, valid.error().text);
-  if (const auto conditions = where::ParseConditions(config.where); !conditions)
+  if (const auto conditions = where::ParseConditions(config.reading.where); !conditions)
     return Fail(kUsage, conditions.error().text);
   // Only a limit: these commands have no option with which a user could allow a larger page.
-  config.task_memory_bytes = uint64_t{8} << 30;
+  config.limits.task_memory_bytes = uint64_t{8} << 30;
   return config;
 }
 
 Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json) {
-  const bool decides = columns_json.empty() && spec.config.column.empty();
+  const bool decides = columns_json.empty() && spec.config.reading.column.empty();
   const std::vector<bool> is_sampled =
       decides ? ChooseSampledFiles(spec.inputs) : std::vector<bool>();
   wire::JobSpec opened{spec.config, {}};
-  opened.config.input_schema.clear();
-  opened.config.where.clear();  // the columns must not depend on it
+  opened.config.plan.input_schema.clear();
+  opened.config.reading.where.clear();  // the columns must not depend on it
   TableCheck check;
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const wire::InputFile& file = spec.inputs[i];
@@ -181,16 +181,16 @@ Result<ConditionReport> CheckConditions(wire::JobSpec spec) {
         !all[i].partition.empty() && !std::exchange(has_partition, true);
     if (is_sampled[i] || is_first_partitioned) spec.inputs.push_back(std::move(all[i]));
   }
-  spec.config.all_csv |= spec.config.input_format == wire::InputFormat::kCsv;
-  spec.config.column.clear();
+  spec.config.reading.all_csv |= spec.config.reading.input_format == wire::InputFormat::kCsv;
+  spec.config.reading.column.clear();
   MR_ASSIGN_OR_RETURN(const Json report, RunTableTool("where", spec, ""));
   return ConditionReport{report.at("warnings").get<std::vector<std::string>>(),
                          report.at("overridden").get<std::vector<std::string>>()};
 }
 
 uint64_t EstimateRows(const wire::JobSpec& spec) {
-  if (wire::ReadsFilesAsRows(spec.config)) return spec.inputs.size();
-  if (!IsText(spec.config.input_format)) return 0;
+  if (wire::ReadsFilesAsRows(spec.config.reading)) return spec.inputs.size();
+  if (!IsText(spec.config.reading.input_format)) return 0;
   wire::JobSpec sample{ForCountingRows(spec.config), {}};
   const std::vector<bool> is_sampled = ChooseSampledFiles(spec.inputs);
   double all_bytes = 0;
@@ -206,7 +206,8 @@ uint64_t EstimateRows(const wire::JobSpec& spec) {
 
 Status FindRowCuts(wire::JobSpec& spec) {
   if (!wire::SplitsByRows(spec.config)) return {};
-  if (wire::ReadsFilesAsRows(spec.config) || spec.inputs.size() >= spec.config.max_splits)
+  if (wire::ReadsFilesAsRows(spec.config.reading) ||
+      spec.inputs.size() >= spec.config.splits.max_splits)
     return {};
   MR_ASSIGN_OR_RETURN(const Json report,
                       RunTableTool("rows", {ForCountingRows(spec.config), spec.inputs}, ""));

@@ -46,7 +46,7 @@ struct TableCheck {
   bool has_guesses = false;  // a sample of text has decided a type
 };
 // Compares the declared columns with the first 300 files. `columns_json`: "input_columns" of
-// `mrtask describe`; ignored if config.column is set. Without either, it decides the job's schema
+// `mrtask describe`; ignored if config.reading.column is set. Without either, it decides the job's schema
 // from about as many files, spread over all inputs. Errors: kInvalidArgument if they do not fit.
 Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json);
 
@@ -54,7 +54,7 @@ struct ConditionReport {
   std::vector<std::string> warnings;
   std::vector<std::string> overridden;  // columns whose directories must not be skipped
 };
-// Compares config.where with the inputs (worker/task/tools/table_conditions.h).
+// Compares config.reading.where with the inputs (worker/task/tools/table_conditions.h).
 Result<ConditionReport> CheckConditions(wire::JobSpec spec);
 
 // About how many rows or lines the inputs have; 0 if that cannot be found out.
@@ -67,7 +67,7 @@ Status FindRowCuts(wire::JobSpec& spec);
 Result<Json> DescribeTables(const wire::JobSpec& spec);
 
 // Passes the rows to `sink` as JSON lines, piece by piece, until it returns false. `columns`: names
-// with commas between them; empty for all. If config.output_format is kParquet, it passes them
+// with commas between them; empty for all. If config.writing.output_format is kParquet, it passes them
 // as worker/task/tools/table_pieces.h describes, and `columns` is the output's entry in its
 // receipt.
 Status ReadTables(const wire::JobSpec& spec, const std::string& columns,

@@ -49,14 +49,14 @@ int PrintOutput(const RunSite& site, const std::string& output_dir) {
 // Returns the exit code of a job that has succeeded on a cluster.
 int LookForOutput(const RunSite& site, JobId job, const wire::JobConfig& config) {
   const Console& console = site.in.console;
-  std::string elsewhere = TellIfElsewhere(site.in.env, job, config);
+  std::string elsewhere = TellIfElsewhere(site.in.env, job, config.writing);
   // The workers have seen this machine's mark, so the output will be here. But network file systems
   // may need some time to show new files.
-  const bool is_shared = !config.output_mark.empty();
+  const bool is_shared = !config.plan.output_mark.empty();
   const Time deadline = SystemClock().Read().mono + kOutputDelay;
   while (!elsewhere.empty() && is_shared && SystemClock().Read().mono < deadline) {
     std::this_thread::sleep_for(kOutputPause);
-    elsewhere = TellIfElsewhere(site.in.env, job, config);
+    elsewhere = TellIfElsewhere(site.in.env, job, config.writing);
   }
   if (elsewhere.empty()) return kExitDone;
   if (!is_shared) console.Note(elsewhere);
@@ -129,13 +129,13 @@ Result<WatchOptions> WatchOptionsOf(const RunSite& site, const RunOptions& optio
 ReportContext ReportContextOf(const Console& console, const wire::JobConfig& config) {
   ReportContext report;
   report.style = console.err_style();
-  report.build = config.plugin_build;
+  report.build = config.code.plugin_build;
   // If records are skipped, failures and attempts differ in number. The job's reason states both.
-  report.max_attempts = config.skip_bad_records > 0 ? 0 : config.max_attempts;
-  report.keeps_work = !config.kept_name.empty();
-  report.skip_limit = config.skip_bad_records;
-  report.maps_batches = wire::MapsBatches(config);
-  report.output = config.output_dir;
+  report.max_attempts = config.faults.skip_bad_records > 0 ? 0 : config.faults.max_attempts;
+  report.keeps_work = !config.plan.kept_name.empty();
+  report.skip_limit = config.faults.skip_bad_records;
+  report.maps_batches = wire::MapsBatches(config.code);
+  report.output = config.writing.output_dir;
   report.hints = console.err_is_terminal();
   return report;
 }
@@ -169,12 +169,12 @@ std::string TidyUpAfter(const RunSite& site, const WatchedJob& job, const WatchE
   if (!end.job) return "";
   const wire::JobView& view = *end.job;
   if (!wire::IsEnded(view.state)) return "";
-  RemovePlaceMark(site.in.env, job.config);
+  RemovePlaceMark(site.in.env, job.config.plan);
   if (view.state != wire::JobState::kSucceeded) {
     if (const std::string kept = TellKeptWork(site.in.env, job.config); !kept.empty())
       site.in.console.Note(site.context + kept);
-  } else if (!job.config.kept_name.empty()) {
-    RemoveLostPlaceMarks(site.in.env, job.config.output_dir);
+  } else if (!job.config.plan.kept_name.empty()) {
+    RemoveLostPlaceMarks(site.in.env, job.config.writing.output_dir);
   }
   if (!site.local) return "";
   const std::string wrote = KeepLocalRun(site, view, is_last);
@@ -190,7 +190,7 @@ std::string TidyUpAfter(const RunSite& site, const WatchedJob& job, const WatchE
 }
 
 int ReceiveOutput(const RunSite& site, const WatchedJob& job) {
-  if (job.output == "-") return PrintOutput(site, job.config.output_dir);
+  if (job.output == "-") return PrintOutput(site, job.config.writing.output_dir);
   return site.local ? kExitDone : LookForOutput(site, job.id, job.config);
 }
 

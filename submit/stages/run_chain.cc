@@ -32,7 +32,7 @@ void TellStage(const RunSite& site, const RunOptions& options) {
   if (!console.json())
     return console.Note(
         StrCat("stage ", config.stage, " of ", config.stages, ": ", options.plugin));
-  const std::string line = StageJson(config.stage, config.stages, config.output_dir) + "\n";
+  const std::string line = StageJson(config.stage, config.stages, config.writing.output_dir) + "\n";
   if (site.prints_output)
     console.Err(line);
   else
@@ -52,7 +52,7 @@ class ChainOutputs final : public StageOutputs {
     Result<JobInputs> inputs = InputsOf(0, stages_.front().job.options);
     if (!inputs) return StopBefore(site.in, inputs.error());
     Step<DamagedFiles> damaged = LeaveOutDamagedFiles(site, whole_, *inputs);
-    if (damaged) stages_.back().job.options.config.damaged_files = ListDamagedFiles(*damaged);
+    if (damaged) stages_.back().job.options.config.plan.damaged_files = ListDamagedFiles(*damaged);
     sound_inputs_ = std::move(*inputs);
     return damaged;
   }
@@ -64,7 +64,8 @@ class ChainOutputs final : public StageOutputs {
 
   Result<PlannedJob> PlanJob(size_t stage, uint32_t) override {
     RunOptions options = stages_[stage].job.options;
-    const std::string input = stage == 0 ? "" : stages_[stage - 1].job.options.config.output_dir;
+    const std::string input =
+        stage == 0 ? "" : stages_[stage - 1].job.options.config.writing.output_dir;
     if (stage > 0) MR_RETURN_IF_ERROR(CheckBeforeLaterStage(options.config, input));
     if (whole_.wait_timeout_ms) {
       const auto gone = ToMs(std::chrono::steady_clock::now() - begin_);
@@ -90,8 +91,8 @@ class ChainOutputs final : public StageOutputs {
   Result<JobInputs> InputsOf(size_t stage, const RunOptions& options) const {
     if (stage == 0 && sound_inputs_) return *sound_inputs_;
     MR_ASSIGN_OR_RETURN(JobInputs inputs, CollectInputs(site_, options, graph_[stage].job));
-    if (stage > 0 || !whole_.config.dataset_layout) return inputs;
-    const std::string home = HomeOfStages(whole_, whole_.config.output_dir);
+    if (stage > 0 || !whole_.config.writing.dataset_layout) return inputs;
+    const std::string home = HomeOfStages(whole_, whole_.config.writing.output_dir);
     for (const wire::InputFile& file : inputs.files) {
       if (!IsWithin(file.path, home)) continue;
       return Refuse(kCodeOutputExists, ErrorCode::kAlreadyExists,
@@ -113,7 +114,8 @@ class ChainOutputs final : public StageOutputs {
     MR_RETURN_IF_ERROR(CheckStageOutput(site_.in.env, input, before_));
     if (config.stage < config.stages || site_.prints_output) return {};
     // Check again: another job may have used the directory while the earlier stages ran.
-    return CheckOutput(site_.in.env, config.output_dir, config.overwrite, config.stage - 1);
+    return CheckOutput(site_.in.env, config.writing.output_dir, config.writing.overwrite,
+                       config.stage - 1);
   }
 
   const RunSite& site_;
@@ -153,13 +155,13 @@ Step<std::vector<Stage>> PlanStages(const RunSite& site, const RunOptions& whole
 
 void RemoveStages(const RunSite& site, const RunOptions& whole) {
   const wire::JobConfig& config = whole.config;
-  if (whole.keep_stages && !config.dataset_layout) return;
+  if (whole.keep_stages && !config.writing.dataset_layout) return;
   // With the layout dataset, those in the output are of an earlier chain.
   std::vector<std::string> directories;
   for (uint32_t stage = 1; stage <= whole.then.size(); ++stage)
-    directories.push_back(StageDirectory(config.output_dir, stage));
-  if (config.dataset_layout && !whole.keep_stages)
-    directories.push_back(HomeOfStages(whole, config.output_dir));
+    directories.push_back(StageDirectory(config.writing.output_dir, stage));
+  if (config.writing.dataset_layout && !whole.keep_stages)
+    directories.push_back(HomeOfStages(whole, config.writing.output_dir));
   for (const std::string& directory : directories) {
     const Status removed = RemoveOutput(site.in.env, directory);
     if (!removed) site.in.console.Warn(StrCat("the chain succeeded, but ", removed.error().text));
@@ -194,22 +196,22 @@ void ExplainEnd(const RunSite& site, const RunOptions& whole, const StagesEnd& e
                    RestOfChain(site.in.settings, whole, stage, kept.back(), other));
   } else if (!runs_on) {
     // An earlier output, or the stages of an earlier chain, may still be there.
-    std::vector<std::string> names =
-        site.in.env.ListDirectory(whole.config.output_dir).value_or(std::vector<std::string>());
+    std::vector<std::string> names = site.in.env.ListDirectory(whole.config.writing.output_dir)
+                                         .value_or(std::vector<std::string>());
     std::erase_if(names, [&](const std::string& name) {
       return name.starts_with('.') ||
              (name == StageName(1) &&
-              IsBare(site.in.env, StageDirectory(whole.config.output_dir, 1)));
+              IsBare(site.in.env, StageDirectory(whole.config.writing.output_dir, 1)));
     });
     text += names.empty() ? StrCat(" Nothing is kept in ", whole.output, ".")
                           : StrCat(" ", whole.output, " still holds ", NameSome(names), ".");
-    if (whole.config.dataset_layout) [[maybe_unused]]
+    if (whole.config.writing.dataset_layout) [[maybe_unused]]
       const Status removed =
-          site.in.env.RemoveDirectory(HomeOfStages(whole, whole.config.output_dir));
+          site.in.env.RemoveDirectory(HomeOfStages(whole, whole.config.writing.output_dir));
     // The directory was created to hold the stage's own directory. Its removal fails if the user
     // has put something there.
     if (makes_output) [[maybe_unused]]
-      const Status removed = site.in.env.RemoveDirectory(whole.config.output_dir);
+      const Status removed = site.in.env.RemoveDirectory(whole.config.writing.output_dir);
   }
   site.in.console.Warn(text);
 }
@@ -219,13 +221,13 @@ void ExplainEnd(const RunSite& site, const RunOptions& whole, const StagesEnd& e
 int RunChain(RunSite& site, const RunOptions& whole) {
   const auto stages = static_cast<uint32_t>(whole.then.size() + 1);
   const Time begin = std::chrono::steady_clock::now();
-  const bool makes_output = !site.in.env.Exists(whole.config.output_dir);
+  const bool makes_output = !site.in.env.Exists(whole.config.writing.output_dir);
   std::vector<RunnableStage> graph;
   Step<std::vector<Stage>> planned = PlanStages(site, whole, graph);
   if (!planned) return planned.error();
   ChainOutputs outputs(site, whole, std::move(*planned), graph, begin);
   const Step<DamagedFiles> damaged =
-      whole.config.skip_damaged_files ? outputs.CheckInputs(site) : DamagedFiles();
+      whole.config.reading.skip_damaged_files ? outputs.CheckInputs(site) : DamagedFiles();
   if (!damaged) return damaged.error();
   // In a dry run, the coordinator plans the first job.
   const StagesEnd end = RunStages(site, whole, graph, outputs, RunMode::kRun, nullptr);

@@ -74,7 +74,7 @@ Result<DamagedFiles> ReadOutputOfCheck(Env& env, const std::string& directory) {
 
 Step<DamagedFiles> LeaveOutDamagedFiles(RunSite& site, const RunOptions& options,
                                         JobInputs& inputs) {
-  if (!options.config.skip_damaged_files || options.dry_run) return DamagedFiles();
+  if (!options.config.reading.skip_damaged_files || options.dry_run) return DamagedFiles();
   Env& env = site.in.env;
   RunOptions check = OptionsOfCheck(options);
   const Result<std::string> plugin = FindBundledPlugin(env, kCheckPlugin);
@@ -84,15 +84,16 @@ Step<DamagedFiles> LeaveOutDamagedFiles(RunSite& site, const RunOptions& options
   check.on_interrupt = OnInterrupt::kKill;
   check.wait_timeout_ms = options.wait_timeout_ms;
   // The output's location is the only one that a cluster's workers are known to share.
-  const std::string& output = options.config.output_dir;
-  const bool is_beside = options.config.dataset_layout && CheckHasRoomBeside(output);
+  const std::string& output = options.config.writing.output_dir;
+  const bool is_beside = options.config.writing.dataset_layout && CheckHasRoomBeside(output);
   const std::string work =
       site.local ? site.local->directory() : DefaultWorkDirectory(output, is_beside);
   std::vector<std::string> made;
   for (const std::string& directory : {work, output}) {
     if (!site.local && !env.Exists(directory)) made.push_back(directory);
   }
-  check.output = check.config.output_dir = JoinPath(work, StrCat(kCheckStage, "-", RandomSeed()));
+  check.output = check.config.writing.output_dir =
+      JoinPath(work, StrCat(kCheckStage, "-", RandomSeed()));
 
   const int exit_code = RunCheckJob(site, check, inputs);
   const Result<DamagedFiles> damaged =

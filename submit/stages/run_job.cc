@@ -52,9 +52,10 @@ constexpr Duration kSubmitPatience = std::chrono::seconds(2);
 std::optional<OutputFactor> FindOutputFactor(const RunSite& site, const RunOptions& options,
                                              const wire::JobConfig& config,
                                              const std::string& stage_input) {
-  if (options.reducers || config.reducers == 0) return std::nullopt;
+  if (options.reducers || config.shuffle.reducers == 0) return std::nullopt;
   std::optional<OutputFactor> found;
-  if (config.overwrite) found = FactorOfReceipt(site.in.env, config, config.output_dir);
+  if (config.writing.overwrite)
+    found = FactorOfReceipt(site.in.env, config, config.writing.output_dir);
   if (!found && !stage_input.empty()) found = FactorOfReceipt(site.in.env, config, stage_input);
   if (found || !site.like) return found;
   const EarlierJob& like = *site.like;
@@ -71,11 +72,11 @@ void TellAssumedSlots(const Console& console, const RunOptions& options, Cluster
 }
 
 // The job is accepted all the same, because a worker with GPUs may still join.
-void WarnOfMissingGpus(const Console& console, const wire::JobConfig& config, ClusterSize cluster) {
+void WarnOfMissingGpus(const Console& console, const wire::JobLimits& limits, ClusterSize cluster) {
   if (cluster.local || cluster.slots == 0) return;
-  if (wire::GpuNeedOf(Phase::kMap, config).devices <= cluster.most_gpus) return;
+  if (wire::GpuNeedOf(Phase::kMap, limits).devices <= cluster.most_gpus) return;
   console.Warn(StrCat("no worker can run this job: a task needs ",
-                      wire::CountedGpus(config.gpu_milli), " (--gpus), and the largest worker has ",
+                      wire::CountedGpus(limits.gpu_milli), " (--gpus), and the largest worker has ",
                       cluster.most_gpus, ". The job waits until such a worker joins"));
 }
 
@@ -116,7 +117,7 @@ void PrintPlan(const Console& console, const ReadyJob& job, const wire::SubmitJo
     return;
   }
   std::string text = StrCat(
-      "plan for ", spec.config.name, " (", spec.config.plugin_name,
+      "plan for ", spec.config.name, " (", spec.config.code.plugin_name,
       "): ", Counted(plan.map_count, "map task"), ", ", Counted(plan.reduce_count, "reduce task"),
       ", ", FormatSize(plan.input_bytes), " in ", Counted(spec.inputs.size(), "file"), "\n");
   text += StrCat("  maps     ", job.sizing.maps_reason, "\n");
@@ -134,10 +135,11 @@ void PrintPlan(const Console& console, const ReadyJob& job, const wire::SubmitJo
 
 // Lets workers find out whether they see the same output directory as this machine.
 void MarkPlace(const RunSite& site, const RunOptions& options, wire::JobConfig& config) {
-  config.output_mark.clear();  // --like: it was another job's
+  config.plan.output_mark.clear();  // --like: it was another job's
   if (site.local || options.dry_run) return;
-  config.output_mark = LeavePlaceMark(site.in.env, config.output_dir,
-                                      options.detach ? MarkOwner::kJob : MarkOwner::kSubmitter);
+  config.plan.output_mark =
+      LeavePlaceMark(site.in.env, config.writing.output_dir,
+                     options.detach ? MarkOwner::kJob : MarkOwner::kSubmitter);
 }
 
 // Adds what the user can do about a damaged input, or about a column that only directories have.
@@ -146,9 +148,10 @@ Error WithAdviceOnInputs(Error error, const PluginJob& job, const wire::JobSpec&
   if (error.code == ErrorCode::kDataLoss) advice = "; --skip-damaged-files leaves out such files";
   if (error.code == ErrorCode::kInvalidArgument && !spec.inputs.empty()) {
     const wire::InputFile& first = spec.inputs.front();
-    const std::string declared = ChosenColumnsOf(job, first.tag, spec.config.params);
+    const std::string declared = ChosenColumnsOf(job, first.tag, spec.config.code.params);
     for (const std::string_view column : PartitionColumnsOf(first.path)) {
-      if (column != spec.config.column && declared.find(StrCat("\"", column, "\"")) == column.npos)
+      if (column != spec.config.reading.column &&
+          declared.find(StrCat("\"", column, "\"")) == column.npos)
         continue;
       if (first.partition.find(StrCat(column, "=")) != std::string::npos) continue;
       advice = StrCat(". The table is partitioned by ", Printable(column),
@@ -173,22 +176,22 @@ Result<TableCheck> CheckColumnsOf(const RunSite& site, const RunOptions& options
                                   const PluginJob& job, const JobInputs& inputs,
                                   wire::JobSpec& spec) {
   std::optional<PlanningProgress> progress;
-  if (wire::ReadsTables(spec.config) || !spec.config.side_files.empty())
+  if (wire::ReadsTables(spec.config.reading) || !spec.config.code.side_files.empty())
     progress.emplace(site.in.console, "checking columns");
   wire::JobConfig& config = spec.config;
   if (const std::string skipped = TellSkippedInputs(inputs.skipped); !skipped.empty())
     config.labels[kSkippedInputsLabel] = skipped;
-  if (NeedsPartitionTypes(job, config)) {
+  if (NeedsPartitionTypes(job, config.writing)) {
     // That job may have seen more partitions than its files show.
     if (site.like && std::ranges::equal(site.like->spec.inputs, spec.inputs, {},
                                         &wire::InputFile::path, &wire::InputFile::path))
-      config.partition_types = site.like->spec.config.partition_types;
-    DecidePartitionTypes(site.in.env, spec.inputs, inputs.skipped, config);
+      config.plan.partition_types = site.like->spec.config.plan.partition_types;
+    DecidePartitionTypes(site.in.env, spec.inputs, inputs.skipped, config.plan);
   }
   const bool has_partitions = std::ranges::any_of(
       spec.inputs, [](const wire::InputFile& file) { return !file.partition.empty(); });
   TableCheck check;
-  check.reads_partitions = has_partitions && wire::ReadsTables(config);
+  check.reads_partitions = has_partitions && wire::ReadsTables(config.reading);
   // The check of a filter also finds out whether later stages can read its output.
   if (inputs.need_column_check || InfersColumns(job) ||
       (job.keeps_rows && options.next_stage_reads_text)) {
@@ -196,10 +199,11 @@ Result<TableCheck> CheckColumnsOf(const RunSite& site, const RunOptions& options
     if (!checked) return Fail(WithAdviceOnInputs(checked.error(), job, spec));
     check = std::move(*checked);
   }
-  if (check.reads_partitions || !config.partition_types.empty()) NeedPartitionColumns(config);
+  if (check.reads_partitions || !config.plan.partition_types.empty())
+    NeedPartitionColumns(config.plan);
   if (inputs.is_repetition) return check;
   const auto has_directories = [](const auto& file) { return !wire::KeptPartition(file).empty(); };
-  if (job.keeps_rows && !config.dataset_layout &&
+  if (job.keeps_rows && !config.writing.dataset_layout &&
       std::ranges::any_of(spec.inputs, has_directories)) {
     check.warnings.emplace_back(
         "the output lacks the columns that the input's directories give. --layout dataset keeps "
@@ -279,8 +283,8 @@ Result<SelectedInputs> ListInputs(const Invocation& invocation,
 }
 
 Status CheckSideDirectories(const Invocation& invocation, const PluginJob& job,
-                            const wire::JobConfig& config) {
-  for (const auto& [name, path] : config.side_files) {
+                            const wire::JobCode& code) {
+  for (const auto& [name, path] : code.side_files) {
     if (SideColumnsOf(job, name).empty()) continue;
     Result<std::vector<std::string>> warnings = CheckSideDirectory(invocation.env, path);
     const std::string table = StrCat("side table ", name, ": ");
@@ -301,7 +305,7 @@ Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options,
   }
   // Inputs must not lie in the output directory. For the first stage, that is the directory of the
   // whole chain. Later stages read from there, so there is nothing to check.
-  std::string output = wire::WholeOutput(options.config, options.config.output_dir);
+  std::string output = wire::WholeOutput(options.config, options.config.writing.output_dir);
   if (options.config.stage > 1 || site.prints_output) output.clear();
   const RowReading reading =
       options.config.stage > 1 ? RowReading::kNone : RowReadingOf(job, options.config);
@@ -317,14 +321,15 @@ Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options,
 
 Status CheckLocalSlots(const RunOptions& options) {
   if (!options.local_slots) return {};
-  const uint32_t gpus = wire::GpuNeedOf(Phase::kMap, options.config).devices;
+  const uint32_t gpus = wire::GpuNeedOf(Phase::kMap, options.config.limits).devices;
   if (gpus > 0 && gpus > UsableGpus().size()) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("a task needs ", wire::CountedGpus(options.config.gpu_milli),
+                StrCat("a task needs ", wire::CountedGpus(options.config.limits.gpu_milli),
                        " and --local has ", UsableGpus().size(), "; name the devices in ",
                        kVisibleGpusVariable, ", or give --gpus 0"));
   }
-  const uint32_t slots = LocalSlots(*options.local_slots), wanted = options.config.slots_per_task;
+  const uint32_t slots = LocalSlots(*options.local_slots),
+                 wanted = options.config.limits.slots_per_task;
   if (wanted <= slots) return {};
   return Fail(ErrorCode::kInvalidArgument,
               StrCat("a task needs ", wanted, " slots and --local has ", slots,
@@ -384,10 +389,11 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   if (!spec) return refuse(spec.error());
   wire::JobConfig& config = spec->config;
   config.user = UserName();
-  config.umask = CurrentUmask();
-  config.output_real_dir = RealPath(config.output_dir);
-  if (config.labels.contains(kRecipeLabel) && config.plugin_sha256 != plugin.copy.watched_sha256())
-    config.labels[kSubmittedPluginLabel] = config.plugin_sha256;
+  config.writing.umask = CurrentUmask();
+  config.plan.output_real_dir = RealPath(config.writing.output_dir);
+  if (config.labels.contains(kRecipeLabel) &&
+      config.code.plugin_sha256 != plugin.copy.watched_sha256())
+    config.labels[kSubmittedPluginLabel] = config.code.plugin_sha256;
   // Kept tasks fit only the splits of their own job, so the kept plan is applied again after each
   // step that may change the splits.
   const KeptPlan kept = inputs.is_forced ? KeptPlan() : FindKeptPlan(env, config);
@@ -420,7 +426,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   FollowKeptPlan(kept, config);
   if (const Status cut = FindRowCuts(*spec); !cut) return refuse(cut.error());
   if (kept.tasks > 0) {
-    sizing.splits_small_tables = config.split_csv;
+    sizing.splits_small_tables = config.plan.split_csv;
     sizing.maps_reason = "as in the job whose work is kept";
     site.in.console.Note(StrCat(site.context, "reusing ",
                                 FormatCounted(kept.tasks, "finished task"), " of an earlier job"));
@@ -429,20 +435,21 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   const Status marked = WithProgress(site.in.console, "reading the first bytes", files, mark);
   if (!marked) return refuse(marked.error());
   // --like copies a split size, and with it how files count and whether CSV files are split.
-  const bool copies_size = site.like && site.like->spec.config.split_bytes == config.split_bytes;
+  const bool copies_size =
+      site.like && site.like->spec.config.splits.split_bytes == config.splits.split_bytes;
   if (copies_size && options.split_given) CopySplitRules(site.like->spec.config, config, sizing);
-  const bool copies_unsplit = copies_size && !site.like->spec.config.split_csv;
+  const bool copies_unsplit = copies_size && !site.like->spec.config.plan.split_csv;
   const bool has_own_size = (options.split_given && !copies_unsplit) || sizing.splits_small_tables;
   const Result<UnsplitCsv> unsplit = DecideCsvSplits(env, job.reads_header, has_own_size, *spec);
   if (!unsplit) return refuse(unsplit.error());
   if (!unsplit->note.empty() && !inputs.is_repetition) site.in.console.Note(unsplit->note);
   if (!unsplit->reason.empty()) sizing.maps_reason = unsplit->reason;
   if (!inputs.is_repetition) WarnIfSlow(site.in.console, plugin, *spec);
-  config.plugin_build = BuildOf(plugin.info, job);
+  config.code.plugin_build = BuildOf(plugin.info, job);
   const Status apart = CheckReadsNoOutput(*spec);
   if (!apart) return refuse(apart.error());
   if (config.stages > 0) config.name = StagedName(config.name, config.stage, config.stages);
-  if (job.range_partition && config.reducers > 1) {
+  if (job.range_partition && config.shuffle.reducers > 1) {
     const Result<std::string> directory = MakeRunDirectory();
     if (!directory) return refuse(directory.error());
     const Result<std::string> file = plugin.copy.path();
@@ -465,14 +472,14 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   SetHotKeys(env, plugin.copy, job, resumes ? &site.like->spec.config : nullptr, show_search,
              *spec);
   search.reset();
-  config.divided_group_bytes = sizing.divided_group_bytes;
+  config.plan.divided_group_bytes = sizing.divided_group_bytes;
   FollowKeptPlan(kept, config);
   if (!target->local) {
     ProtectWorkDirectory(env, config);
     FindInputHosts(*spec);
   }
   if (!inputs.is_repetition) TellAssumedSlots(site.in.console, options, *target, sizing);
-  if (!inputs.is_repetition) WarnOfMissingGpus(site.in.console, config, *target);
+  if (!inputs.is_repetition) WarnOfMissingGpus(site.in.console, config.limits, *target);
   return ReadyJob{std::move(*spec), std::move(sizing)};
 }
 
@@ -483,7 +490,7 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
   // A dry run uploads the plugin too, because the coordinator plans only a job that it could run.
   // Stored plugins cost little and expire.
   const Status uploaded =
-      site.cluster->Upload(config.plugin_sha256, plugin.copy.bytes(), site.interrupt_fd());
+      site.cluster->Upload(config.code.plugin_sha256, plugin.copy.bytes(), site.interrupt_fd());
   if (!uploaded && uploaded.error().code == ErrorCode::kCancelled) {
     if (const std::string death = site.local ? site.local->DeathText() : ""; !death.empty())
       return tl::unexpected(StopAs(site.in, kExitBug, death));
@@ -511,7 +518,8 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
     Error error = WithPrefix(site.context, answer.error());
     const bool is_tolerated = tolerates && tolerates(answer.error());
     // After any other error, the job may run.
-    if (is_tolerated || ExitCodeOf(error) == kExitRefused) RemovePlaceMark(site.in.env, config);
+    if (is_tolerated || ExitCodeOf(error) == kExitRefused)
+      RemovePlaceMark(site.in.env, config.plan);
     if (is_tolerated) return JobId();
     if (error.code == ErrorCode::kUnsupported) error.help_page = kCodePlugin;
     return tl::unexpected(StopWith(site.in, error));

@@ -98,9 +98,9 @@ Result<SelectedInputs> ListInputs(const Invocation& invocation,
                                   const wire::JobConfig& config, const std::string& output_dir);
 Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options,
                                 const PluginJob& job);
-// Applies the rules for directories to the side tables of `config`.
+// Applies the rules for directories to the side tables of `code`.
 Status CheckSideDirectories(const Invocation& invocation, const PluginJob& job,
-                            const wire::JobConfig& config);
+                            const wire::JobCode& code);
 
 // ---- the cluster
 

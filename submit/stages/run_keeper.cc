@@ -36,7 +36,7 @@ Result<std::string> KeepReplays(Cluster& cluster, const KeptRun& run, JobId job)
     request.offset = page.next;
   } while (request.offset > 0);
   MR_RETURN_IF_ERROR(run.WriteAnswer(all));
-  return all.config.plugin_sha256;
+  return all.config.code.plugin_sha256;
 }
 
 // `mrsubmit set` may have given a paused job another plugin.

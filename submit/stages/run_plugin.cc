@@ -27,10 +27,11 @@ Result<PluginFile> FindPluginFile(const RunSite& site, const RunOptions& options
                                  "without --like, write PLUGIN",
                                  options.plugin));
     const wire::JobConfig& earlier = site.like->spec.config;
-    MR_ASSIGN_OR_RETURN(std::string bytes, site.like->cluster->Download(earlier.plugin_sha256));
-    PluginCopy copy = PluginCopy::Make(env, earlier.plugin_name, std::move(bytes));
-    PluginReference reference{copy.source(),
-                              options.plugin.empty() ? earlier.job_name : options.plugin.substr(1)};
+    MR_ASSIGN_OR_RETURN(std::string bytes,
+                        site.like->cluster->Download(earlier.code.plugin_sha256));
+    PluginCopy copy = PluginCopy::Make(env, earlier.code.plugin_name, std::move(bytes));
+    PluginReference reference{
+        copy.source(), options.plugin.empty() ? earlier.code.job_name : options.plugin.substr(1)};
     return PluginFile{std::move(copy), std::move(reference)};
   }
   PluginReference reference = PluginReferenceOf(env, options.plugin);
@@ -38,7 +39,7 @@ Result<PluginFile> FindPluginFile(const RunSite& site, const RunOptions& options
   MR_ASSIGN_OR_RETURN(const std::string path, FindPlugin(env, reference.plugin, programs));
   MR_ASSIGN_OR_RETURN(PluginCopy copy, PluginCopy::Read(env, path));
   if (site.like && reference.job.empty() && options.config.stage <= 1)
-    reference.job = site.like->spec.config.job_name;
+    reference.job = site.like->spec.config.code.job_name;
   if (!options.files.empty()) {
     MR_ASSIGN_OR_RETURN(copy, AddFiles(env, copy, options.files, failed));
   }
@@ -102,7 +103,7 @@ Step<CheckedPlugin> CheckPlugin(const RunSite& site, const RunOptions& options) 
   const auto params = CheckParams(**job, options.params);
   if (!params) return StopBefore(site.in, params.error());
   Status side_files = CheckSideFiles(**job, options.config);
-  if (side_files) side_files = CheckSideDirectories(site.in, **job, options.config);
+  if (side_files) side_files = CheckSideDirectories(site.in, **job, options.config.code);
   if (!side_files) return StopBefore(site.in, side_files.error());
   PluginJob chosen = **job;  // copied before the plugin is moved
   return CheckedPlugin{std::move(*plugin), std::move(chosen)};

@@ -52,7 +52,7 @@ RunReporter::RunReporter(const RunSite& site, const RunOptions& whole,
   if (whole.then.empty()) return;
   const std::string& name = whole.config.name;
   labels_[kPipelineNameLabel] = LabelValue(name.empty() ? Join(jobs, " → ") : name);
-  labels_[api::kChainOutputLabel] = LabelValue(whole.config.output_dir);
+  labels_[api::kChainOutputLabel] = LabelValue(whole.config.writing.output_dir);
 }
 
 api::StageReport& RunReporter::ReportOf(size_t stage) {

@@ -43,7 +43,7 @@ void ReportSkippedData(const Invocation& invocation, const RunOptions& options,
                ", listed in ", Printable(JoinPath(options.output, "_bad"), 4096),
                SkippedGroupsNote(counters)));
   }
-  if (!options.config.skip_damaged_files) return;
+  if (!options.config.reading.skip_damaged_files) return;
   if (const std::string damaged = DescribeDamagedFilesOf(invocation.env, output.directory);
       !damaged.empty())
     invocation.console.Warn(damaged);
@@ -75,14 +75,14 @@ std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
   if (!recipe) return StopBefore(invocation, recipe.error()).value();
   AddNamedFiles(env, options, job, plugin.source(), *recipe);
   // A run that was killed may have moved the output aside.
-  const Status recovered =
-      options.dry_run ? Status()
-                      : RecoverOutput(env, options.config.output_dir, [](JobId) { return false; });
+  const Status recovered = options.dry_run ? Status()
+                                           : RecoverOutput(env, options.config.writing.output_dir,
+                                                           [](JobId) { return false; });
   if (!recovered) return StopBefore(invocation, recovered.error()).value();
-  const Result<StoredOutput> output = ReadStoredOutput(env, options.config.output_dir);
+  const Result<StoredOutput> output = ReadStoredOutput(env, options.config.writing.output_dir);
   if (!output) return StopBefore(invocation, output.error()).value();
   const Freshness freshness = JudgeFreshness(*output, *recipe);
-  if (freshness.state == Freshness::State::kNoRecipe && !options.config.overwrite)
+  if (freshness.state == Freshness::State::kNoRecipe && !options.config.writing.overwrite)
     return StopBefore(invocation, RefuseWithoutRecipe(*output).value()).value();
   PrintFreshness(invocation.console, options, *output, *recipe, freshness);
   if (freshness.state == Freshness::State::kCurrent) {
@@ -91,7 +91,7 @@ std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
     ReportSkippedData(invocation, options, *output);
     return kExitDone;
   }
-  if (freshness.state == Freshness::State::kStale) options.config.overwrite = true;
+  if (freshness.state == Freshness::State::kStale) options.config.writing.overwrite = true;
   AttachRecipe(*recipe, options.config);
   return std::nullopt;
 }

@@ -43,13 +43,14 @@ JobId FindJobToResume(Cluster& cluster, const wire::JobConfig& config, bool of_a
       if (!seals.empty() &&
           !HaveSameFiles(seals, LabelOf(config.labels, kRecipeFilesLabel), of_any_build))
         continue;
-      if (job.output_dir == config.output_dir && job.kept_maps > 0 && job.id.value > newest.value)
+      if (job.output_dir == config.writing.output_dir && job.kept_maps > 0 &&
+          job.id.value > newest.value)
         newest = job.id;
     }
   }
   if (newest.value == 0 || of_any_build) return newest;
   const Result<wire::JobConfig> earlier = FetchConfig(cluster, newest);
-  return earlier && earlier->plugin_sha256 == config.plugin_sha256 ? newest : JobId();
+  return earlier && earlier->code.plugin_sha256 == config.code.plugin_sha256 ? newest : JobId();
 }
 
 class StageExecutor {
@@ -223,8 +224,8 @@ class StageExecutor {
   // Returns the job's nonce. A local run claims the directory itself, with a lock that shows when
   // the run has been killed.
   Result<uint64_t> HoldOutput(const PlannedJob& job) {
-    const std::string& directory = job.options.config.output_dir;
-    if (site_.hold && directory == whole_.config.output_dir) return site_.hold->nonce();
+    const std::string& directory = job.options.config.writing.output_dir;
+    if (site_.hold && directory == whole_.config.writing.output_dir) return site_.hold->nonce();
     const uint64_t nonce = RandomSeed();
     if (!site_.hold) return nonce;
     Env& env = site_.in.env;
@@ -275,16 +276,16 @@ class StageExecutor {
     if (!ready) return tl::unexpected(ready.error());
     wire::JobConfig& config = ready->spec.config;
     // Only the first round inspects the side tables.
-    if (is_repetition && !config.side_files.empty())
-      config.needs_parquet |= needs_parquet_[action.stage] != 0;
-    needs_parquet_[action.stage] = config.needs_parquet ? 1 : 0;
+    if (is_repetition && !config.code.side_files.empty())
+      config.plan.needs_parquet |= needs_parquet_[action.stage] != 0;
+    needs_parquet_[action.stage] = config.plan.needs_parquet ? 1 : 0;
     const bool shares_cluster = display_ != nullptr && !site_.local;
     if (shares_cluster && !is_repetition) {
-      if (config.reducers > 0 && !stage.is_forced)
+      if (config.shuffle.reducers > 0 && !stage.is_forced)
         config.resume_from = FindJobToResume(*site_.cluster, config, whole_.resume);
       if (config.resume_from.value != 0) {
         const Result<wire::JobConfig> resumed = FetchConfig(*site_.cluster, config.resume_from);
-        if (resumed) InheritHotKeys(*resumed, config);
+        if (resumed) InheritHotKeys(*resumed, config.code);
       }
       // Inspecting inputs can take longer than another command's whole job.
       if (!IsStillNext(action)) return WatchedJob();
@@ -307,7 +308,7 @@ class StageExecutor {
       Passes(action.stage, action.unit, Fail(config.error()));
       return;
     }
-    const std::string output = config->output_dir;
+    const std::string output = config->writing.output_dir;
     Watch({action.stage, action.unit, {id, std::move(*config), output}, /*attached=*/true}, whole_);
   }
 

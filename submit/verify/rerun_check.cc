@@ -55,7 +55,7 @@ RerunTask CompareWithRows(Env& env, const Capsule& capsule, const wire::AttemptR
     const auto old = std::ranges::find(FilesOf(before), file.name, &wire::OutputFile::name);
     if (old != FilesOf(before).end() && old->checksum == file.checksum) continue;
     if (old == FilesOf(before).end() || !file.name.ends_with(".parquet")) break;
-    const std::string published = JoinPath(config.output_dir, file.name);
+    const std::string published = JoinPath(config.writing.output_dir, file.name);
     const auto sum = SumOf(env, published, [](uint64_t) {});
     if (!sum || sum->checksum != old->checksum) break;
     const auto compared = CompareParquet(

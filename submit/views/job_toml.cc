@@ -31,9 +31,10 @@ std::string ParamsToml(const PluginJob& job) {
 
 std::string SpecToml(Env& env, const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  std::string text = StrCat("plugin = ", TomlText(StrCat(config.plugin_name, ":", config.job_name)),
-                            "   # sha256 ", config.plugin_sha256,
-                            "\noutput = ", TomlText(config.output_dir), "\n");
+  std::string text =
+      StrCat("plugin = ", TomlText(StrCat(config.code.plugin_name, ":", config.code.job_name)),
+             "   # sha256 ", config.code.plugin_sha256,
+             "\noutput = ", TomlText(config.writing.output_dir), "\n");
   for (const auto& [name, setting] : SettingsOf(spec, "")) {
     if (name == "param") continue;
     std::vector<std::string> values;  // one per line
@@ -43,7 +44,8 @@ std::string SpecToml(Env& env, const wire::JobSpec& spec) {
     text += StrCat(name, " = ", shown, "\n");
   }
   text += StrCat("input-compression = ", TomlText(GivenCompression(env, spec)), "\n");
-  return text + (config.params.empty() ? "" : StrCat("[params]\n", ParamsToml(config.params)));
+  return text +
+         (config.code.params.empty() ? "" : StrCat("[params]\n", ParamsToml(config.code.params)));
 }
 
 }  // namespace mr::submit

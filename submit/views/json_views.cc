@@ -54,7 +54,7 @@ Json OptionsJson(const wire::JobSpec& spec) {
     for (const std::string& text : TextsOf(row, spec.config))
       options[std::string(row.option.name)] = text;
   }
-  options["reducers"] = StrCat(spec.config.reducers);  // a number even for a broadcast join
+  options["reducers"] = StrCat(spec.config.shuffle.reducers);  // a number even for a broadcast join
   return options;
 }
 

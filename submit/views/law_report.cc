@@ -63,7 +63,7 @@ std::string InputLine(const LawResult& result) {
 
 std::string LawText(const LawResult& result, const Style& style) {
   const wire::LawReport& report = result.report;
-  const std::string& name = result.order.config.job_name;
+  const std::string& name = result.order.config.code.job_name;
   if (result.ok()) {
     return StrCat(style.Green(style.ok()), " ", name, ": ", Counted(result.order.rounds, "round"),
                   " over ", FormatCounted(report.records, "record"), " (", FormatSize(report.bytes),
@@ -86,7 +86,7 @@ std::string LawText(const LawResult& result, const Style& style) {
 Json LawJson(const LawResult& result) {
   const wire::LawReport& report = result.report;
   Json line = JsonLine("test");
-  line["job"] = result.order.config.job_name;
+  line["job"] = result.order.config.code.job_name;
   line["ok"] = result.ok();
   line["rounds"] = result.order.rounds;
   line["records"] = report.records;

@@ -42,8 +42,8 @@ void Redact(wire::JobView& job) {
 void Redact(wire::JobEvent& event) { RedactDifference(event.text); }
 
 void Redact(wire::JobSpec& spec) {
-  spec.config.params.clear();
-  spec.config.range_bounds.clear();  // keys
+  spec.config.code.params.clear();
+  spec.config.plan.range_bounds.clear();  // keys
 }
 
 void Redact(wire::ListFailuresResponse& failures) {

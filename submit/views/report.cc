@@ -468,13 +468,13 @@ std::string FailureBody(const wire::JobView& job, const ReportContext& context) 
 std::string FailureBody(const wire::JobConfig& config, const wire::Failure& failure,
                         const Style& style) {
   wire::JobView job;
-  job.job_name = config.job_name;
-  job.plugin_name = config.plugin_name;
+  job.job_name = config.code.job_name;
+  job.plugin_name = config.code.plugin_name;
   job.failure.emplace().failure = failure;
   ReportContext context;
-  context.maps_batches = wire::MapsBatches(config);
+  context.maps_batches = wire::MapsBatches(config.code);
   context.style = style;
-  context.build = config.plugin_build;
+  context.build = config.code.plugin_build;
   return FailureBody(job, context);
 }
 

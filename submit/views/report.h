@@ -23,7 +23,7 @@ struct ReportContext {
   wire::PluginBuild build = {};  // of the job's plugin, if known
   std::string endpoint = {};     // for -c in suggested commands; empty = not needed
   bool of_pipeline = false;      // the job belongs to a stage of `make`
-  uint32_t skip_limit = 0;       // JobConfig::skip_bad_records
+  uint32_t skip_limit = 0;       // FaultPolicy::skip_bad_records
   bool keeps_work = false;       // its finished tasks stay in the output directory
   bool maps_batches = false;     // wire::MapsBatches()
 };

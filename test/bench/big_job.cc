@@ -49,12 +49,12 @@ class Writer {
     config.name = name;
     config.user = "ada";
     config.labels = std::move(labels);
-    config.plugin_sha256 = std::string(64, 'a');
-    config.plugin_name = "wordcount.so";
-    config.job_name = "wordcount";
-    config.output_dir = StrCat("/data/", name);
-    config.reducers = reducers;
-    config.split_bytes = kSplitBytes;
+    config.code.plugin_sha256 = std::string(64, 'a');
+    config.code.plugin_name = "wordcount.so";
+    config.code.job_name = "wordcount";
+    config.writing.output_dir = StrCat("/data/", name);
+    config.shuffle.reducers = reducers;
+    config.splits.split_bytes = kSplitBytes;
     record.spec.inputs = {{"/data/in.txt", "", maps * kSplitBytes, 1, wire::Compression::kNone}};
     Add(std::move(record));
     return {state_.last_job, 4711};

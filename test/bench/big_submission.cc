@@ -81,12 +81,12 @@ void Submit(Caller& caller, size_t inputs, bool tells_pages) {
   wire::SubmitJobRequest submit;
   submit.nonce = RandomSeed();
   wire::JobConfig& config = submit.spec.config;
-  config.name = config.job_name = "large";
+  config.name = config.code.job_name = "large";
   config.user = "bench";
-  config.plugin_sha256 = Sha256Hex(plugin);
-  config.plugin_name = "large.so";
-  config.output_dir = StrCat("/nonexistent/big-submission-", RandomSeed());
-  config.split_bytes = 64u << 20;
+  config.code.plugin_sha256 = Sha256Hex(plugin);
+  config.code.plugin_name = "large.so";
+  config.writing.output_dir = StrCat("/nonexistent/big-submission-", RandomSeed());
+  config.splits.split_bytes = 64u << 20;
   std::vector<wire::PutBlobRequest> pages;
   for (size_t first = 0; first < inputs; first += wire::kMaxInputsPerPage) {
     wire::InputPage page;

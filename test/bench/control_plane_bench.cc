@@ -419,14 +419,14 @@ void Submit(const std::string& endpoint, Job wanted) {
   wire::SubmitJobRequest submit;
   submit.nonce = RandomSeed();
   wire::JobConfig& config = submit.spec.config;
-  config.name = config.job_name = "noop";
+  config.name = config.code.job_name = "noop";
   config.user = "bench";
-  config.plugin_sha256 = blob.sha256;
-  config.plugin_name = "noop.so";
-  config.output_dir = StrCat("/nonexistent/control-plane-bench-", RandomSeed());
-  config.split_bytes = kSplitBytes;
+  config.code.plugin_sha256 = blob.sha256;
+  config.code.plugin_name = "noop.so";
+  config.writing.output_dir = StrCat("/nonexistent/control-plane-bench-", RandomSeed());
+  config.splits.split_bytes = kSplitBytes;
   // Without reduces, maps would write job output, for which they need permission.
-  config.reducers = std::max(static_cast<uint32_t>(wanted.reduces), 1u);
+  config.shuffle.reducers = std::max(static_cast<uint32_t>(wanted.reduces), 1u);
   submit.spec.inputs.push_back(
       {"/nonexistent/input", "", wanted.maps * kSplitBytes, 1, wire::Compression::kNone});
   const auto job = (*client)->Ask<wire::SubmitJobResponse>(submit, patience);

@@ -111,8 +111,8 @@ void RunMap(benchmark::State& state, const mr_job_def& job, std::string_view tex
   const auto splits = test::WriteInput(scratch / "text", text, 64u << 20);
   for (auto _ : state) {
     test::AttemptFixture fixture(scratch.path());
-    fixture.assignment.config.reducers = 4;
-    fixture.assignment.config.task_memory_bytes = 256u << 20;  // no spill
+    fixture.assignment.config.shuffle.reducers = 4;
+    fixture.assignment.config.limits.task_memory_bytes = 256u << 20;  // no spill
     wire::MapWork work{splits};
     if (const auto result = RunMapAttempt(fixture.context, job, work); !result) {
       return state.SkipWithError(result.error().message.c_str());

@@ -24,7 +24,7 @@ class Cluster {
     core_.Step(now_, BlobStored{test::PluginHash(), 1000});
     wire::SubmitJobRequest submit{test::MakeSpec(maps, reducers)};
     submit.nonce = 1;
-    submit.spec.config.max_running = max_running;
+    submit.spec.config.limits.max_running = max_running;
     Send(std::move(submit));
   }
 

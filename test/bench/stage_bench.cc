@@ -212,7 +212,7 @@ void RunReduces(benchmark::State& state, const mr_job_def& job, uint32_t copies)
   for (auto _ : state) {
     AttemptFixture reduce(scratch / "reduce");
     reduce.assignment.attempt.task = {JobId{1}, Phase::kReduce, 0};
-    reduce.assignment.config.output_dir = scratch / "out";
+    reduce.assignment.config.writing.output_dir = scratch / "out";
     const auto result = RunReduceAttempt(reduce.context, job, WorkAt("ipc:///own"), options);
     if (!result) return state.SkipWithError(result.error().message.c_str());
     if (!PosixEnv().RemoveTree(scratch / "out")) std::abort();

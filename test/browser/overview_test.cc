@@ -57,7 +57,8 @@ class OverviewTest : public ClusterTest {
     wire::SubmitJobRequest copy;
     copy.spec = Send<wire::GetSpecResponse>(wire::GetSpecRequest{newest, 0, 100}).spec;
     copy.spec.config.user = user;
-    copy.spec.config.output_dir = copy.spec.config.output_real_dir = cluster_->Path("copy");
+    copy.spec.config.writing.output_dir = copy.spec.config.plan.output_real_dir =
+        cluster_->Path("copy");
     copy.nonce = 1;
     Send<wire::SubmitJobResponse>(std::move(copy));
   }

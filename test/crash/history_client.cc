@@ -148,12 +148,12 @@ class Caller {
     request.nonce = RandomSeed() | 1;
     request.spec.inputs.push_back({"/nonexistent/input", "", 1, 1, wire::Compression::kNone});
     wire::JobConfig& config = request.spec.config;
-    config.name = config.job_name = config.user = kUser;
-    config.plugin_sha256 = upload.sha256;
-    config.plugin_name = "none.so";
-    config.output_dir = StrCat("/nonexistent/output-", request.nonce);
-    config.split_bytes = 64u << 20;
-    config.slots_per_task = 64;
+    config.name = config.code.job_name = config.user = kUser;
+    config.code.plugin_sha256 = upload.sha256;
+    config.code.plugin_name = "none.so";
+    config.writing.output_dir = StrCat("/nonexistent/output-", request.nonce);
+    config.splits.split_bytes = 64u << 20;
+    config.limits.slots_per_task = 64;
 
     const size_t index = jobs_.Add(request.nonce);
     Operation op{.kind = OpKind::kSubmit, .key = JobKey(request.nonce), .called_at = NowUs()};

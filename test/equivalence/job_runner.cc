@@ -88,15 +88,15 @@ void JobRunner::Configure(AttemptFixture& fixture, Phase phase, uint32_t index,
   fixture.assignment.attempt.task.index = index;
   if (job_.is_local) fixture.assignment.attempt.task.job.value = JobId::kLocal + 1;
   wire::JobConfig& config = fixture.assignment.config;
-  config.reducers = job_.partitions;
-  config.pack_shuffle = job_.packs;
-  config.range_bounds = job_.bounds;
-  config.task_memory_bytes = memory;
-  config.shuffle_codec = job_.codec;
-  config.output_compression = job_.output_codec;
-  config.combine = job_.combining != RandomJob::Combining::kNone;
-  config.output_dir = scratch_ / "out";
-  config.params["seed"] = std::to_string(job_.seed);
+  config.shuffle.reducers = job_.partitions;
+  config.plan.pack_shuffle = job_.packs;
+  config.plan.range_bounds = job_.bounds;
+  config.limits.task_memory_bytes = memory;
+  config.shuffle.shuffle_codec = job_.codec;
+  config.writing.output_compression = job_.output_codec;
+  config.shuffle.combine = job_.combining != RandomJob::Combining::kNone;
+  config.writing.output_dir = scratch_ / "out";
+  config.code.params["seed"] = std::to_string(job_.seed);
 }
 
 JobRunner::Problem JobRunner::RunMaps() {

@@ -12,10 +12,10 @@ namespace {
 
 wire::JobSpec Valid() {
   wire::JobSpec spec;
-  spec.config.plugin_sha256 = std::string(64, 'a');
-  spec.config.output_dir = "/out";
-  spec.config.split_bytes = 1000;
-  spec.config.record_bytes = 7;
+  spec.config.code.plugin_sha256 = std::string(64, 'a');
+  spec.config.writing.output_dir = "/out";
+  spec.config.splits.split_bytes = 1000;
+  spec.config.reading.record_bytes = 7;
   for (const uint64_t size : {0, 1, 999, 1000, 12'345}) {
     wire::InputFile file;
     file.path = "/in/" + std::to_string(size);
@@ -51,8 +51,8 @@ void CheckPlan(const wire::JobSpec& spec, const coordinator::SplitPlan& plan) {
       CHECK_EQ(split.begin, reached);
       CHECK(split.begin <= split.end && split.end <= file->size_bytes);
       reached = split.end;
-      if (config.input_format == wire::InputFormat::kFixed)
-        CHECK_EQ(split.begin % config.record_bytes, 0u);
+      if (config.reading.input_format == wire::InputFormat::kFixed)
+        CHECK_EQ(split.begin % config.reading.record_bytes, 0u);
       CHECK_EQ(plan.Describe(map), coordinator::DescribeSplits(work));
     }
   }
@@ -85,9 +85,9 @@ std::vector<std::string> Seeds() {
   for (const auto format :
        {wire::InputFormat::kBlocks, wire::InputFormat::kWhole, wire::InputFormat::kFixed}) {
     wire::JobSpec spec = Valid();
-    spec.config.input_format = format;
-    spec.config.reducers = 3;
-    spec.config.range_bounds = {"a", "b"};
+    spec.config.reading.input_format = format;
+    spec.config.shuffle.reducers = 3;
+    spec.config.plan.range_bounds = {"a", "b"};
     spec.inputs[4].compression = wire::Compression::kGzip;
     seeds.push_back(Encoded(spec));
   }

@@ -31,43 +31,44 @@ Cluster::Wanted Cluster::PlanJob(uint32_t number) {
     reduces = job.maps / 2;
   }
   job.spec = coordinator::test::MakeSpec(job.maps, reduces, "");
-  job.spec.config.plugin_sha256 = kFaultyPlugin.sha256;
+  job.spec.config.code.plugin_sha256 = kFaultyPlugin.sha256;
   const bool in_store = options_.in_store > 0 && random.Chance(options_.in_store);
   AimAt(job.spec.config, StrCat(in_store ? OutputFiles::kStore : "", "/out", number));
   job.spec.config.user = StrCat("user", number % 3);
-  job.spec.config.task_timeout_ms = 20'000 + static_cast<int64_t>(random.Below(30'000));
-  job.spec.config.priority = static_cast<wire::Priority>(random.Below(3));
-  job.spec.config.slots_per_task = 1 + static_cast<uint32_t>(random.Below(options_.slots));
+  job.spec.config.limits.task_timeout_ms = 20'000 + static_cast<int64_t>(random.Below(30'000));
+  job.spec.config.limits.priority = static_cast<wire::Priority>(random.Below(3));
+  job.spec.config.limits.slots_per_task = 1 + static_cast<uint32_t>(random.Below(options_.slots));
   if (options_.gpus > 0) {
     const uint32_t amounts[] = {0, 300, 500, 1000, options_.gpus * 1000};
-    job.spec.config.gpu_milli = amounts[random.Below(std::size(amounts))];
-    if (random.Chance(0.8)) job.spec.config.slots_per_task = 1;  // so that tasks meet on a device
+    job.spec.config.limits.gpu_milli = amounts[random.Below(std::size(amounts))];
+    if (random.Chance(0.8))
+      job.spec.config.limits.slots_per_task = 1;  // so that tasks meet on a device
   }
   // Injected faults alone must not fail the job.
-  job.spec.config.max_attempts = 100;
-  job.spec.config.backup = random.Chance(0.8) && !churns;
-  if (options_.copies_all) job.spec.config.copy_maps = wire::CopyPolicy::kOn;
-  job.spec.config.backup_factor_percent = 100 + static_cast<uint32_t>(random.Below(200));
+  job.spec.config.faults.max_attempts = 100;
+  job.spec.config.faults.backup = random.Chance(0.8) && !churns;
+  if (options_.copies_all) job.spec.config.shuffle.copy_maps = wire::CopyPolicy::kOn;
+  job.spec.config.faults.backup_factor_percent = 100 + static_cast<uint32_t>(random.Below(200));
   return job;
 }
 
 // The client sends the directory's real path, unless its host does not mount that file system.
 void Cluster::AimAt(wire::JobConfig& config, std::string directory) {
-  config.output_real_dir = world_.random().Chance(0.5) ? OutputFiles::RealPath(directory) : "";
-  config.output_dir = std::move(directory);
+  config.plan.output_real_dir = world_.random().Chance(0.5) ? OutputFiles::RealPath(directory) : "";
+  config.writing.output_dir = std::move(directory);
 }
 
 // Uses the output directory of the previous job.
 void Cluster::ShareOutput(wire::JobConfig& config) {
-  const std::string directory = wanted_.back().spec.config.output_dir;
+  const std::string directory = wanted_.back().spec.config.writing.output_dir;
   AimAt(config, world_.random().Chance(0.5) ? directory : OutputFiles::OtherName(directory));
-  config.overwrite = world_.random().Chance(0.5);
+  config.writing.overwrite = world_.random().Chance(0.5);
 }
 
 bool Cluster::SharesOutput(const Wanted& job) const {
   return std::any_of(wanted_.begin(), wanted_.end(), [&](const Wanted& other) {
-    return &other != &job && OutputFiles::RealPath(other.spec.config.output_dir) ==
-                                 OutputFiles::RealPath(job.spec.config.output_dir);
+    return &other != &job && OutputFiles::RealPath(other.spec.config.writing.output_dir) ==
+                                 OutputFiles::RealPath(job.spec.config.writing.output_dir);
   });
 }
 
@@ -75,8 +76,8 @@ bool Cluster::SharesOutput(const Wanted& job) const {
 void Cluster::Poison(Wanted& job, uint32_t map) {
   const auto fault = static_cast<TaskFault>(world_.random().Below(kTaskFaults));
   job.poisoned[map] = fault;
-  job.spec.config.max_attempts = 4;
-  if (fault == TaskFault::kHangs) job.spec.config.task_timeout_ms = 5000;
+  job.spec.config.faults.max_attempts = 4;
+  if (fault == TaskFault::kHangs) job.spec.config.limits.task_timeout_ms = 5000;
   job.may_fail = true;
 }
 
@@ -84,16 +85,16 @@ void Cluster::DrawKind(Wanted& job) {
   Random& random = world_.random();
   wire::JobConfig& config = job.spec.config;
   if (random.Chance(options_.may_fail)) {
-    config.max_failed_permille = 500;
+    config.faults.max_failed_permille = 500;
     for (uint32_t map = 0; map < job.maps / 2; ++map) Poison(job, map);
   } else if (random.Chance(options_.pauses)) {
-    config.on_failure = wire::OnFailure::kPause;
+    config.faults.on_failure = wire::OnFailure::kPause;
     Poison(job, 0);
   }
   if (random.Chance(options_.tied))
-    config.tie_ms = 5000 + static_cast<int64_t>(random.Below(10'000));
+    config.limits.tie_ms = 5000 + static_cast<int64_t>(random.Below(10'000));
   if (random.Chance(0.3) && options_.life == Duration{})
-    config.max_running = 1 + static_cast<uint32_t>(random.Below(3));
+    config.limits.max_running = 1 + static_cast<uint32_t>(random.Below(3));
 }
 
 void Cluster::PlanJobs() {
@@ -137,10 +138,11 @@ void Cluster::Submit(Wanted job, Duration when) {
   const size_t index = wanted_.size();
   wanted_.push_back(std::move(job));
   world_.After(when, nullptr, [this, index] { Talk(index); });
-  if (wanted_[index].spec.config.tie_ms == 0 || world_.random().Chance(0.5)) return;
+  if (wanted_[index].spec.config.limits.tie_ms == 0 || world_.random().Chance(0.5)) return;
   world_.After(world_.Uniform({}, options_.chaos), nullptr, [this, index] {
     Wanted& left = wanted_[index];
-    left.silent_until = world_.elapsed() + milliseconds(left.spec.config.tie_ms) + seconds(5);
+    left.silent_until =
+        world_.elapsed() + milliseconds(left.spec.config.limits.tie_ms) + seconds(5);
   });
 }
 
@@ -168,7 +170,7 @@ void Cluster::SendNext(size_t index) {
     job.change_request = next_request_;
     CallCoordinator(index, next_request_++,
                     wire::SetJobRequest{*job.id, kMendedPlugin.sha256, "mended.so", std::nullopt,
-                                        job.spec.config.plugin_build});
+                                        job.spec.config.code.plugin_build});
   } else {
     CallCoordinator(index, next_request_++, wire::WatchJobRequest{*job.id, "", job.version, 1000});
   }
@@ -214,7 +216,7 @@ void Cluster::HearRefusal(Wanted& job, const wire::ErrorResponse& error, uint64_
     // Attempts of the old job may still be writing. In the same directory the new job must leave
     // them alone.
     if (world_.random().Chance(0.5))
-      AimAt(again.spec.config, again.spec.config.output_dir + "-again");
+      AimAt(again.spec.config, again.spec.config.writing.output_dir + "-again");
     again.maps = job.maps;
     return Submit(std::move(again), world_.Uniform({}, seconds(2)));
   }
@@ -267,7 +269,7 @@ void Cluster::Hear(size_t index, const wire::Response& response) {
 }
 
 void Cluster::Follow(Wanted& job, const wire::JobView& view) {
-  if (view.id != *job.id || view.output_dir != job.spec.config.output_dir)
+  if (view.id != *job.id || view.output_dir != job.spec.config.writing.output_dir)
     return world_.Blame(
         StrCat("a client asked for ", JobFileName(*job.id), " and got ", JobFileName(view.id)));
   if (job.ended && view.state != *job.ended)
@@ -300,7 +302,7 @@ void Cluster::Follow(Wanted& job, const wire::JobView& view) {
 // leftovers, even though its attempts may still run, and submits again.
 void Cluster::FreeOutput(const Wanted& job) {
   if (std::exchange(freed_output_, true)) return;
-  output_files_.RemoveLeftovers(job.spec.config.output_dir, [this](JobId id) {
+  output_files_.RemoveLeftovers(job.spec.config.writing.output_dir, [this](JobId id) {
     const coordinator::JobEntry* entry = coordinator_->state().Find(id);
     return entry != nullptr && entry->stage != coordinator::JobStage::kEnded;
   });
@@ -317,10 +319,10 @@ void Cluster::SubmitAgain(const Wanted& job) {
   again.spec = job.spec;
   again.maps = job.maps;
   again.spec.config.resume_from = *job.id;
-  again.spec.config.plugin_sha256 = kMendedPlugin.sha256;
+  again.spec.config.code.plugin_sha256 = kMendedPlugin.sha256;
   again.input_pages = job.input_pages;
-  again.spec.config.max_attempts = 100;
-  again.spec.config.tie_ms = 0;
+  again.spec.config.faults.max_attempts = 100;
+  again.spec.config.limits.tie_ms = 0;
   Submit(std::move(again), world_.Uniform({}, seconds(5)));
 }
 
@@ -337,18 +339,18 @@ void Cluster::CheckEnd(const Wanted& job) {
     }
     output_files_.CheckSucceeded(*job.id, job.spec.config, job.maps, without);
   }
-  if (*job.ended == wire::JobState::kKilled && !job.kill && job.spec.config.tie_ms == 0)
+  if (*job.ended == wire::JobState::kKilled && !job.kill && job.spec.config.limits.tie_ms == 0)
     world_.Blame(StrCat(ToString(*job.id), " was killed without a request"));
   // OutputFiles checks that another job really held the output directory. If the report of the last
   // task is lost, a later job may replace the output before the task runs again.
   if (*job.ended == wire::JobState::kFailed && !job.may_fail && !job.too_large && !job.sent_away &&
       !output_files_.WasReplaced(*job.id))
     world_.Blame(StrCat(ToString(*job.id), " failed without a valid reason"));
-  const bool must_fail = !job.poisoned.empty() && job.spec.config.max_failed_permille == 0 &&
-                         job.spec.config.on_failure == wire::OnFailure::kFail;
+  const bool must_fail = !job.poisoned.empty() && job.spec.config.faults.max_failed_permille == 0 &&
+                         job.spec.config.faults.on_failure == wire::OnFailure::kFail;
   const bool kills = !job.killers.empty() && options_.kills_chance >= 1 &&
-                     job.spec.config.max_failed_permille == 0 &&
-                     job.spec.config.on_failure == wire::OnFailure::kFail;
+                     job.spec.config.faults.max_failed_permille == 0 &&
+                     job.spec.config.faults.on_failure == wire::OnFailure::kFail;
   if (succeeded && kills)
     world_.Blame(StrCat(ToString(*job.id), " succeeded, but one of its tasks kills every worker"));
   if (succeeded && must_fail)

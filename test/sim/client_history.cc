@@ -46,8 +46,8 @@ void ClientHistory::Asks(const wire::Request& request, const std::string& sender
     operations_.push_back(
         {.kind = test::OpKind::kSubmit, .key = KeyOf(submit->nonce), .called_at = now});
     Write(id, OwnerOf(submit->nonce), ValueOf(sender.empty() ? config.user : sender));
-    Write(id, PriorityOf(submit->nonce), ValueOf(config.priority));
-    Write(id, LimitOf(submit->nonce), ValueOf(config.max_running));
+    Write(id, PriorityOf(submit->nonce), ValueOf(config.limits.priority));
+    Write(id, LimitOf(submit->nonce), ValueOf(config.limits.max_running));
   } else if (const auto* set = std::get_if<wire::SetJobRequest>(&request.body)) {
     if (set->priority) Write(id, PriorityOf(set->job.nonce), ValueOf(*set->priority));
     if (set->max_running) Write(id, LimitOf(set->job.nonce), ValueOf(*set->max_running));
@@ -79,7 +79,7 @@ void ClientHistory::Hears(const wire::Request& request, const wire::ResponseBody
     See(std::get<wire::SetJobRequest>(request.body).job, set->state);
   } else if (const auto* spec = std::get_if<wire::GetSpecResponse>(&answer)) {
     Read(LimitOf(std::get<wire::GetSpecRequest>(request.body).job.nonce),
-         ValueOf(spec->spec.config.max_running));
+         ValueOf(spec->spec.config.limits.max_running));
   } else if (const auto* drained = std::get_if<wire::DrainResponse>(&answer)) {
     See(drained->worker);
   } else if (const auto* cluster = std::get_if<wire::ClusterResponse>(&answer)) {

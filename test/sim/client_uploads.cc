@@ -28,7 +28,7 @@ void Cluster::PageInputs(Wanted& job) {
 
 void Cluster::PlanUploads(Wanted& job) {
   if (options_.members == 1) return;
-  const bool is_mended = job.id || job.spec.config.plugin_sha256 == kMendedPlugin.sha256;
+  const bool is_mended = job.id || job.spec.config.code.plugin_sha256 == kMendedPlugin.sha256;
   const auto& [bytes, sha256] = is_mended ? kMendedPlugin : kFaultyPlugin;
   job.uploads = {{sha256, bytes.size(), 0, bytes}};
   if (job.id) return;

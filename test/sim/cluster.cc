@@ -103,7 +103,7 @@ Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
 }
 
 std::optional<TaskFault> Cluster::FaultOf(const wire::Assignment& assignment) const {
-  if (assignment.config.plugin_sha256 == kMendedPlugin.sha256) return std::nullopt;
+  if (assignment.config.code.plugin_sha256 == kMendedPlugin.sha256) return std::nullopt;
   const TaskId& task = assignment.attempt.task;
   for (const Wanted& job : wanted_) {
     if (job.nonce == task.job.nonce && job.poisoned.contains(task.index))
@@ -114,7 +114,7 @@ std::optional<TaskFault> Cluster::FaultOf(const wire::Assignment& assignment) co
 
 bool Cluster::KillsWorker(const wire::Assignment& assignment) {
   const TaskId& task = assignment.attempt.task;
-  const bool kills = assignment.config.plugin_sha256 != kMendedPlugin.sha256 &&
+  const bool kills = assignment.config.code.plugin_sha256 != kMendedPlugin.sha256 &&
                      std::any_of(wanted_.begin(), wanted_.end(), [&](const Wanted& job) {
                        return job.nonce == task.job.nonce && job.killers.contains(task.index) &&
                               world_.random().Chance(options_.kills_chance);

@@ -73,8 +73,8 @@ void Cluster::WatchDrain(const std::string& worker) {
 void Cluster::KillAttempt() {
   const Wanted* job = AnyJob();
   if (job == nullptr) return;
-  const bool map = job->spec.config.reducers == 0 || world_.random().Chance(0.5);
-  const uint32_t count = map ? job->maps : job->spec.config.reducers;
+  const bool map = job->spec.config.shuffle.reducers == 0 || world_.random().Chance(0.5);
+  const uint32_t count = map ? job->maps : job->spec.config.shuffle.reducers;
   const TaskId task{*job->id, map ? Phase::kMap : Phase::kReduce,
                     static_cast<uint32_t>(world_.random().Below(count))};
   Tell(wire::KillRequest{*job->id, task, "it takes too long"}, false);

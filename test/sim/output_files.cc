@@ -37,7 +37,7 @@ std::string Records(const std::vector<uint32_t>& maps) {
 // The job's configuration, with the real path of its output directory.
 wire::JobConfig ConfigOf(const wire::Assignment& assignment) {
   wire::JobConfig config = assignment.config;
-  config.output_dir = OutputFiles::RealPath(config.output_dir);
+  config.writing.output_dir = OutputFiles::RealPath(config.writing.output_dir);
   return config;
 }
 
@@ -106,7 +106,7 @@ std::string OutputFiles::Read(const std::string& path) {
 template <class Call>
 auto OutputFiles::Watch(const wire::Assignment& assignment, Call call) {
   const JobId job = assignment.attempt.task.job;
-  const std::string out = RealPath(assignment.config.output_dir);
+  const std::string out = RealPath(assignment.config.writing.output_dir);
   std::set<JobId>& users = users_[out];
   users.insert(job);
   const bool alone = users.size() == 1;
@@ -123,14 +123,15 @@ auto OutputFiles::Watch(const wire::Assignment& assignment, Call call) {
 void OutputFiles::CheckMayWrite(const wire::Assignment& assignment, const Contents& others) {
   const auto* finish = std::get_if<wire::FinishWork>(&assignment.work);
   // Before that task, nothing is written that anyone else could see.
-  if (finish == nullptr && RealPath(assignment.config.output_dir).starts_with(kStore)) return;
+  if (finish == nullptr && RealPath(assignment.config.writing.output_dir).starts_with(kStore))
+    return;
   // it removes only its own files, whichever job holds the directory
   const bool cleans_up = finish != nullptr && !finish->success;
   const bool taken = std::any_of(others.begin(), others.end(),
                                  [](const auto& file) { return IsClaim(file.first); });
   if (taken && !cleans_up) {
-    world_.Blame(StrCat(ToString(assignment.attempt), " writes to ", assignment.config.output_dir,
-                        ", which another job has claimed"));
+    world_.Blame(StrCat(ToString(assignment.attempt), " writes to ",
+                        assignment.config.writing.output_dir, ", which another job has claimed"));
   }
 }
 
@@ -143,7 +144,7 @@ void OutputFiles::CheckRefusal(const wire::Assignment& assignment, const Content
   });
   if (has_reason) return;
   world_.Blame(StrCat(ToString(assignment.attempt), " may not write to ",
-                      assignment.config.output_dir, ", though no other job does"));
+                      assignment.config.writing.output_dir, ", though no other job does"));
 }
 
 // Old output that the job has moved aside (--overwrite) counts as if it were still in its place.
@@ -168,11 +169,12 @@ OutputFiles::Contents OutputFiles::FilesOfOthers(JobId job, const std::string& o
 void OutputFiles::CheckUntouched(const wire::Assignment& assignment, const Contents& before,
                                  const Contents& after) {
   const JobId job = assignment.attempt.task.job;
-  const std::string out = RealPath(assignment.config.output_dir);
+  const std::string out = RealPath(assignment.config.writing.output_dir);
   const auto* finish = std::get_if<wire::FinishWork>(&assignment.work);
   // In a store, old parts are replaced one by one, so an interrupted task has replaced some.
   const bool replaces_some = finish != nullptr && finish->success && out.starts_with(kStore);
-  const bool replaces = assignment.config.overwrite && (replaces_some || HasReceipt(job, out));
+  const bool replaces =
+      assignment.config.writing.overwrite && (replaces_some || HasReceipt(job, out));
   for (const auto& [path, content] : before) {
     const auto found = after.find(path);
     if (found != after.end() && found->second == content) continue;
@@ -196,7 +198,7 @@ bool OutputFiles::HasReceipt(JobId job, const std::string& out) {
 // ---- what task processes do ---------------------------------------------------------------------
 
 Status OutputFiles::Take(const wire::Assignment& assignment) {
-  const std::string out = RealPath(assignment.config.output_dir);
+  const std::string out = RealPath(assignment.config.writing.output_dir);
   return Watch(assignment, [&] {
     return worker::ClaimForJob(EnvOf(out), assignment.attempt.task.job, ConfigOf(assignment),
                                assignment.earlier_writers);
@@ -208,8 +210,8 @@ Status OutputFiles::Write(const wire::Assignment& assignment, const std::vector<
   const AttemptId& attempt = assignment.attempt;
   return Watch(assignment, [&]() -> Status {
     const wire::JobConfig config = ConfigOf(assignment);
-    MR_ASSIGN_OR_RETURN(auto writer,
-                        worker::OutputWriter::Create(EnvOf(config.output_dir), config, attempt));
+    MR_ASSIGN_OR_RETURN(auto writer, worker::OutputWriter::Create(EnvOf(config.writing.output_dir),
+                                                                  config, attempt));
     const std::string text = StrCat(JobFileName(attempt.task.job), " ", ToString(attempt), "@",
                                     attempt.epoch, " #", digest, Records(maps));
     MR_RETURN_IF_ERROR(writer->Main().Append(text));
@@ -225,9 +227,10 @@ Result<std::vector<wire::OutputFile>> OutputFiles::Publish(const wire::Assignmen
   std::unique_ptr<worker::OutputWriter>& writer = writers_.at(assignment.attempt);
   const JobId job = assignment.attempt.task.job;
   const worker::OutputLayout layout(job, ConfigOf(assignment));
-  const std::string part = JoinPath(
-      assignment.config.overwrite ? JoinPath(layout.job, worker::kNewDirectory) : layout.out,
-      PartName(assignment.attempt.task));
+  const std::string part =
+      JoinPath(assignment.config.writing.overwrite ? JoinPath(layout.job, worker::kNewDirectory)
+                                                   : layout.out,
+               PartName(assignment.attempt.task));
   const std::string before = Read(part);  // from an earlier attempt with a granted commit
   auto files = Watch(assignment, [&] {
     if (sick) FailSoon();
@@ -249,8 +252,9 @@ Status OutputFiles::Finish(const wire::Assignment& assignment, bool sick) {
   const wire::JobConfig config = ConfigOf(assignment);
   return Watch(assignment, [&] {
     if (sick) FailSoon();
-    const Status done = worker::FinishJob(EnvOf(config.output_dir), assignment.attempt.task.job,
-                                          config, std::get<wire::FinishWork>(assignment.work));
+    const Status done =
+        worker::FinishJob(EnvOf(config.writing.output_dir), assignment.attempt.task.job, config,
+                          std::get<wire::FinishWork>(assignment.work));
     Heal();
     return done;
   });
@@ -305,16 +309,16 @@ void OutputFiles::CheckReceipts() {
 void OutputFiles::CheckSucceeded(JobId job, const wire::JobConfig& config, uint32_t maps,
                                  const std::set<TaskId>& without) {
   if (replaced_.contains(job)) return;
-  const std::string out = RealPath(config.output_dir);
+  const std::string out = RealPath(config.writing.output_dir);
   if (!HasReceipt(job, out))
     world_.Blame(StrCat(ToString(job), " succeeded, but ", out, " does not hold its receipt"));
-  const bool map_only = config.reducers == 0;
+  const bool map_only = config.shuffle.reducers == 0;
   std::vector<uint32_t> all;
   for (uint32_t map = 0; map < maps; ++map) {
     if (!without.contains({job, Phase::kMap, map})) all.push_back(map);
   }
   std::set<std::string> inputs;  // of the reduces
-  for (uint32_t index = 0; index < (map_only ? maps : config.reducers); ++index) {
+  for (uint32_t index = 0; index < (map_only ? maps : config.shuffle.reducers); ++index) {
     const TaskId task{job, map_only ? Phase::kMap : Phase::kReduce, index};
     const std::string path = JoinPath(out, PartName(task));
     const std::string content = Read(path);
@@ -333,7 +337,7 @@ void OutputFiles::CheckSucceeded(JobId job, const wire::JobConfig& config, uint3
 }
 
 void OutputFiles::CheckCleaned(JobId job, const wire::JobConfig& config) {
-  const std::string out = RealPath(config.output_dir);
+  const std::string out = RealPath(config.writing.output_dir);
   // Its finish task had succeeded, but all answers were lost.
   if (out.starts_with(kStore) && HasReceipt(job, out)) return;
   for (const auto& [path, content] : Tree(out)) {

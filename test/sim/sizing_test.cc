@@ -63,7 +63,7 @@ double RunMaps(TaskPool& pool, uint32_t slots, const std::function<double(uint32
 
 double SecondsOf(const Workload& work, uint64_t split_bytes, uint32_t reducers) {
   wire::JobSpec spec = coordinator::test::MakeSpec(1, reducers);
-  spec.config.split_bytes = split_bytes;
+  spec.config.splits.split_bytes = split_bytes;
   spec.inputs = work.inputs;
   coordinator::JobEntry job;
   job.plan = coordinator::PlanSplits(spec).value();

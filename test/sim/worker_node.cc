@@ -124,7 +124,7 @@ void WorkerNode::UseGpus(const worker::StartAttempt& action) {
         world_.Blame(StrCat(ToString(attempt), " overcommits GPU ", device, " of ", endpoint_));
     }
   }
-  const uint32_t asked = attempt.task.phase == Phase::kFinish ? 0 : action.config->gpu_milli;
+  const uint32_t asked = attempt.task.phase == Phase::kFinish ? 0 : action.config->limits.gpu_milli;
   if (gpus.devices.size() * gpus.milli != asked)
     world_.Blame(StrCat(ToString(attempt), " runs with other GPUs than its job asks for"));
 }

@@ -113,12 +113,12 @@ void WorkerNode::RunMap(uint32_t slot) {
   }
   if (FreeScratchBytes() == 0 || (around_.chaos() && random.Chance(options_.disk_full)))
     return FailTask(slot, wire::FailureCause::kDiskFull, "no space left in scratch");
-  if (assignment.config.reducers == 0) {
+  if (assignment.config.shuffle.reducers == 0) {
     task.maps_read = {attempt.task.index};
     return WriteOutput(slot);
   }
   run_files_[attempt] = false;
-  const uint32_t reducers = assignment.config.reducers;
+  const uint32_t reducers = assignment.config.shuffle.reducers;
   wire::MapResult result;
   result.output_bytes = output_bytes_;
   result.partition_bytes = std::vector<uint64_t>(reducers, 10);

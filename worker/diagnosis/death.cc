@@ -182,11 +182,11 @@ void BlameProcesses(uint64_t max, wire::Failure& failure) {
                            " processes and threads (this worker's --task-pids)");
 }
 
-void AddGroupText(const wire::JobConfig& config, wire::Failure& failure) {
+void AddGroupText(const wire::JobCode& code, wire::Failure& failure) {
   const bool in_group = failure.function == "reduce" || failure.function == "combine";
   if (!in_group || failure.excerpt.empty() || !failure.key_text.empty()) return;
   const bool is_cut = failure.excerpt.size() < failure.record_bytes;
-  failure.key_text = DecodeKey(wire::GroupTypeOf(config), failure.excerpt, is_cut).value_or("");
+  failure.key_text = DecodeKey(wire::GroupTypeOf(code), failure.excerpt, is_cut).value_or("");
 }
 
 wire::Failure FailureOfDeath(const DeathReport& death, const std::optional<KillReason>& reason,

@@ -51,7 +51,7 @@ struct DeathReport {
   int64_t cpu_ms = 0;                         // since the process began
   uint64_t peak_memory_bytes = 0;
   uint64_t memory_limit_bytes = 0;  // 0 = none
-  uint64_t memory_asked_bytes = 0;  // JobConfig::memory_limit_bytes; 0 = the slot's share
+  uint64_t memory_asked_bytes = 0;  // JobLimits::memory_limit_bytes; 0 = the slot's share
   GroupVerdict group;
 };
 
@@ -71,7 +71,7 @@ std::string SignalName(int signal_number);  // "SIGSEGV"
 void BlameProcesses(uint64_t max, wire::Failure& failure);
 
 // If reduce() or combine() has failed at a group, decodes the group into Failure::key_text.
-void AddGroupText(const wire::JobConfig& config, wire::Failure& failure);
+void AddGroupText(const wire::JobCode& code, wire::Failure& failure);
 
 // The end of a log that a failure shows: at most 20 lines.
 std::string LogTail(std::string_view log);

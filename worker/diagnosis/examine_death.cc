@@ -75,7 +75,7 @@ void ReadFatalInstruction(const BlackBox& box, DeathReport& death) {
 wire::AutopsyRequest RequestFor(const BlackBox& box, const DeathReport& death,
                                 const std::optional<wire::Assignment>& assignment) {
   wire::AutopsyRequest request;
-  if (assignment) request.plugin_name = assignment->config.plugin_name;
+  if (assignment) request.plugin_name = assignment->config.code.plugin_name;
   const size_t frames = std::min<size_t>(box.frame_count, std::size(box.frame_text));
   for (size_t i = 0; i < frames; ++i)
     request.frames.push_back(FieldText(box.frame_text[i], sizeof box.frame_text[i]));
@@ -83,7 +83,8 @@ wire::AutopsyRequest RequestFor(const BlackBox& box, const DeathReport& death,
   request.input = InputOf(assignment, death);
   request.record_offset = death.record_offset;
   request.wants_excerpt = death.excerpt.empty();  // after SIGKILL, when no handler could save one
-  request.wants_line = assignment && IsText(assignment->config.input_format) && death.row == 0;
+  request.wants_line =
+      assignment && IsText(assignment->config.reading.input_format) && death.row == 0;
   request.row = death.row;
   return request;
 }
@@ -125,8 +126,8 @@ DeathReport ExamineDeath(const BlackBox& box, int wait_status, std::string_view 
   if (death.phase != MR_PHASE_NONE) ReadPosition(box, death);
   if (death.handler_ran) ReadFatalInstruction(box, death);
   // The record of a row of Parquet is a byte without meaning.
-  const bool is_row =
-      death.row > 0 && assignment && assignment->config.input_format == wire::InputFormat::kRows;
+  const bool is_row = death.row > 0 && assignment &&
+                      assignment->config.reading.input_format == wire::InputFormat::kRows;
   if (is_row) death.excerpt.clear();
   wire::AutopsyRequest request = RequestFor(box, death, assignment);
   const std::optional<wire::AutopsyRequest> of_store = TakeStorePart(request, assignment, keys);

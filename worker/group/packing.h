@@ -8,7 +8,7 @@
 namespace mr::worker {
 
 inline bool MayBePacked(const wire::JobConfig& config, const mr_job_def& job) {
-  return config.pack_shuffle && config.reducers <= kMaxPackedPartitions &&
+  return config.plan.pack_shuffle && config.shuffle.reducers <= kMaxPackedPartitions &&
          job.partition_kind != MR_PARTITION_RANGE;
 }
 

@@ -150,11 +150,11 @@ class ColumnReader final : public RecordReader {
 Result<std::unique_ptr<RecordReader>> MakeColumnReader(std::unique_ptr<TableReader> table,
                                                        const wire::JobConfig& config) {
   const table::Column declared =
-      table::Column::Of("", "+s", false, {table::Column::Of(config.column, "u", true)});
+      table::Column::Of("", "+s", false, {table::Column::Of(config.reading.column, "u", true)});
   MR_RETURN_IF_ERROR(table->Select({.declared = &declared, .needs_all = true}));
   return std::make_unique<ColumnReader>(std::move(table),
-                                        config.input_format == wire::InputFormat::kBlocks,
-                                        config.divided_group_bytes > 0);
+                                        config.reading.input_format == wire::InputFormat::kBlocks,
+                                        config.plan.divided_group_bytes > 0);
 }
 
 }  // namespace mr::worker

@@ -49,8 +49,8 @@ class DamageReader final : public RecordReader {
   DamageReader(Env& env, wire::InputFile file, const wire::JobConfig& config)
       : env_(env),
         file_(std::move(file)),
-        task_bytes_(config.task_memory_bytes),
-        may_grow_file_(config.growing_inputs) {}
+        task_bytes_(config.limits.task_memory_bytes),
+        may_grow_file_(config.reading.growing_inputs) {}
 
   Result<bool> Next(Batch& batch) override {
     batch = {&records_};

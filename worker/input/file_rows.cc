@@ -48,7 +48,7 @@ class FileRows final : public TableReader {
   explicit FileRows(const TableInput& input)
       : TableReader(input),
         content_bytes_max_(
-            std::min(input.config.task_memory_bytes / kFileContentDivisor, kRecordBytesMax)),
+            std::min(input.config.limits.task_memory_bytes / kFileContentDivisor, kRecordBytesMax)),
         is_pending_(split_.begin == 0),
         padded_path_(path_ + std::string(kSlackBytes, '\0')) {
     path_column_.children.pop_back();

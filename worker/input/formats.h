@@ -64,7 +64,7 @@ inline bool MayBeUncompressed(const wire::InputFile& file) {
 // The first kContentHeadBytes of a file after decompression. Errors: those of reading it.
 Result<std::string> ReadContentHead(Env& env, const wire::InputFile& file);
 
-// Reads JobConfig::column of `table` in the format kLines or kBlocks (record_reader.h). Errors:
+// Reads ReadingConfig::column of `table` in the format kLines or kBlocks (record_reader.h). Errors:
 // those of TableReader::Select().
 Result<std::unique_ptr<RecordReader>> MakeColumnReader(std::unique_ptr<TableReader> table,
                                                        const wire::JobConfig& config);

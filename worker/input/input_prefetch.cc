@@ -63,7 +63,7 @@ void InputPrefetch::Enter(size_t index, const std::function<void(const wire::Spl
     const wire::Split& split = splits_[inspected_];
     if (!prefetcher_->HasFile(inspected_)) continue;
     // Only the reader knows whether the job wants the content.
-    if (wire::ReadsFilesAsRows(config_)) rehearse(split);
+    if (wire::ReadsFilesAsRows(config_.reading)) rehearse(split);
     if (PatternOf(split) != Pattern::kByContent) continue;
     // The ends of the next file were requested with those of this one, so that wait is short.
     if (inspected_ > index + 1 && !prefetcher_->HasCaughtUp(inspected_)) break;
@@ -92,20 +92,21 @@ Result<std::unique_ptr<ReadableFile>> InputPrefetch::OpenKnown(const std::string
 bool InputPrefetch::IsFetched(const wire::InputFile& file) const {
   return !IsLocalPath(file.path) && CapabilitiesOf(file.path).can_read_ranges &&
          file.size_bytes > 0 &&
-         (!file.etag.empty() || (file.mtime_ns != 0 && !config_.growing_inputs));
+         (!file.etag.empty() || (file.mtime_ns != 0 && !config_.reading.growing_inputs));
 }
 
 InputPrefetch::Pattern InputPrefetch::PatternOf(const wire::Split& split) const {
   const wire::InputFile& file = split.file;
-  if (wire::ReadsFilesAsRows(config_)) return Pattern::kAnywhere;
+  if (wire::ReadsFilesAsRows(config_.reading)) return Pattern::kAnywhere;
   if (!MayBeUncompressed(file)) return Pattern::kFrontToBack;
   const auto fits = [&](uint64_t bytes) {
     return SpansFile(split) && file.size_bytes <= std::min(bytes, prefetcher_->piece_bytes());
   };
-  if (config_.input_format == wire::InputFormat::kFile || wire::IsCheckJob(config_))
+  if (config_.reading.input_format == wire::InputFormat::kFile || wire::IsCheckJob(config_))
     return fits(file.size_bytes) ? Pattern::kFrontToBack : Pattern::kAnywhere;
-  if (!wire::ReadsTables(config_) || fits(kWholeTableBytesMax)) return Pattern::kFrontToBack;
-  const auto format = wire::ExpectedFormat(config_, file.path);
+  if (!wire::ReadsTables(config_.reading) || fits(kWholeTableBytesMax))
+    return Pattern::kFrontToBack;
+  const auto format = wire::ExpectedFormat(config_.reading, file.path);
   if (wire::HasTextRows(format) || wire::IsStream(format)) return Pattern::kFrontToBack;
   return Pattern::kByContent;
 }

@@ -171,14 +171,14 @@ class LakeFileReader final : public table::ParquetReader {
 
 Result<std::unique_ptr<table::ParquetReader>> ReadInTableSchema(
     std::unique_ptr<table::ParquetReader> stored, const wire::InputFile& file,
-    const wire::JobConfig& config) {
+    const wire::PlanResults& plan) {
   if (file.table.empty()) return stored;
   const auto refuse = [&](std::string_view why) {
     return Fail(ErrorCode::kUnsupported,
                 StrCat(file.path, " cannot be read as a part of ", file.table, ": ", why));
   };
-  const auto text = config.table_schemas.find(file.table);
-  if (text == config.table_schemas.end()) return refuse("the job lacks the table's schema");
+  const auto text = plan.table_schemas.find(file.table);
+  if (text == plan.table_schemas.end()) return refuse("the job lacks the table's schema");
   MR_ASSIGN_OR_RETURN(table::Column columns, table::SchemaFromText(text->second));
   MR_RETURN_IF_ERROR(table::CheckDeclarable(columns));
   table::Column sources = columns;

@@ -1,6 +1,6 @@
 // Reads a file of a Delta Lake or Iceberg table as if it had been written with the table's schema.
 //
-// That schema is in JobConfig::table_schemas, as worker/table/schema_text.h describes it. Further
+// That schema is in PlanResults::table_schemas, as worker/table/schema_text.h describes it. Further
 // members of each column, and of each member of a struct, say where a file has its values:
 //   "id"            the field id, which decides if the file has ids
 //   "stored"        otherwise, the names that it may have in the file
@@ -19,6 +19,6 @@ namespace mr::worker {
 // columns cannot be found in the file. Select() refuses types that cannot be widened.
 Result<std::unique_ptr<table::ParquetReader>> ReadInTableSchema(
     std::unique_ptr<table::ParquetReader> stored, const wire::InputFile& file,
-    const wire::JobConfig& config);
+    const wire::PlanResults& plan);
 
 }  // namespace mr::worker

@@ -138,7 +138,7 @@ std::unique_ptr<RecordReader> OpenLines(RecordInput& input) {
 }
 
 std::unique_ptr<RecordReader> OpenDelimited(RecordInput& input) {
-  return std::make_unique<LineReader>(input, input.config.delimiter);
+  return std::make_unique<LineReader>(input, input.config.reading.delimiter);
 }
 
 std::unique_ptr<RecordReader> OpenBlocks(RecordInput& input) {

@@ -74,14 +74,14 @@ bool HasListColumn(const table::Column& column) {
 
 // Depends only on the footer and the job, so all splits of a file get the same answer.
 bool IsDividedByRows(const table::ParquetReader& reader, uint64_t size_bytes,
-                     const wire::JobConfig& config) {
-  if (config.divided_group_bytes == 0 || reader.is_placeholder()) return false;
+                     const wire::PlanResults& plan) {
+  if (plan.divided_group_bytes == 0 || reader.is_placeholder()) return false;
   // Each split would decode the lists of all rows before it, which only slow records make up for.
-  if (config.row_step == 0 && HasListColumn(reader.columns())) return false;
+  if (plan.row_step == 0 && HasListColumn(reader.columns())) return false;
   using Wide = unsigned __int128;
   const uint64_t most_rows = std::ranges::max(reader.row_groups(), {}, &table::RowGroup::rows).rows;
-  return config.divided_group_bytes == 1 ||
-         Wide{most_rows} * size_bytes >= Wide{config.divided_group_bytes} * reader.row_count();
+  return plan.divided_group_bytes == 1 ||
+         Wide{most_rows} * size_bytes >= Wide{plan.divided_group_bytes} * reader.row_count();
 }
 
 class ParquetRows final : public TableReader {
@@ -90,10 +90,10 @@ class ParquetRows final : public TableReader {
               const TableInput& input)
       : TableReader(input), file_(std::move(file)), reader_(std::move(reader)) {
     const std::span<const table::RowGroup> all = reader_->row_groups();
-    const bool is_divided = IsDividedByRows(*reader_, split_.file.size_bytes, input.config);
+    const bool is_divided = IsDividedByRows(*reader_, split_.file.size_bytes, input.config.plan);
     if (is_divided) {
       const RowDivision division(split_.file.size_bytes, reader_->row_count(),
-                                 input.config.row_step);
+                                 input.config.plan.row_step);
       begin_row_ = division.RowAt(split_.begin);
       end_row_ = division.RowAt(split_.end);
     }
@@ -276,11 +276,11 @@ Result<std::unique_ptr<TableReader>> OpenParquetRows(const TableInput& input) {
                                                   memory.bytes() / 16);
   MR_ASSIGN_OR_RETURN(const std::string magic, ReadStoredHead(*file, 4));
   // PARE begins an encrypted file, or perhaps a title above JSON lines.
-  if (magic != "PAR1" && (magic != "PARE" || config.skip_header > 0)) return nullptr;
+  if (magic != "PAR1" && (magic != "PARE" || config.reading.skip_header > 0)) return nullptr;
   MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, stat, false));
   MR_ASSIGN_OR_RETURN(auto reader, table::ParquetReader::Open(*file, size, memory));
   file->EndOpening();
-  MR_ASSIGN_OR_RETURN(reader, ReadInTableSchema(std::move(reader), split.file, config));
+  MR_ASSIGN_OR_RETURN(reader, ReadInTableSchema(std::move(reader), split.file, config.plan));
   return std::make_unique<ParquetRows>(std::move(file), std::move(reader), input);
 }
 

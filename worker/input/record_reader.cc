@@ -47,7 +47,7 @@ class FixedReader final : public RecordReader {
   explicit FixedReader(RecordInput& input)
       : buffer_(std::move(input.buffer)),
         range_(input.range),
-        record_bytes_(input.config.record_bytes),
+        record_bytes_(input.config.reading.record_bytes),
         header_(input.header) {}
 
   Result<bool> Next(Batch& batch) override {
@@ -127,21 +127,22 @@ uint64_t RoundUp(uint64_t offset, uint64_t record_bytes) {
 
 // Whether the split at the beginning of a file has all its records.
 bool IsUncut(const wire::InputFile& file, const wire::JobConfig& config) {
-  const InputFormatRow::Cuts cuts = FormatRow(config.input_format).cuts;
+  const InputFormatRow::Cuts cuts = FormatRow(config.reading.input_format).cuts;
   if (cuts != InputFormatRow::Cuts::kGuessed) return cuts == InputFormatRow::Cuts::kNever;
-  return !config.split_csv || file.compression != wire::Compression::kNone;
+  return !config.plan.split_csv || file.compression != wire::Compression::kNone;
 }
 
 // Where reading must start to find the first record of the split (formats.h).
 uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::JobConfig& config) {
   if (file.compression != wire::Compression::kNone) return begin;
-  const InputFormatRow& format = FormatRow(config.input_format);
+  const InputFormatRow& format = FormatRow(config.reading.input_format);
   if (IsUncut(file, config)) return file.data_begin;
   if (format.cuts == InputFormatRow::Cuts::kGuessed) return begin;
-  if (format.end == InputFormatRow::End::kFixedSize) return RoundUp(begin, config.record_bytes);
+  if (format.end == InputFormatRow::End::kFixedSize)
+    return RoundUp(begin, config.reading.record_bytes);
   if (begin == file.data_begin) return begin;
   uint64_t look_back = 0;
-  for (const std::string& end : RecordEnds(config))
+  for (const std::string& end : RecordEnds(config.reading))
     look_back = std::max<uint64_t>(look_back, end.size());
   const uint64_t start = begin - std::min(begin, look_back);
   // The rest of a byte order mark would make a blank first line look like part of a stanza.
@@ -189,8 +190,8 @@ std::string RecordReader::Batch::TextOf(size_t index) const {
 Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::Split& split,
                                                          const wire::JobConfig& config) {
   if (wire::IsCheckJob(config)) return MakeDamageReader(env, split.file, config);
-  const wire::InputFormat format = config.input_format;
-  const uint64_t record_bytes = config.record_bytes;
+  const wire::InputFormat format = config.reading.input_format;
+  const uint64_t record_bytes = config.reading.record_bytes;
   if (split.begin > split.end) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("the split [", split.begin, ", ", split.end, ") of ", split.file.path,
@@ -199,11 +200,11 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
   if (format == wire::InputFormat::kFixed)
     MR_RETURN_IF_ERROR(CheckRecordBytes(split, record_bytes));
   const uint64_t data_begin = split.file.data_begin;
-  const CheckInput check = config.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
+  const CheckInput check = config.reading.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
   const bool uncut = IsUncut(split.file, config);
   wire::RowBounds bounds;
   const bool is_csv = format == wire::InputFormat::kCsv;
-  MR_ASSIGN_OR_RETURN(char separator, is_csv ? CsvSeparatorOf(config) : Result<char>('\0'));
+  MR_ASSIGN_OR_RETURN(char separator, is_csv ? CsvSeparatorOf(config.reading) : Result<char>('\0'));
   if (separator == 0) separator = ',';
   if (is_csv && !uncut) {
     MR_ASSIGN_OR_RETURN(bounds, GuessRowBounds(env, split, separator, check));
@@ -229,8 +230,8 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
     return std::make_unique<EmptyReader>(split.end - split.begin, bounds);
   }
   GrowingEnd end{compressed || uncut ? kToTheEnd : split.end};
-  if (config.growing_inputs && !compressed) {
-    MR_ASSIGN_OR_RETURN(end, FindGrowingEnd(env, split, end.offset, config));
+  if (config.reading.growing_inputs && !compressed) {
+    MR_ASSIGN_OR_RETURN(end, FindGrowingEnd(env, split, end.offset, config.reading));
   }
   // The rest of the file is the half-written row, as it was for a task that ran before it grew.
   if (has_next && end.offset < split.end) bounds.next = split.file.size_bytes;
@@ -241,20 +242,20 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
       std::make_unique<InputBuffer>(std::move(source), compressed ? 0 : start, buffer_end);
   const auto index = static_cast<size_t>(format);
   if (index >= kRecordOpeners.size() || kRecordOpeners[index] == nullptr) {
-    return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config),
+    return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config.reading),
                                                 " does not read ", split.file.path, " in records"));
   }
   // If the beginning of the data is known, reading starts there.
-  const uint32_t header = split.begin == 0 && data_begin == 0 ? config.skip_header : 0;
+  const uint32_t header = split.begin == 0 && data_begin == 0 ? config.reading.skip_header : 0;
   const uint64_t split_bytes = split.end - split.begin;
   RecordInput input{std::move(buffer), range, split_bytes, header, config, separator, bounds};
   std::unique_ptr<RecordReader> reader = kRecordOpeners[index](input);
   reader->source_ = file;
-  reader->may_grow_ = config.growing_inputs;
+  reader->may_grow_ = config.reading.growing_inputs;
   reader->has_open_end_ = end.is_open;
   if (end.leaves_out_last) reader->dropped_.unfinished_lines = 1;
   if (data_begin > 0 && data_begin >= split.begin)
-    reader->dropped_.header_records = config.skip_header;
+    reader->dropped_.header_records = config.reading.skip_header;
   return reader;
 }
 

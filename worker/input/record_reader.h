@@ -42,20 +42,20 @@ inline ArrowArray SliceOfRows(ArrowArray rows, size_t begin, size_t count) {
 //            are cut.
 //   kWhole   the file, even if it is empty. It belongs to the split that begins at 0.
 //   kFixed   record_bytes bytes, counted from the start of the file.
-//   kDelimited  the bytes before JobConfig::delimiter. The last record needs no delimiter.
+//   kDelimited  the bytes before ReadingConfig::delimiter. The last record needs no delimiter.
 //   kStanzas    lines between blank lines, with "\n" between them and none at the end.
 //   kCsv     a row with its quotes, without its line end (csv_row.h). A CR ends a row, too.
-//            With JobConfig::split_csv, a split begins with Split::first_row, or else with a guess
+//            With PlanResults::split_csv, a split begins with Split::first_row, or else with a guess
 //            that the caller must check (row_bounds). Without it, all rows belong to the split that
 //            begins at 0.
 //
-// OpenForJob() (row_reader.h) also reads tables. With JobConfig::column, a record of kLines is a
+// OpenForJob() (row_reader.h) also reads tables. With ReadingConfig::column, a record of kLines is a
 // value, and one of kBlocks is several values, each with "\n" behind it. Nulls are left out. A
 // value's offset is that of its line. In Parquet, it is 2^24 times the first row of its row group,
 // plus the bytes of the values before it there, each with a line end.
 //
-// The first JobConfig::skip_header records of a file are left out; for kBlocks, lines. With
-// JobConfig::growing_inputs, a file may have more data than at submission. Then only the records
+// The first ReadingConfig::skip_header records of a file are left out; for kBlocks, lines. With
+// ReadingConfig::growing_inputs, a file may have more data than at submission. Then only the records
 // count that had an end at that time.
 //
 // A UTF-8 byte order mark at the start of a file is not part of the first line, block or row, but
@@ -119,7 +119,7 @@ class RecordReader {
   // again.
   virtual Status CheckUnchanged(const wire::InputFile& file) const;
 
-  // What JobConfig::where has left out.
+  // What ReadingConfig::where has left out.
   struct Unselected {
     uint64_t rows = 0;        // including those of the row groups
     uint64_t row_groups = 0;  // that were not read
@@ -131,7 +131,7 @@ class RecordReader {
     uint64_t header_records = 0;
     uint64_t unfinished_lines = 0;  // at the end of growing files
     uint64_t empty_rows = 0;
-    uint64_t null_values = 0;  // of JobConfig::column
+    uint64_t null_values = 0;  // of ReadingConfig::column
     uint64_t column_rows = 0;  // all rows that were read for it, whether or not they were left out
     bool is_not_utf8 = false;  // the first rows of the file; they are passed on as they are
     Unselected unselected = {};

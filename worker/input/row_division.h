@@ -1,7 +1,7 @@
 // Which rows of a Parquet file a split has if its row groups are divided. Pure.
 //
 // The coordinator cuts files by bytes and knows no rows. So the rows, in units of
-// JobConfig::row_step, are spread evenly over the bytes, wherever they are really stored. Stored
+// PlanResults::row_step, are spread evenly over the bytes, wherever they are really stored. Stored
 // jobs rely on this arithmetic, and all workers must agree on it.
 #pragma once
 

@@ -144,16 +144,16 @@ struct FileBeginning {
 };
 
 Result<rows::Layout> ReadRowLayout(Env& env, const wire::InputFile& file,
-                                   const wire::JobConfig& config, uint32_t job_flags,
+                                   const wire::ReadingConfig& reading, uint32_t job_flags,
                                    FileBeginning& beginning) {
   const bool is_csv = (job_flags & (MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW)) != 0;
-  MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config));
+  MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(reading));
   const auto find = [&](std::string_view text, bool is_all) {
-    return rows::FindLayout(text, is_all, job_flags, is_csv, separator, config.skip_header);
+    return rows::FindLayout(text, is_all, job_flags, is_csv, separator, reading.skip_header);
   };
-  if ((job_flags & MR_JOB_JSON_ROWS) != 0 && config.skip_header == 0)
+  if ((job_flags & MR_JOB_JSON_ROWS) != 0 && reading.skip_header == 0)
     return find("", true).value_or(rows::Layout());
-  const CheckInput check = config.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
+  const CheckInput check = reading.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
   MR_ASSIGN_OR_RETURN(auto source, OpenByteSource(env, file, 0, check));
   InputBuffer buffer(std::move(source), 0, 0);
   for (bool more = true;;) {
@@ -177,16 +177,16 @@ Result<std::unique_ptr<RowReader>> OpenRowReader(Env& env, const wire::Split& sp
                                                  const wire::JobConfig& config, uint32_t job_flags,
                                                  FileBeginning& beginning) {
   MR_ASSIGN_OR_RETURN(rows::Layout layout,
-                      ReadRowLayout(env, split.file, config, job_flags, beginning));
+                      ReadRowLayout(env, split.file, config.reading, job_flags, beginning));
   // The layout says where the data begins, because it knows sep= lines and all kinds of line ends.
   wire::Split whole_split = split;
   whole_split.file.data_begin = 0;
   wire::JobConfig reading = config;
-  reading.skip_header = 0;
-  reading.csv_separator = std::string(1, layout.separator);
+  reading.reading.skip_header = 0;
+  reading.reading.csv_separator = std::string(1, layout.separator);
   MR_ASSIGN_OR_RETURN(auto lines, RecordReader::Open(env, whole_split, reading));
-  const bool cuts_lines =
-      config.input_format == wire::InputFormat::kLines && (job_flags & rows::kRowFlags) != 0;
+  const bool cuts_lines = config.reading.input_format == wire::InputFormat::kLines &&
+                          (job_flags & rows::kRowFlags) != 0;
   auto reader = std::make_unique<RowReader>(std::move(lines), std::move(layout), split.file.path,
                                             cuts_lines, split.begin == 0);
   if (!beginning.bytes.empty()) reader->CheckEncoding(beginning.bytes);  // the split may be shorter
@@ -197,8 +197,8 @@ Result<std::unique_ptr<RecordReader>> OpenRecordsForJob(Env& env, const wire::Sp
                                                         const wire::JobConfig& config,
                                                         uint32_t job_flags, mr_records& records) {
   if ((job_flags & (rows::kRowFlags | MR_JOB_HEAD_ROW)) == 0 ||
-      (config.input_format != wire::InputFormat::kLines &&
-       config.input_format != wire::InputFormat::kCsv)) {
+      (config.reading.input_format != wire::InputFormat::kLines &&
+       config.reading.input_format != wire::InputFormat::kCsv)) {
     return RecordReader::Open(env, split, config);
   }
   FileBeginning beginning;
@@ -211,7 +211,7 @@ Result<std::unique_ptr<RecordReader>> OpenRecordsForJob(Env& env, const wire::Sp
   return reader;
 }
 
-Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobConfig& config,
+Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobCode& code,
                           const wire::InputFile& file, bool is_compact, TableReader& reader) {
   const bool stores_all = (job.flags & MR_JOB_KEEPS_ROWS) != 0;
   const ArrowSchema* const schema = table::InputSchemaOf(job, file.tag);
@@ -226,7 +226,7 @@ Status SelectColumnsOfJob(const mr_job_def& job, const wire::JobConfig& config,
   }
   if (schema == nullptr) return reader.Select({.stores_all = stores_all});
   MR_ASSIGN_OR_RETURN(const table::Column declared,
-                      table::ChosenColumns(job, *schema, config.params));
+                      table::ChosenColumns(job, *schema, code.params));
   MR_RETURN_IF_ERROR(table::CheckDeclarable(declared));
   return reader.Select(
       {.declared = &declared, .stores_all = stores_all, .is_compact = is_compact && !stores_all});
@@ -239,11 +239,12 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
                                                  const mr_job_def& job, mr_records& records,
                                                  std::optional<uint64_t> task_bytes,
                                                  bool is_compact) {
-  if (!wire::ReadsTables(config)) return OpenRecordsForJob(env, split, config, job.flags, records);
+  if (!wire::ReadsTables(config.reading))
+    return OpenRecordsForJob(env, split, config, job.flags, records);
   MR_ASSIGN_OR_RETURN(auto reader, TableReader::Open(env, split, config, task_bytes));
-  if (config.input_format != wire::InputFormat::kRows)
+  if (config.reading.input_format != wire::InputFormat::kRows)
     return MakeColumnReader(std::move(reader), config);
-  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, config, split.file, is_compact, *reader));
+  MR_RETURN_IF_ERROR(SelectColumnsOfJob(job, config.code, split.file, is_compact, *reader));
   records.schema = &reader->schema();
   if (reader->columns().children.empty())
     records.head = {reader->partition_json().data(), reader->partition_json().size()};
@@ -252,7 +253,7 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
 
 Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
                                   const wire::JobConfig& config) {
-  const uint32_t flags = config.input_format == wire::InputFormat::kCsv
+  const uint32_t flags = config.reading.input_format == wire::InputFormat::kCsv
                              ? MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW
                              : MR_JOB_JSON_ROWS;
   FileBeginning beginning;
@@ -261,7 +262,8 @@ Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
   if (!found.problem.empty())
     return Fail(ErrorCode::kInvalidArgument, StrCat(split.file.path, ": ", found.problem));
   TableLines lines;
-  lines.csv = {found.head, found.separator, found.exact_width, table::CsvSpelling::Of(config)};
+  lines.csv = {found.head, found.separator, found.exact_width,
+               table::CsvSpelling::Of(config.reading)};
   lines.head_offset = found.head_offset;
   if (!found.head.empty())
     lines.head_line = found.head + (beginning.head_end.empty() ? "\n" : beginning.head_end);
@@ -270,16 +272,16 @@ Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
 }
 
 Result<char> FindCsvSeparator(Env& env, const wire::InputFile& file,
-                              const wire::JobConfig& config) {
+                              const wire::ReadingConfig& reading) {
   FileBeginning beginning;
   MR_ASSIGN_OR_RETURN(
       const rows::Layout layout,
-      ReadRowLayout(env, file, config, MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW, beginning));
+      ReadRowLayout(env, file, reading, MR_JOB_CSV_ROWS | MR_JOB_HEAD_ROW, beginning));
   return layout.separator;
 }
 
-Status CheckTakesSeparator(const wire::JobConfig& config, const mr_job_def& job) {
-  MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config));
+Status CheckTakesSeparator(const wire::ReadingConfig& reading, const mr_job_def& job) {
+  MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(reading));
   const bool splits_rows =
       job.input_format != nullptr && std::string_view(job.input_format) == "csv";
   if (separator == 0 || separator == ',' || !splits_rows || (job.flags & MR_JOB_CSV_ROWS) != 0)

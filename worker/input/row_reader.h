@@ -12,7 +12,7 @@
 
 namespace mr::worker {
 
-// The reader for a job: of rows (table_reader.h), of the values of JobConfig::column, or of
+// The reader for a job: of rows (table_reader.h), of the values of ReadingConfig::column, or of
 // records.
 // Sets the members of `records` that describe the file, such as `schema` and `head`; they are valid
 // as long as the reader. If `schema` is set, point `batch` to Batch::rows before each call of
@@ -38,11 +38,12 @@ struct TableLines {
 Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
                                   const wire::JobConfig& config);
 
-// The separator of a CSV file: that of `config`, or else the one that its first rows show. Errors:
+// The separator of a CSV file: that of `reading`, or else the one that its first rows show. Errors:
 // those of RecordReader.
-Result<char> FindCsvSeparator(Env& env, const wire::InputFile& file, const wire::JobConfig& config);
+Result<char> FindCsvSeparator(Env& env, const wire::InputFile& file,
+                              const wire::ReadingConfig& reading);
 
-// Fails with kInvalidArgument if the job would ignore JobConfig::csv_separator.
-Status CheckTakesSeparator(const wire::JobConfig& config, const mr_job_def& job);
+// Fails with kInvalidArgument if the job would ignore ReadingConfig::csv_separator.
+Status CheckTakesSeparator(const wire::ReadingConfig& reading, const mr_job_def& job);
 
 }  // namespace mr::worker

@@ -88,11 +88,11 @@ Result<uint64_t> CheckSameInput(const wire::InputFile& file, const ReadableFile&
 }
 
 Result<GrowingEnd> FindGrowingEnd(Env& env, const wire::Split& split, uint64_t end,
-                                  const wire::JobConfig& config) {
+                                  const wire::ReadingConfig& reading) {
   MR_ASSIGN_OR_RETURN(const auto file, OpenAsListed(env, split.file));
   MR_ASSIGN_OR_RETURN(const FileStat found, file->Stat());
   MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, found, true));
-  MR_ASSIGN_OR_RETURN(const uint64_t complete, FindLastEnd(*file, size, RecordEnds(config)));
+  MR_ASSIGN_OR_RETURN(const uint64_t complete, FindLastEnd(*file, size, RecordEnds(reading)));
   const bool has_open_record = complete < size && complete >= split.begin && complete < end;
   if (found.size_bytes == size) return GrowingEnd{end, false, has_open_record};
   return GrowingEnd{std::clamp(complete, split.begin, end), has_open_record, false};

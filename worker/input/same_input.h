@@ -32,6 +32,6 @@ struct GrowingEnd {
 // `end`: of the split, or of the whole file. Errors: those of Env::OpenForRead() and
 // CheckSameInput().
 Result<GrowingEnd> FindGrowingEnd(Env& env, const wire::Split& split, uint64_t end,
-                                  const wire::JobConfig& config);
+                                  const wire::ReadingConfig& reading);
 
 }  // namespace mr::worker

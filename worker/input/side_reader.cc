@@ -48,9 +48,10 @@ class SideTableReader {
         callback_(callback),
         callers_phase_(context.black_box.where.phase),
         host_scope_(context.black_box, MR_PHASE_NONE) {
-    config_.input_format = wire::InputFormat::kRows;
-    config_.input_schema = std::move(decided);
-    config_.task_memory_bytes = BudgetWithinLimit(context.assignment.config.task_memory_bytes);
+    config_.reading.input_format = wire::InputFormat::kRows;
+    config_.plan.input_schema = std::move(decided);
+    config_.limits.task_memory_bytes =
+        BudgetWithinLimit(context.assignment.config.limits.task_memory_bytes);
   }
 
   // `given`: the table's path. `source`: the same, or that of its copy on this worker.
@@ -76,7 +77,7 @@ class SideTableReader {
       if (file) splits.push_back({*file, 0, file->size_bytes});
       if (!file) all_found = Fail(file.error());
     }
-    InputPrefetch inputs(context_.env, splits, config_, config_.task_memory_bytes);
+    InputPrefetch inputs(context_.env, splits, config_, config_.limits.task_memory_bytes);
     SideCopyEnv copy(context_.env, source);
     const bool is_copy = source != given;
     for (uint32_t i = 0; i < splits.size(); ++i) {
@@ -181,13 +182,13 @@ Attempted<int> ReadSideTable(AttemptContext& context, const mr_job_def& job, std
   const ArrowSchema* const schema = table::SideSchemaOf(job, name);
   const std::string decided =
       schema == nullptr
-          ? table::SchemaTextOfSide(context.assignment.config.input_schema, std::string(name))
+          ? table::SchemaTextOfSide(context.assignment.config.plan.input_schema, std::string(name))
           : "";
   if (schema == nullptr && decided.empty()) {
     return SideTableFailure(wire::FailureCause::kFatal, name,
                             "the job reads it, but its tagged_schemas have no columns for it");
   }
-  const auto& side_files = context.assignment.config.side_files;
+  const auto& side_files = context.assignment.config.code.side_files;
   const auto given = side_files.find(std::string(name));
   if (given == side_files.end()) {
     return SideTableFailure(wire::FailureCause::kFatal, name,

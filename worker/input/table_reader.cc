@@ -94,21 +94,21 @@ Result<std::string> ReadContentHead(Env& env, const wire::InputFile& file) {
 Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Split& split,
                                                        const wire::JobConfig& config,
                                                        std::optional<uint64_t> task_bytes) {
-  const wire::ReadRequest request = wire::ReadRequestOf(config.params);
+  const wire::ReadRequest request = wire::ReadRequestOf(config.code.params);
   const auto format =
-      wire::ExpectedFormat(config, split.file.path).value_or(table::FileFormat::kJsonLines);
-  const auto memory = ParquetReaderShare(task_bytes.value_or(config.task_memory_bytes));
+      wire::ExpectedFormat(config.reading, split.file.path).value_or(table::FileFormat::kJsonLines);
+  const auto memory = ParquetReaderShare(task_bytes.value_or(config.limits.task_memory_bytes));
   MR_ASSIGN_OR_RETURN(auto reader, OpenByFormat({env, split, config, request, format, memory}));
   if (split.file.tag.empty() || split.file.tag != request.unfiltered_tag) {
-    MR_ASSIGN_OR_RETURN(reader->conditions_, where::ParseConditions(config.where));
+    MR_ASSIGN_OR_RETURN(reader->conditions_, where::ParseConditions(config.reading.where));
   }
   if (!split.file.partition.empty()) {
     reader->partition_ = wire::ParsePartitionPath(split.file.partition);
     MR_ASSIGN_OR_RETURN(reader->partition_types_,
-                        table::PartitionTypesFromText(config.partition_types));
+                        table::PartitionTypesFromText(config.plan.partition_types));
   }
-  reader->job_schema_text_ = table::SchemaTextOfInput(config.input_schema, split.file.tag);
-  if (config.input_schema.empty()) {
+  reader->job_schema_text_ = table::SchemaTextOfInput(config.plan.input_schema, split.file.tag);
+  if (config.plan.input_schema.empty()) {
     MR_ASSIGN_OR_RETURN(reader->request_, table::ColumnRequest::Of(request));
   }
   return reader;
@@ -347,11 +347,11 @@ Status SelectNoColumns(TableReader& reader) {
 }
 
 bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
-                     const wire::JobConfig& config) {
-  if (!wire::ReadsTables(config)) return false;
+                     const wire::ReadingConfig& reading) {
+  if (!wire::ReadsTables(reading)) return false;
   return std::ranges::any_of(splits, [&](const wire::Split& split) {
     const std::string& path = split.file.path;
-    const auto format = wire::ExpectedFormat(config, path);
+    const auto format = wire::ExpectedFormat(reading, path);
     if (format && format != table::FileFormat::kParquet) return !wire::HasTextRows(format);
     // To look into each object would take as long as the task.
     if (!IsLocalPath(path)) return true;

@@ -46,17 +46,17 @@ struct TableInput {
 // them, and at most table::kBatchRowsMax rows or table::kBatchBytesMax bytes. It may be empty. A
 // bad row is a batch of its own (Batch::why_bad). The head of a CSV file is not a row.
 //
-// Rows that fail JobConfig::where are left out before they are converted; the others keep their
+// Rows that fail ReadingConfig::where are left out before they are converted; the others keep their
 // offsets and numbers. InputFile::partition gives the columns that the file lacks.
 //
 // A line belongs to the split that has its first byte, and so does a row group, unless
-// JobConfig::divided_group_bytes applies. Further errors of Next(): those of table::ParquetReader.
+// PlanResults::divided_group_bytes applies. Further errors of Next(): those of table::ParquetReader.
 class TableReader : public RecordReader {
  public:
   // wire::ExpectedFormat() explains how the format of the file is recognised. Reads the footer
   // of a Parquet file, and the head of a CSV file. For a whole file, pass {file, 0, size_bytes};
   // Compression::kAuto is fine. `env` must outlive the reader. `task_bytes`: the task's memory, if
-  // it is less than JobConfig::task_memory_bytes.
+  // it is less than JobLimits::task_memory_bytes.
   //
   // Errors: those of RecordReader::Open() and table::ParquetReader::Open(); kInvalidArgument if the
   // name promises Parquet and the content is something else, or the layout of CSV is unclear.
@@ -72,7 +72,7 @@ class TableReader : public RecordReader {
   // All columns of the file. For text, they are inferred from the rows in its first MiB, whatever
   // the split; a file without rows may have none. Errors: those of Next().
   virtual Result<table::Column> FindColumns() = 0;
-  // `found`, and then the columns that only directories give, in JobConfig::partition_types.
+  // `found`, and then the columns that only directories give, in PlanResults::partition_types.
   table::Column WithPartitionColumns(table::Column found) const;
   // For each declared column, the directory that gives it; null if the file has the column, or no
   // directory does. A row of JSON lines may have it all the same. Errors: those of Select().
@@ -88,7 +88,7 @@ class TableReader : public RecordReader {
 
   struct Selection {
     // Has passed CheckDeclarable(). Its names find columns by the rule of mr/column_names.hpp.
-    // Null: JobConfig::input_schema. Without one, the file's own columns, or those that the job's
+    // Null: PlanResults::input_schema. Without one, the file's own columns, or those that the job's
     // ColumnRequest names.
     const table::Column* declared = nullptr;
     bool stores_all = false;  // Batch::stored has the undeclared columns, too
@@ -96,7 +96,7 @@ class TableReader : public RecordReader {
     bool is_compact = false;  // see MR_JOB_COMPACT_COLUMNS
   };
   // Errors: kInvalidArgument if a column is missing or has another type (table::MatchColumns());
-  // those of FindColumns() and table::ParquetReader::Select(). With JobConfig::input_schema, a file
+  // those of FindColumns() and table::ParquetReader::Select(). With PlanResults::input_schema, a file
   // without rows always fits, so Next() returns the errors about columns.
   Status Select(const Selection& selection);
   // Of Batch::rows. Valid after Select(). During Prepare(), they are table::ColumnSources::read.
@@ -150,7 +150,7 @@ class TableReader : public RecordReader {
   std::unique_ptr<table::RowSelection> selection_;  // of BindConditions(); null if all rows pass
   Unselected unselected_;
   table::SourceFile source_file_;
-  // For Prepare(), if the columns are those of JobConfig::input_schema. Its table is columns().
+  // For Prepare(), if the columns are those of PlanResults::input_schema. Its table is columns().
   std::optional<table::InputSchema> job_schema_;
 
  private:
@@ -187,6 +187,6 @@ Status SelectNoColumns(TableReader& reader);
 // Whether a split may be of a format without text rows, whose reader gets ParquetReaderShare().
 // Opens only local files whose names do not tell.
 bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
-                     const wire::JobConfig& config);
+                     const wire::ReadingConfig& reading);
 
 }  // namespace mr::worker

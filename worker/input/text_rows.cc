@@ -25,17 +25,18 @@ namespace {
 // The configuration of a job that would get the same rows as text.
 wire::JobConfig ConfigForRowText(const TableInput& input) {
   const wire::JobConfig& config = input.config;
-  wire::JobConfig reading;
+  wire::JobConfig text_config;
   const bool is_csv = input.format == table::FileFormat::kCsv;
-  reading.input_format = is_csv ? wire::InputFormat::kCsv : wire::InputFormat::kLines;
-  reading.skip_header = config.skip_header;
-  reading.growing_inputs = config.growing_inputs;
-  reading.split_csv = config.split_csv;
-  reading.csv_separator = config.csv_separator;
-  table::CsvSpelling::Of(config).CopyTo(reading);
-  if (reading.csv_separator.empty() && wire::CsvSuffixOf(input.split.file.path) == ".tsv")
-    reading.csv_separator = "\t";
-  return reading;
+  text_config.reading.input_format = is_csv ? wire::InputFormat::kCsv : wire::InputFormat::kLines;
+  text_config.reading.skip_header = config.reading.skip_header;
+  text_config.reading.growing_inputs = config.reading.growing_inputs;
+  text_config.plan.split_csv = config.plan.split_csv;
+  text_config.reading.csv_separator = config.reading.csv_separator;
+  table::CsvSpelling::Of(config.reading).CopyTo(text_config.reading);
+  if (text_config.reading.csv_separator.empty() &&
+      wire::CsvSuffixOf(input.split.file.path) == ".tsv")
+    text_config.reading.csv_separator = "\t";
+  return text_config;
 }
 
 bool DecompressesToParquet(Env& env, const wire::InputFile& file) {
@@ -47,8 +48,8 @@ bool DecompressesToParquet(Env& env, const wire::InputFile& file) {
 
 class TextRows final : public TableReader {
  public:
-  TextRows(const TableInput& input, wire::JobConfig reading, TableLines lines)
-      : TableReader(input), reading_(std::move(reading)), lines_(std::move(lines)) {
+  TextRows(const TableInput& input, wire::JobConfig text_config, TableLines lines)
+      : TableReader(input), text_config_(std::move(text_config)), lines_(std::move(lines)) {
     source_file_.head = lines_.head_line;
     source_file_.csv = &lines_.csv;
   }
@@ -56,8 +57,8 @@ class TextRows final : public TableReader {
   const table::CsvLayout* csv_layout() const override { return is_csv() ? &lines_.csv : nullptr; }
 
   Result<table::Column> FindColumns() override {
-    wire::JobConfig reading = reading_;
-    reading.split_csv = true;  // so that reading ends with the sample
+    wire::JobConfig text_config = text_config_;
+    text_config.plan.split_csv = true;  // so that reading ends with the sample
     const wire::Split start{split_.file, 0, std::min(split_.file.size_bytes, kInferenceBytes)};
     MR_ASSIGN_OR_RETURN(const TableLines lines, OpenTableLines(env_, start, reading));
     std::vector<std::string> sample;
@@ -171,7 +172,7 @@ class TextRows final : public TableReader {
   }
 
   const bool ends_file_ = split_.end >= split_.file.size_bytes;
-  const wire::JobConfig reading_;
+  const wire::JobConfig text_config_;
   const TableLines lines_;
   std::unique_ptr<table::TextColumns> parser_;
   Batch read_;  // from lines_
@@ -186,9 +187,9 @@ class TextRows final : public TableReader {
 }  // namespace
 
 Result<std::unique_ptr<TableReader>> OpenTextRows(const TableInput& input) {
-  wire::JobConfig reading = ConfigForRowText(input);
-  MR_ASSIGN_OR_RETURN(TableLines lines, OpenTableLines(input.env, input.split, reading));
-  return std::make_unique<TextRows>(input, std::move(reading), std::move(lines));
+  wire::JobConfig text_config = ConfigForRowText(input);
+  MR_ASSIGN_OR_RETURN(TableLines lines, OpenTableLines(input.env, input.split, text_config));
+  return std::make_unique<TextRows>(input, std::move(text_config), std::move(lines));
 }
 
 }  // namespace mr::worker

@@ -34,7 +34,7 @@ class WarcRows final : public TableReader {
   explicit WarcRows(const TableInput& input)
       : TableReader(input),
         body_bytes_max_(
-            std::min(input.config.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)),
+            std::min(input.config.limits.task_memory_bytes / kWarcBodyDivisor, kWarcBodyBytesMax)),
         omits_info_(input.request.omits_metadata) {}
 
   Result<table::Column> FindColumns() override { return table::WarcColumns(); }

@@ -15,7 +15,7 @@ namespace {
 // mrsubmit does not know the worker's own memory limit, which may be too low for the table.
 Result<std::shared_ptr<void>> AllocateJoinTable(const AttemptContext& context, uint64_t bytes) {
   const uint64_t budget =
-      wire::BroadcastBudget(context.assignment.config, context.memory_limit_bytes);
+      wire::BroadcastBudget(context.assignment.config.limits, context.memory_limit_bytes);
   if (bytes > budget) return MapScratchFile(JoinPath(context.scratch_dir, "join-table"), bytes);
   const auto arena = std::make_shared<Arena>(bytes);
   return std::shared_ptr<void>(arena, arena->data());
@@ -35,7 +35,8 @@ Attempted<std::shared_ptr<void>> LoadBroadcastSide(AttemptContext& context,
   // A replay may have a plugin with more columns. Pages cost nothing until they are touched.
   const wire::Assignment& assignment = context.assignment;
   const uint64_t bytes = std::max<uint64_t>(
-      plan.table_bytes, wire::BroadcastBudget(assignment.config, context.memory_limit_bytes));
+      plan.table_bytes,
+      wire::BroadcastBudget(assignment.config.limits, context.memory_limit_bytes));
   const Result<std::shared_ptr<void>> memory = AllocateJoinTable(context, bytes);
   if (!memory) return tl::unexpected(FailureOf(memory.error()));
   target.sink.fold_memory = memory->get();

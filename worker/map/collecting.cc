@@ -75,8 +75,8 @@ class CollectionIn final : public Collection {
   const Spill spill_ = [this] { return output_.Spill(); };
 };
 
-CombineMode CombineModeOf(const wire::JobConfig& config, const mr_job_def& def) {
-  if (!config.combine) return CombineMode::kNone;
+CombineMode CombineModeOf(const wire::ShuffleConfig& shuffle, const mr_job_def& def) {
+  if (!shuffle.combine) return CombineMode::kNone;
   if (FoldSpec::Of(def).kind != MR_FOLD_NONE) return CombineMode::kFold;
   return def.combine != nullptr ? CombineMode::kUser : CombineMode::kNone;
 }
@@ -89,8 +89,9 @@ Collecting::Collecting(AttemptContext& context, UserJob& job, const wire::MapWor
       job_(job),
       budget_(budget_bytes),
       fold_(FoldSpec::Of(job.def())),
-      mode_(CombineModeOf(context.assignment.config, job.def())),
-      partitioner_(job, context.assignment.config.reducers, context.assignment.config.range_bounds),
+      mode_(CombineModeOf(context.assignment.config.shuffle, job.def())),
+      partitioner_(job, context.assignment.config.shuffle.reducers,
+                   context.assignment.config.plan.range_bounds),
       choice_(context.assignment, work, job, mode_) {
   if (const auto layout = choice_.known()) CHECK(Begin(*layout)) << "nothing is kept";
 }
@@ -133,7 +134,8 @@ Attempted<void> Collecting::Begin(RunLayout layout) {
     const uint64_t table =
         mode_ == CombineMode::kFold
             ? BucketTable::ShareOf(
-                  MapMemory::Of(context_.assignment.config.task_memory_bytes).collector_bytes)
+                  MapMemory::Of(context_.assignment.config.limits.task_memory_bytes)
+                      .collector_bytes)
             : 0;
     collect_in(std::type_identity<PackBuffer>(), budget_ - std::min(budget_, table));
   } else if (mode_ == CombineMode::kFold || lets_plugin_fold()) {

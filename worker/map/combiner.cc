@@ -31,15 +31,15 @@ tl::unexpected<wire::Failure> Combiner::Refuse(std::string message, std::string_
 tl::unexpected<wire::Failure> Combiner::RefuseOtherGroup(std::string_view group,
                                                          std::string_view key) const {
   const wire::JobConfig& config = context_.assignment.config;
-  const std::string type = wire::KeyTypeOf(config);
+  const std::string type = wire::KeyTypeOf(config.code);
   return Refuse(StrCat("combine() was given the group \"",
-                       KeyText(wire::GroupTypeOf(config), group), "\" and emitted the key \"",
+                       KeyText(wire::GroupTypeOf(config.code), group), "\" and emitted the key \"",
                        KeyText(type, key), "\": a combiner must keep to its group"),
                 type, key);
 }
 
 tl::unexpected<wire::Failure> Combiner::RefuseDisorder(std::string_view key) const {
-  const std::string type = wire::KeyTypeOf(context_.assignment.config);
+  const std::string type = wire::KeyTypeOf(context_.assignment.config.code);
   return Refuse(StrCat("combine() emitted the key \"", KeyText(type, key), "\" after \"",
                        KeyText(type, last_key_.view()), "\": a combiner must emit keys in order"),
                 type, key);
@@ -53,7 +53,7 @@ Attempted<void> Combiner::Consume(std::string_view frames) {
   for (; at != end; at += frame.size(), ++count) {
     if (!ReadFrame(at, end, frame)) {
       wire::Failure failure = TornFrame(static_cast<size_t>(at - frames.data()), frames.size());
-      return Refuse(std::move(failure.message), wire::GroupTypeOf(context_.assignment.config),
+      return Refuse(std::move(failure.message), wire::GroupTypeOf(context_.assignment.config.code),
                     group_);
     }
     if (run_ == nullptr) {
@@ -72,7 +72,7 @@ Attempted<void> Combiner::Consume(std::string_view frames) {
 
 Attempted<void> Combiner::AddToBlock(const Frame& frame) {
   if (!SameBytes(frame.key(), last_key_.view())) {
-    const std::string type = wire::KeyTypeOf(context_.assignment.config);
+    const std::string type = wire::KeyTypeOf(context_.assignment.config.code);
     return Refuse(StrCat("combine() was given the key \"", KeyText(type, last_key_.view()),
                          "\" and emitted the key \"", KeyText(type, frame.key()),
                          "\": a job with MR_JOB_FOLDS must keep its keys"),

@@ -26,7 +26,7 @@ class CombinerTurns {
     // The seed includes the run's number, so a replay makes the same choices, and the next run
     // others.
     if (own && task.job.local() && HasSmallInput(assignment))
-      chance_.emplace(Hash64(StrCat("combiner ", ToString(task)), assignment.config.seed));
+      chance_.emplace(Hash64(StrCat("combiner ", ToString(task)), assignment.config.code.seed));
   }
 
   // Whether to combine the next spill.
@@ -39,7 +39,8 @@ class CombinerTurns {
   // the job reads all of this map's files. A replay has the same assignment, so it decides alike.
   static bool HasSmallInput(const wire::Assignment& assignment) {
     const uint64_t other_maps = std::max(assignment.map_count, 1u) - 1;
-    if (other_maps > 0 && assignment.config.split_bytes > kVariedCombinerInputBytes / other_maps)
+    if (other_maps > 0 &&
+        assignment.config.splits.split_bytes > kVariedCombinerInputBytes / other_maps)
       return false;
     uint64_t file_bytes = 0;
     if (const auto* map = std::get_if<wire::MapWork>(&assignment.work)) {

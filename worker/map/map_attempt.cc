@@ -43,7 +43,8 @@ class MapAttempt {
     uint64_t total = 0;
     for (const wire::Split& split : work_.splits) total += split.end - split.begin;
     box_.bytes_total.store(total, std::memory_order_relaxed);
-    Attempted<wire::MapResult> result = config_.reducers == 0 ? RunMapOnly() : RunCollecting();
+    Attempted<wire::MapResult> result =
+        config_.shuffle.reducers == 0 ? RunMapOnly() : RunCollecting();
     if (result) {
       result->skipped = input_.skip().listed();
       result->rows = input_.row_bounds();
@@ -72,35 +73,37 @@ class MapAttempt {
 Attempted<void> MapAttempt::CheckConfig() const {
   bool map_only = (def_.flags & MR_JOB_MAP_ONLY) != 0 || def_.reduce == nullptr;
   std::string name = def_.name == nullptr ? "" : def_.name;
-  if (map_only && config_.reducers > 0) {
-    return BadParameter(StrCat("job \"", name, "\" is map-only, but ", config_.reducers,
+  if (map_only && config_.shuffle.reducers > 0) {
+    return BadParameter(StrCat("job \"", name, "\" is map-only, but ", config_.shuffle.reducers,
                                " reduce tasks were requested: submit it with -r 0"));
   }
-  if (config_.reducers > kMaxPartitions) {
-    return BadParameter(StrCat("-r ", config_.reducers, " is above the limit of ", kMaxPartitions,
-                               " reduce tasks per job"));
+  if (config_.shuffle.reducers > kMaxPartitions) {
+    return BadParameter(StrCat("-r ", config_.shuffle.reducers, " is above the limit of ",
+                               kMaxPartitions, " reduce tasks per job"));
   }
   const std::string_view format = def_.input_format != nullptr ? def_.input_format : "";
-  if ((format == "file") != (config_.input_format == wire::InputFormat::kFile) ||
-      (format == "rows") != (config_.input_format == wire::InputFormat::kRows)) {
+  if ((format == "file") != (config_.reading.input_format == wire::InputFormat::kFile) ||
+      (format == "rows") != (config_.reading.input_format == wire::InputFormat::kRows)) {
     const char* const input = format == "file"   ? "files itself"
                               : format == "rows" ? "rows"
                                                  : "records";
     return BadParameter(StrCat("job \"", name, "\" reads ", input,
-                               ", which does not fit --input-format ", InputFormatText(config_)));
+                               ", which does not fit --input-format ",
+                               InputFormatText(config_.reading)));
   }
-  if (!config_.column.empty() && !IsLineFormat(config_.input_format)) {
+  if (!config_.reading.column.empty() && !IsLineFormat(config_.reading.input_format)) {
     return BadParameter(StrCat("--columns is for jobs that read lines or blocks, but job \"", name,
-                               "\" has --input-format ", InputFormatText(config_)));
+                               "\" has --input-format ", InputFormatText(config_.reading)));
   }
-  if (Status takes = CheckTakesSeparator(config_, def_); !takes)
+  if (Status takes = CheckTakesSeparator(config_.reading, def_); !takes)
     return BadParameter(takes.error().text);
-  bool ranged = def_.partition_kind == MR_PARTITION_RANGE && config_.reducers > 0;
-  if (ranged && (config_.range_bounds.size() + 1 != config_.reducers ||
-                 !std::is_sorted(config_.range_bounds.begin(), config_.range_bounds.end()))) {
-    return BadParameter(StrCat("job \"", name, "\" needs ", config_.reducers - 1,
+  bool ranged = def_.partition_kind == MR_PARTITION_RANGE && config_.shuffle.reducers > 0;
+  if (ranged &&
+      (config_.plan.range_bounds.size() + 1 != config_.shuffle.reducers ||
+       !std::is_sorted(config_.plan.range_bounds.begin(), config_.plan.range_bounds.end()))) {
+    return BadParameter(StrCat("job \"", name, "\" needs ", config_.shuffle.reducers - 1,
                                " ascending range bounds for its partitions, but has ",
-                               config_.range_bounds.size(),
+                               config_.plan.range_bounds.size(),
                                ": submit it again to sample the input"));
   }
   return {};
@@ -111,8 +114,8 @@ Attempted<wire::MapResult> MapAttempt::RunCollecting() {
   if (!job) return tl::unexpected(std::move(job).error());
   InputPrefetch& inputs = input_.prefetch();
   const MapMemory memory =
-      MapMemory::Of(config_.task_memory_bytes, DecoderBytesOf(inputs, work_.splits),
-                    HasParquetInput(inputs, work_.splits, config_), inputs.memory_bytes());
+      MapMemory::Of(config_.limits.task_memory_bytes, DecoderBytesOf(inputs, work_.splits),
+                    HasParquetInput(inputs, work_.splits, config_.reading), inputs.memory_bytes());
   Collecting records(context_, **job, work_, memory.collector_bytes);
   WindowSink sink(box_, [&](std::string_view frames) { return records.Consume(frames); });
   records.OfferFolding(sink.abi());

@@ -51,17 +51,18 @@ MapInput::MapInput(AttemptContext& context, const mr_job_def& def, const wire::M
       box_(context.black_box),
       def_(def),
       work_(work),
-      task_bytes_(BudgetWithinLimit(config_.task_memory_bytes)),
+      task_bytes_(BudgetWithinLimit(config_.limits.task_memory_bytes)),
       prefetch_(context.env, work.splits, config_, task_bytes_),
-      skip_(context.assignment.skip, config_.skip_bad_records) {}
+      skip_(context.assignment.skip, config_.faults.skip_bad_records) {}
 
 Attempted<void> MapInput::MapAll(const Target& target) {
   const StageScope mapping(context_.stages, wire::Stage::kMap);
   for (size_t index = 0; index < work_.splits.size(); ++index) {
     PrefetchFrom(index);
     const wire::Split& split = work_.splits[index];
-    auto mapped = config_.input_format == wire::InputFormat::kFile ? MapFile(target, split)
-                                                                   : MapSplit(target, split);
+    auto mapped = config_.reading.input_format == wire::InputFormat::kFile
+                      ? MapFile(target, split)
+                      : MapSplit(target, split);
     if (!mapped) return mapped;
   }
   prefetch_.End();
@@ -127,7 +128,7 @@ Attempted<void> MapInput::MapSplit(const Target& target, const wire::Split& spli
     if (auto entered = target.outputs->EnterFile(*source); !entered) return entered;
   }
   if (context_.gate != nullptr) {
-    *reader = MakeGatedReader(context_.env, std::move(*reader), split, config_.input_format,
+    *reader = MakeGatedReader(context_.env, std::move(*reader), split, config_.reading.input_format,
                               *context_.gate);
   }
   skip_.EnterSplit(split.file.path);
@@ -302,8 +303,8 @@ wire::Failure MapInput::AtBlamed(wire::Failure failure) const {
 // If a quoted field does not end on its line, the next lines may belong to it. Skipping only
 // this line would turn them into rows.
 bool MapInput::MayContinueOnNextLine(const mr_records& records, uint64_t index) const {
-  const bool cuts_rows = config_.input_format == wire::InputFormat::kLines &&
-                         config_.column.empty() && def_.input_format != nullptr &&
+  const bool cuts_rows = config_.reading.input_format == wire::InputFormat::kLines &&
+                         config_.reading.column.empty() && def_.input_format != nullptr &&
                          std::string_view(def_.input_format) == "csv";
   if (!cuts_rows || index >= records.count) return false;
   const mr_bytes& line = records.records[index];
@@ -345,9 +346,9 @@ wire::Failure MapInput::ReadFailure(const Error& error, const wire::Split& split
       failure.cause = wire::FailureCause::kBadInput;
       break;
     case ErrorCode::kNoSpace:
-      if (!wire::ReadsTables(config_)) break;
+      if (!wire::ReadsTables(config_.reading)) break;
       failure.cause = wire::FailureCause::kBadParameter;  // a page exceeds the reader's memory
-      if (task_bytes_ < config_.task_memory_bytes) {
+      if (task_bytes_ < config_.limits.task_memory_bytes) {
         failure.message += StrCat("; also raise --memory, which limits --task-memory to ",
                                   FormatSize(task_bytes_), " on this worker");
       }
@@ -366,7 +367,7 @@ void MapInput::ReportDropped(const wire::InputFile& file, const RecordReader::Dr
   };
   const TextFlaw flaw = dropped.flaw;
   if (flaw != TextFlaw::kNone &&
-      (flaw != TextFlaw::kOnlyCr || config_.input_format != wire::InputFormat::kCsv)) {
+      (flaw != TextFlaw::kOnlyCr || config_.reading.input_format != wire::InputFormat::kCsv)) {
     warn(flaw == TextFlaw::kBinary   ? "mr.binary_inputs"
          : flaw == TextFlaw::kOnlyCr ? "mr.cr_inputs"
                                      : "mr.recordless_inputs",
@@ -381,7 +382,7 @@ void MapInput::ReportDropped(const wire::InputFile& file, const RecordReader::Dr
     Count("mr.unselected_row_groups", dropped.unselected.row_groups);
     Count("mr.unselected_bytes", dropped.unselected.bytes);
   }
-  if (config_.skip_bad_permille > 0 && !config_.column.empty())
+  if (config_.faults.skip_bad_permille > 0 && !config_.reading.column.empty())
     Count("mr.column_rows", dropped.column_rows);
   if (dropped.is_not_utf8) {
     warn("mr.non_utf8_inputs",

@@ -36,12 +36,12 @@ MapOutputBase::MapOutputBase(AttemptContext& context, UserJob& job, CombineMode 
       fold_(fold),
       combiner_(job, context),
       turns_(context.assignment, mode == CombineMode::kUser),
-      partitions_(context.assignment.config.reducers),
-      memory_(MapMemory::Of(context.assignment.config.task_memory_bytes)),
+      partitions_(context.assignment.config.shuffle.reducers),
+      memory_(MapMemory::Of(context.assignment.config.limits.task_memory_bytes)),
       packs_(packs) {}
 
 Attempted<std::unique_ptr<RunWriter>> MapOutputBase::CreateSpill(const std::string& path) {
-  const wire::Compression codec = context_.assignment.config.shuffle_codec;
+  const wire::Compression codec = context_.assignment.config.shuffle.shuffle_codec;
   return Created(RunWriter::Create(context_.env, path,
                                    {.partitions = partitions_,
                                     .compression = ScratchCodec(codec),
@@ -53,7 +53,7 @@ Attempted<std::unique_ptr<RunWriter>> MapOutputBase::CreateOutput() {
   auto file = CreateInMemory(context_.env, Unfinished(context_.memory_output_path),
                              Unfinished(context_.map_output_path));
   if (!file) return tl::unexpected(FailureOf(file.error()));
-  const wire::Compression codec = context_.assignment.config.shuffle_codec;
+  const wire::Compression codec = context_.assignment.config.shuffle.shuffle_codec;
   return Created(RunWriter::Create(
       std::move(*file), {.partitions = partitions_,
                          .compression = MapOutputCodec(codec),
@@ -90,7 +90,7 @@ Merger MapOutputBase::OpenPartition(uint32_t partition) {
   options.fan_in = memory_.fan_in;
   options.memory_bytes = memory_.collector_bytes;
   options.scratch_prefix = JoinPath(context_.scratch_dir, StrCat("merge-", partition, "-"));
-  options.compression = ScratchCodec(context_.assignment.config.shuffle_codec);
+  options.compression = ScratchCodec(context_.assignment.config.shuffle.shuffle_codec);
   options.beat = [this] { context_.black_box.Beat(); };
   return Merger(context_.env, std::move(inputs), std::move(options));
 }

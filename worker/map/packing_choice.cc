@@ -31,16 +31,17 @@ constexpr double kFewestListedRecords = 256;
 // With keys that repeat this much more, the first window is enough.
 constexpr double kClearMargin = 0.9;
 
-uint64_t SampleBytesMax(const wire::JobConfig& config, CombineMode mode) {
+uint64_t SampleBytesMax(const wire::JobLimits& limits, CombineMode mode) {
   const uint64_t wanted = mode == CombineMode::kNone ? 128u << 10 : 1u << 20;
-  return std::min(wanted, BudgetWithinLimit(config.task_memory_bytes) / 16);
+  return std::min(wanted, BudgetWithinLimit(limits.task_memory_bytes) / 16);
 }
 
 // Takes the map's input as the size of every map's output.
 bool ReduceWouldSpillMuch(const wire::Assignment& assignment, uint64_t input_bytes) {
-  const uint64_t partition_bytes = input_bytes / assignment.config.reducers * assignment.map_count;
+  const uint64_t partition_bytes =
+      input_bytes / assignment.config.shuffle.reducers * assignment.map_count;
   const uint64_t budgets = assignment.attempt.task.job.local() ? kLocalBudgetsMax : 1;
-  return partition_bytes / budgets > assignment.config.task_memory_bytes;
+  return partition_bytes / budgets > assignment.config.limits.task_memory_bytes;
 }
 
 std::string_view WithoutSlack(std::string_view window) {
@@ -64,7 +65,7 @@ size_t CountDistinctHashes(const std::vector<uint64_t>& hashes) {
 
 PackingChoice::PackingChoice(const wire::Assignment& assignment, const wire::MapWork& work,
                              const UserJob& job, CombineMode mode)
-    : job_(job), mode_(mode), sample_bytes_max_(SampleBytesMax(assignment.config, mode)) {
+    : job_(job), mode_(mode), sample_bytes_max_(SampleBytesMax(assignment.config.limits, mode)) {
   for (const wire::Split& split : work.splits) input_bytes_ += split.end - split.begin;
   const mr_job_def& def = job.def();
   // Only the engine's own folds work on packs, and a network is slower than any combiner.

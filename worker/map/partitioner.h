@@ -16,7 +16,7 @@ namespace mr::worker {
 // One thread.
 class Partitioner {
  public:
-  // `bounds`: JobConfig::range_bounds if the job partitions by range. They must outlive the
+  // `bounds`: PlanResults::range_bounds if the job partitions by range. They must outlive the
   // partitioner.
   Partitioner(UserJob& job, uint32_t count, const std::vector<std::string>& bounds = {});
 

@@ -18,7 +18,7 @@ namespace mr::worker {
 // thread.
 class SkipRecords {
  public:
-  // `limit`: JobConfig::skip_bad_records.
+  // `limit`: FaultPolicy::skip_bad_records.
   SkipRecords(const std::vector<wire::BadRecord>& bad, uint32_t limit) : bad_(bad), limit_(limit) {}
 
   // The following batches come from this file, in order.

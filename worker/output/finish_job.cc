@@ -66,7 +66,7 @@ class Finisher {
       : env_(env),
         job_(job),
         config_(config),
-        overwrite_(config.overwrite),
+        overwrite_(config.writing.overwrite),
         swaps_(SwapsOutput(config)),
         earlier_stages_(EarlierStages(config)),
         work_(std::move(work)),
@@ -554,9 +554,9 @@ Result<std::vector<std::string>> Finisher::ListOrNone(const std::string& directo
 
 Status FinishJob(Env& env, JobId job, const wire::JobConfig& config, const wire::FinishWork& work,
                  const std::function<void()>& on_progress) {
-  if (config.output_dir.empty()) return {};
+  if (config.writing.output_dir.empty()) return {};
   MR_RETURN_IF_ERROR(CheckFinishNames(config, work));
-  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(config.output_dir));
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(config.writing.output_dir));
   if (store != nullptr) return FinishInStore(env, *store, job, config, work, on_progress);
   const auto run = [&] {
     Finisher finisher(env, job, config, work);

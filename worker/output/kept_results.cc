@@ -28,9 +28,9 @@ constexpr size_t kKeptSealDigits = 64;
 std::string SealOfKeptResult(const wire::Assignment& assignment, std::string_view encoded) {
   const wire::JobConfig& config = assignment.config;
   std::string text =
-      StrCat(kKeptResultVersion, " ", config.kept_name, " ", assignment.attempt.task.index, " ",
-             assignment.map_count, " ", Hash64(config.input_schema), " ", config.row_step, " ",
-             config.divided_group_bytes, "\n");
+      StrCat(kKeptResultVersion, " ", config.plan.kept_name, " ", assignment.attempt.task.index,
+             " ", assignment.map_count, " ", Hash64(config.plan.input_schema), " ",
+             config.plan.row_step, " ", config.plan.divided_group_bytes, "\n");
   for (const wire::Split& split : std::get<wire::MapWork>(assignment.work).splits) {
     const wire::InputFile& file = split.file;
     text += StrCat(Hash64(file.path), " ", file.size_bytes, " ", file.mtime_ns, " ", file.etag, " ",
@@ -41,7 +41,8 @@ std::string SealOfKeptResult(const wire::Assignment& assignment, std::string_vie
 
 std::string KeptResultPathOf(const wire::Assignment& assignment) {
   const wire::JobConfig& config = assignment.config;
-  return KeptResultPath(config.output_dir, config.kept_name, assignment.attempt.task.index);
+  return KeptResultPath(config.writing.output_dir, config.plan.kept_name,
+                        assignment.attempt.task.index);
 }
 
 // A rule of the bucket may have aborted it.
@@ -55,7 +56,7 @@ bool IsKeptUploadOpen(StoreOutput& kept, const wire::OutputFile& file) {
 bool IsKeptFileIntact(Env& env, const wire::JobConfig& config, const wire::OutputFile& file,
                       const std::function<void()>& on_progress) {
   const std::string directory =
-      JoinPath(KeptDirectory(config.output_dir, config.kept_name), file.attempt);
+      JoinPath(KeptDirectory(config.writing.output_dir, config.plan.kept_name), file.attempt);
   const auto found = SumOf(env, JoinPath(directory, WaitingName(file.attempt, file.name)),
                            [&](uint64_t) { on_progress(); });
   return found && found->size_bytes == file.size_bytes && found->checksum == file.checksum &&
@@ -85,7 +86,7 @@ Status KeepFiles(Env& env, const wire::Assignment& assignment, wire::MapResult& 
   MR_ASSIGN_OR_RETURN(const ObjectStore* const store, env.StoreOf(layout.out));
   if (store != nullptr) return {};  // the uploads were noted there from the beginning
   MR_RETURN_IF_ERROR(PrepareForKeptFiles(env, assignment));
-  const std::string place = KeptDirectory(layout.out, assignment.config.kept_name);
+  const std::string place = KeptDirectory(layout.out, assignment.config.plan.kept_name);
   MR_ASSIGN_OR_RETURN(const bool is_there, IsThere(env, place));
   if (!is_there) {
     MR_RETURN_IF_ERROR(MakeJobDirectory(env, place));
@@ -128,7 +129,8 @@ std::optional<wire::EarlierOutput> FindKeptResult(Env& env, const wire::Assignme
   for (const wire::OutputFile& file : kept->result.files) {
     on_progress();
     if (store != nullptr) {
-      StoreOutput uploads = StoreOutput(env, *store, config.output_dir, job).Kept(config.kept_name);
+      StoreOutput uploads =
+          StoreOutput(env, *store, config.writing.output_dir, job).Kept(config.plan.kept_name);
       if (!IsKeptUploadOpen(uploads, file)) return std::nullopt;
     } else if (!IsKeptFileIntact(env, config, file, on_progress)) {
       return std::nullopt;
@@ -146,7 +148,7 @@ Status TakeKeptFiles(Env& env, JobId job, const wire::JobConfig& config,
   if (distinct.empty()) return {};
   const std::vector<std::string> authors(distinct.begin(), distinct.end());
   const OutputLayout layout(job, config);
-  const std::string place = KeptDirectory(layout.out, config.kept_name);
+  const std::string place = KeptDirectory(layout.out, config.plan.kept_name);
   const auto take = [&](size_t i, size_t) {
     return IgnoreNotFound(
         env.Rename(JoinPath(place, authors[i]), JoinPath(layout.job, authors[i])));

@@ -60,7 +60,7 @@ Status CheckContents(Env& env, const ObjectStore* store, const OutputLayout& lay
   }
   MR_ASSIGN_OR_RETURN(const OutputContents contents,
                       InspectOutput(env, layout.out, EarlierStages(config)));
-  if (config.overwrite) return CheckReplaceable(layout.out, contents);
+  if (config.writing.overwrite) return CheckReplaceable(layout.out, contents);
   const bool own_is_fine = store == nullptr && !receipt;
   if (contents.foreign.empty() && (own_is_fine || contents.own.empty())) return {};
   return Fail(
@@ -73,7 +73,7 @@ Status CheckContents(Env& env, const ObjectStore* store, const OutputLayout& lay
 }  // namespace
 
 OutputLayout::OutputLayout(JobId job_id, const wire::JobConfig& config)
-    : out(config.output_dir),
+    : out(config.writing.output_dir),
       hidden(JoinPath(out, kHiddenDirectory)),
       job(JoinPath(hidden, JobFileName(job_id))),
       gone(job + ".gone"),
@@ -118,7 +118,7 @@ Status CheckFinishNames(const wire::JobConfig& config, const wire::FinishWork& w
 }
 
 bool SwapsOutput(const wire::JobConfig& config) {
-  return config.overwrite || wire::HasPartitions(config);
+  return config.writing.overwrite || wire::HasPartitions(config);
 }
 
 void RemoveEmptyJobDirectory(Env& env, const OutputLayout& layout) {

@@ -124,8 +124,8 @@ Result<table::Column> UniteColumns(const std::vector<SchemaGroup>& groups,
 }
 
 // The parts of a filter lack the columns that the directories of its input have given.
-void AddKeptColumns(const wire::JobConfig& config, Json& table) {
-  const Json given = ParseJson(config.partition_types);
+void AddKeptColumns(const wire::PlanResults& plan, Json& table) {
+  const Json given = ParseJson(plan.partition_types);
   if (!given.is_array()) return;
   Json& columns = table[table.contains("columns") ? "columns" : "kept_columns"];
   for (const Json& column : given) {
@@ -199,15 +199,17 @@ Status OutputTables::UniteOutput(const std::string& output, const std::vector<si
     const auto text = descriptions.find(group.first->schema_hash);
     described.push_back(ParseJson(text == descriptions.end() ? "" : text->second));
     if (described.back().is_object()) continue;
-    return Fail(ErrorCode::kDataLoss,
-                StrCat("the description of the columns of ", group.first->name, " is missing in ",
-                       config_.output_dir, ": another program removed it; run the job again"));
+    return Fail(
+        ErrorCode::kDataLoss,
+        StrCat("the description of the columns of ", group.first->name, " is missing in ",
+               config_.writing.output_dir, ": another program removed it; run the job again"));
   }
   Json table = described.front();
   table.erase(kInexactMember);
   if (HasFixedSchema(groups.front())) {
     if (table.contains("filter") && (table["format"] != "parquet" || all.size() > 1)) {
-      if (!config_.input_schema.empty()) table["input_schema"] = ParseJson(config_.input_schema);
+      if (!config_.plan.input_schema.empty())
+        table["input_schema"] = ParseJson(config_.plan.input_schema);
       if (table.contains("input_schema") && table["input_schema"].contains("file_columns")) {
         Json columns = std::move(table["input_schema"]["file_columns"]);
         table["input_schema"].erase("file_columns");
@@ -243,9 +245,9 @@ Status OutputTables::UniteOutput(const std::string& output, const std::vector<si
     }
     united_.emplace(output, united);
   }
-  if (output == "part" && !config_.partition_by.empty())
-    table["partition_by"] = wire::PartitionColumns(config_);
-  if (output == "part" && config_.keeps_partitions) AddKeptColumns(config_, table);
+  if (output == "part" && !config_.writing.partition_by.empty())
+    table["partition_by"] = wire::PartitionColumns(config_.writing);
+  if (output == "part" && config_.plan.keeps_partitions) AddKeptColumns(config_.plan, table);
   tables_[output] = DumpJson(table);
   return {};
 }
@@ -276,7 +278,7 @@ Result<wire::OutputFile> OutputTables::Rewrite(size_t index, const std::string& 
   MR_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> from, env_.OpenForRead(path));
   if (part.record_count == 0) from.reset();
   const bool is_csv = !part.name.ends_with(".parquet");
-  MR_ASSIGN_OR_RETURN(auto compressor, MakeCompressor(is_csv ? config_.output_compression
+  MR_ASSIGN_OR_RETURN(auto compressor, MakeCompressor(is_csv ? config_.writing.output_compression
                                                              : wire::Compression::kNone));
   PartFile to(part.name, kRewriteBufferBytes, std::move(file), std::move(compressor));
   MR_RETURN_IF_ERROR(is_csv ? ConvertCsv(part, std::move(from), to)
@@ -290,7 +292,7 @@ Result<wire::OutputFile> OutputTables::Rewrite(size_t index, const std::string& 
 table::Column OutputTables::ColumnsOfPart(const wire::OutputFile& part) const {
   table::Column columns = united_.at(std::string(wire::OutputOfFile(part.name)));
   if (wire::PartitionOfFile(part.name).empty()) return columns;
-  for (const std::string& name : wire::PartitionColumns(config_))
+  for (const std::string& name : wire::PartitionColumns(config_.writing))
     std::erase_if(columns.children, [&](const auto& column) { return column.name == name; });
   return columns;
 }
@@ -301,7 +303,7 @@ Status OutputTables::ConvertCsv(const wire::OutputFile& part, std::unique_ptr<Re
   const MutexLock lock(converting_);
   const std::unique_ptr<ByteSource> source =
       from == nullptr ? nullptr
-                      : Decompress(config_.output_compression,
+                      : Decompress(config_.writing.output_compression,
                                    MakePlainSource(std::move(from), part.size_bytes));
   return RearrangeCsv(source.get(), ColumnsOfPart(part), [&](std::string_view row) {
     on_progress_();
@@ -313,9 +315,10 @@ Status OutputTables::Convert(const wire::OutputFile& part, const ReadableFile* f
   const MutexLock lock(converting_);
   const table::Column columns = ColumnsOfPart(part);
   const table::ExportedSchema schema(columns);
-  const table::ParquetWriter::Options options{config_.page_compression,
-                                              config_.row_group_bytes,
-                                              {config_.task_memory_bytes, kRowWritersDivisor}};
+  const table::ParquetWriter::Options options{
+      config_.writing.page_compression,
+      config_.writing.row_group_bytes,
+      {config_.limits.task_memory_bytes, kRowWritersDivisor}};
   MR_ASSIGN_OR_RETURN(const auto writer,
                       table::ParquetWriter::Create(schema.get(), options,
                                                    [&](auto bytes) { return to.Append(bytes); }));
@@ -323,7 +326,7 @@ Status OutputTables::Convert(const wire::OutputFile& part, const ReadableFile* f
   if (from == nullptr) return writer->Finish();
   MR_ASSIGN_OR_RETURN(
       const auto reader,
-      table::ParquetReader::Open(*from, part.size_bytes, {config_.task_memory_bytes, 2}));
+      table::ParquetReader::Open(*from, part.size_bytes, {config_.limits.task_memory_bytes, 2}));
   MR_RETURN_IF_ERROR(reader->Select(nullptr));
   const auto converter = table::BatchConverter::Create(columns, reader->selected(), part.name);
   if (!converter) return AskForSchema(converter.error().text);
@@ -351,7 +354,7 @@ Status OutputTables::Convert(const wire::OutputFile& part, const ReadableFile* f
 
 Result<std::string> OutputTables::Receipt(const std::vector<wire::OutputFile>& files) const {
   Json formats = Json::object();
-  if (config_.dataset_layout) formats["layout"] = "dataset";
+  if (config_.writing.dataset_layout) formats["layout"] = "dataset";
   for (const auto& [output, table] : tables_) formats["tables"][output] = ParseJson(table);
   if (wire::IsCopyJob(config_)) {
     MR_ASSIGN_OR_RETURN(formats, FormatsOfOriginal(env_, work_.manifest_json));

@@ -25,8 +25,8 @@ class FileWriter final : public PartWriter {
         nonce_(attempt.task.job.nonce),
         swaps_(SwapsOutput(config)),
         always_defers_(wire::MayRewriteParts(config) || wire::HasPartitions(config) ||
-                       !config.kept_name.empty()),
-        kept_author_(config.kept_name.empty() ? "" : KeptAuthor(attempt)),
+                       !config.plan.kept_name.empty()),
+        kept_author_(config.plan.kept_name.empty() ? "" : KeptAuthor(attempt)),
         layout_(attempt.task.job, config),
         directory_(layout_.AttemptDirectory(attempt)) {}
 
@@ -191,13 +191,13 @@ class FileWriter final : public PartWriter {
 
 Result<std::unique_ptr<OutputWriter>> OutputWriter::Create(Env& env, const wire::JobConfig& config,
                                                            const AttemptId& attempt) {
-  if (config.output_dir.empty()) {
+  if (config.writing.output_dir.empty()) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("job ", ToString(attempt.task.job), " has no output directory"));
   }
   const WaitScope claiming(WaitKind::kOutput);
   MR_RETURN_IF_ERROR(ClaimForJob(env, attempt.task.job, config));
-  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(config.output_dir));
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(config.writing.output_dir));
   if (store != nullptr) return OpenStoreWriter(env, *store, config, attempt);
   auto writer = std::make_unique<FileWriter>(env, config, attempt);
   MR_RETURN_IF_ERROR(writer->Init());

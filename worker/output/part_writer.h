@@ -34,8 +34,8 @@ class PartWriter : public OutputWriter {
   PartWriter(const wire::JobConfig& config, const AttemptId& attempt)
       : attempt_(attempt),
         naming_task_(wire::NamingTask(config, attempt.task)),
-        compression_(config.output_compression),
-        dataset_layout_(config.dataset_layout),
+        compression_(config.writing.output_compression),
+        dataset_layout_(config.writing.dataset_layout),
         is_copy_(wire::IsCopyJob(config)),
         main_format_(is_copy_ || wire::HasPartitions(config) ? std::nullopt
                                                              : wire::MainPartFormat(config)) {}

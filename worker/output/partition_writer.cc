@@ -91,7 +91,7 @@ class DirectoryWriter final : public PartitionWriter {
   Status Finish(const InexactIntegers& inexact) override {
     const PartDescription description =
         WithInexactIntegers(DescribeBatches(WithoutDictionaries(columns_), format_,
-                                            target_.config->infers_output_schema),
+                                            target_.config->plan.infers_output_schema),
                             inexact);
     if (partitions_.empty()) {
       MR_RETURN_IF_ERROR(Noted(SetFileColumns(columns_)));
@@ -126,13 +126,14 @@ class DirectoryWriter final : public PartitionWriter {
   }
 
   Status Refuse(std::string_view why) const {
-    return Fail(ErrorCode::kInvalidArgument,
-                StrCat("--partition-by ", Printable(target_.config->partition_by), ": ", why));
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        StrCat("--partition-by ", Printable(target_.config->writing.partition_by), ": ", why));
   }
 
   // Not before the first row, because the types of a batch without rows are no evidence.
   Status Begin() {
-    for (const std::string& name : wire::PartitionColumns(*target_.config)) {
+    for (const std::string& name : wire::PartitionColumns(target_.config->writing)) {
       const table::Column* const column = columns_.Find(name);
       if (column == nullptr) {
         return Refuse(StrCat("the rows have no column '", Printable(name), "'; they are ",
@@ -156,7 +157,8 @@ class DirectoryWriter final : public PartitionWriter {
     row_bytes_ = std::make_unique<RowBytes>(table::ExportedSchema(stored).get());
     // Open files share the memory for row groups, and an upload has buffers of its own.
     constexpr uint64_t kOpenFilesMax = 8;
-    const uint64_t file_bytes = CapabilitiesOf(target_.config->output_dir).has_objects ? 32 : 8;
+    const uint64_t file_bytes =
+        CapabilitiesOf(target_.config->writing.output_dir).has_objects ? 32 : 8;
     open_max_ = std::clamp<uint64_t>(target_.held_bytes / (file_bytes << 20), 1, kOpenFilesMax);
     if (is_parquet() && WithoutDictionaries(stored) != stored) open_max_ = 0;
     return {};

@@ -48,8 +48,8 @@ class StoreFinisher {
         job_(job),
         config_(config),
         work_(work),
-        output_(env, store, config.output_dir, job),
-        kept_(output_.Kept(config.kept_name)),
+        output_(env, store, config.writing.output_dir, job),
+        kept_(output_.Kept(config.plan.kept_name)),
         tables_(env, config, work, on_progress) {}
 
   Status Run();
@@ -103,24 +103,24 @@ Status StoreFinisher::Run() {
   }
   // End() removes the job's own kept work. A failure here leaves work for `mrsubmit gc`.
   [[maybe_unused]] const Status removed =
-      RemoveOtherKeptWork(env_, config_.output_dir, job_.nonce, config_.kept_name);
+      RemoveOtherKeptWork(env_, config_.writing.output_dir, job_.nonce, config_.plan.kept_name);
   return output_.End(work_.files);
 }
 
 Status StoreFinisher::Commit() {
   // If no task has written anything, none has claimed the place.
   if (work_.files.empty()) MR_RETURN_IF_ERROR(ClaimForJob(env_, job_, config_));
-  MR_ASSIGN_OR_RETURN(claim_, HolderOf(env_, config_.output_dir));
+  MR_ASSIGN_OR_RETURN(claim_, HolderOf(env_, config_.writing.output_dir));
   MR_ASSIGN_OR_RETURN(const auto success, Find(kFinishAuthor, kSuccessFile));
   if (success) return {};
   MR_RETURN_IF_ERROR(CheckClaim());
   MR_RETURN_IF_ERROR(tables_.Unite([this](const auto& files) { return FindDescriptions(files); }));
-  if (config_.overwrite) MR_RETURN_IF_ERROR(CheckIntegers());
-  if (!config_.kept_name.empty()) {
-    MR_RETURN_IF_ERROR(output_.Take(config_.kept_name));
+  if (config_.writing.overwrite) MR_RETURN_IF_ERROR(CheckIntegers());
+  if (!config_.plan.kept_name.empty()) {
+    MR_RETURN_IF_ERROR(output_.Take(config_.plan.kept_name));
     MR_RETURN_IF_ERROR(CheckClaim());  // in this order: see StoreOutput::End()
   }
-  if (config_.overwrite) MR_RETURN_IF_ERROR(RemoveOld({kSuccessFile}));
+  if (config_.writing.overwrite) MR_RETURN_IF_ERROR(RemoveOld({kSuccessFile}));
   MR_RETURN_IF_ERROR(
       ForEach(work_.files.size(), [this](size_t i) { return PublishPart(work_.files[i]); }));
   std::vector<wire::OutputFile> files = work_.files;
@@ -128,7 +128,7 @@ Status StoreFinisher::Commit() {
   MR_RETURN_IF_ERROR(RunInParallel(
       differing.size(), std::min(output_.store().connections(), kRewritingUploadsMax),
       [&](size_t i, size_t) { return ReplacePart(differing[i], files[differing[i]]); }));
-  if (config_.overwrite) MR_RETURN_IF_ERROR(RemoveOldParts());
+  if (config_.writing.overwrite) MR_RETURN_IF_ERROR(RemoveOldParts());
   for (const wire::BadRecordFile& file : work_.bad_records)
     MR_RETURN_IF_ERROR(PublishText(JoinPath(kBadDirectory, file.name), file.text));
   MR_ASSIGN_OR_RETURN(const std::string receipt, Receipt(files));
@@ -142,15 +142,16 @@ Result<bool> StoreFinisher::IsComplete() {
 
 // Fails unless the job has held the place since the beginning.
 Status StoreFinisher::CheckClaim() {
-  MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env_, config_.output_dir));
+  MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder,
+                      HolderOf(env_, config_.writing.output_dir));
   if (holder && holder->nonce == job_.nonce && holder == claim_) return {};
   if (holder && holder->nonce != job_.nonce) {
     return Fail(ErrorCode::kAlreadyExists,
-                StrCat(config_.output_dir, " has been taken over by ", Describe(*holder),
+                StrCat(config_.writing.output_dir, " has been taken over by ", Describe(*holder),
                        " while job ", ToString(job_), " was writing there"));
   }
   return Fail(ErrorCode::kDataLoss,
-              StrCat("job ", ToString(job_), " no longer holds ", config_.output_dir,
+              StrCat("job ", ToString(job_), " no longer holds ", config_.writing.output_dir,
                      ": another process has ended it there; run the job again"));
 }
 
@@ -166,10 +167,10 @@ Result<std::optional<PublishedObject>> StoreFinisher::Find(const std::string& au
   const bool is_own = output_.IsOwn(*object) || kept_.IsOwn(*object);
   if (author.starts_with(kRewriterPrefix) && is_own) return std::nullopt;
   const bool is_old = !object->token.empty() && !is_own;
-  if (config_.overwrite && is_old) return std::nullopt;
+  if (config_.writing.overwrite && is_old) return std::nullopt;
   return Fail(ErrorCode::kAlreadyExists,
-              StrCat(JoinPath(config_.output_dir, name), " exists and was not written by job ",
-                     ToString(job_),
+              StrCat(JoinPath(config_.writing.output_dir, name),
+                     " exists and was not written by job ", ToString(job_),
                      "; submit again with an output directory that no other program writes to"));
 }
 
@@ -185,7 +186,7 @@ Result<PublishedObject> StoreFinisher::Publish(const std::string& author, const 
       return output_.store().Complete(upload.upload, upload.parts, if_exists);
     };
     if (conflicted) return with(IfExists::kReplace).map([](const auto&) {});
-    const bool replaces = config_.overwrite || author.starts_with(kRewriterPrefix);
+    const bool replaces = config_.writing.overwrite || author.starts_with(kRewriterPrefix);
     auto completed = with(replaces ? IfExists::kReplace : IfExists::kFail);
     if (!completed && completed.error().code == ErrorCode::kUnsupported)
       completed = with(IfExists::kReplace);
@@ -202,15 +203,15 @@ Result<PublishedObject> StoreFinisher::Publish(const std::string& author, const 
     conflicted |= !last && last.error().code == ErrorCode::kFenced;
   }
   if (conflicted) {
-    return Fail(
-        ErrorCode::kAlreadyExists,
-        StrCat("another program has written or removed ", JoinPath(config_.output_dir, name),
-               " during its upload, and the store does not complete the upload (409 "
-               "ConditionalRequestConflict); run the job again"));
+    return Fail(ErrorCode::kAlreadyExists,
+                StrCat("another program has written or removed ",
+                       JoinPath(config_.writing.output_dir, name),
+                       " during its upload, and the store does not complete the upload (409 "
+                       "ConditionalRequestConflict); run the job again"));
   }
   if (!last && last.error().code != ErrorCode::kNotFound) return Fail(last.error());
   return Fail(ErrorCode::kDataLoss,
-              StrCat("the upload of ", JoinPath(config_.output_dir, name),
+              StrCat("the upload of ", JoinPath(config_.writing.output_dir, name),
                      " is gone: does a rule of the bucket abort uploads that are as old as this "
                      "job? Run the job again"));
 }
@@ -221,10 +222,10 @@ Status StoreFinisher::PublishPart(const wire::OutputFile& file) {
                       }));
   if (object.size_bytes == file.size_bytes) return {};
   if (IsRewritten(object) && !file.attempt.starts_with(kRewriterPrefix)) return {};
-  return Fail(
-      ErrorCode::kDataLoss,
-      StrCat(JoinPath(config_.output_dir, file.name), " does not have the ", file.size_bytes,
-             " bytes that a task of job ", ToString(job_), " has written; run the job again"));
+  return Fail(ErrorCode::kDataLoss,
+              StrCat(JoinPath(config_.writing.output_dir, file.name), " does not have the ",
+                     file.size_bytes, " bytes that a task of job ", ToString(job_),
+                     " has written; run the job again"));
 }
 
 Status StoreFinisher::PublishText(const std::string& name, const std::string& text) {
@@ -285,7 +286,7 @@ bool StoreFinisher::IsRewritten(const PublishedObject& object) const {
 // Returns the choice: "AUTHOR SIZE CHECKSUM".
 Result<std::string> StoreFinisher::OfferRewritten(size_t index) {
   const std::string& name = work_.files[index].name;
-  const std::string path = JoinPath(config_.output_dir, name);
+  const std::string path = JoinPath(config_.writing.output_dir, name);
   const std::string author = StrCat(kRewriterPrefix, RandomSeed());
   const Result<wire::OutputFile> part =
       tables_.Rewrite(index, path, std::make_unique<UploadFile>(output_, author, name, path));
@@ -312,8 +313,9 @@ Status StoreFinisher::ReplacePart(size_t index, wire::OutputFile& part) {
   const std::vector<std::string_view> words = Split(*choice, ' ');
   if (words.size() != 3 || !ParseWhole(words[1], part.size_bytes) ||
       !ParseWhole(words[2], part.checksum)) {
-    return Fail(ErrorCode::kDataLoss, StrCat("a temporary object for ", part.name, " in ",
-                                             config_.output_dir, " is damaged; run the job again"));
+    return Fail(ErrorCode::kDataLoss,
+                StrCat("a temporary object for ", part.name, " in ", config_.writing.output_dir,
+                       " is damaged; run the job again"));
   }
   part.attempt = words[0];
   return PublishPart(part);
@@ -340,9 +342,9 @@ Status StoreFinisher::RemoveOld(const std::vector<std::string>& names) {
 Status StoreFinisher::RemoveOldParts() {
   std::set<std::string> published;
   for (const wire::OutputFile& file : work_.files) published.insert(file.name);
-  MR_ASSIGN_OR_RETURN(
-      OutputContents contents,
-      InspectStore(env_, output_.store(), config_.output_dir, EarlierStages(config_), published));
+  MR_ASSIGN_OR_RETURN(OutputContents contents,
+                      InspectStore(env_, output_.store(), config_.writing.output_dir,
+                                   EarlierStages(config_), published));
   std::erase_if(contents.own, [&](const std::string& name) { return published.contains(name); });
   return RemoveOld(contents.own);
 }

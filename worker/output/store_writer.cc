@@ -22,11 +22,11 @@ class StoreWriter final : public PartWriter {
  public:
   StoreWriter(Env& env, ObjectStore& store, const wire::JobConfig& config, const AttemptId& attempt)
       : PartWriter(config, attempt),
-        out_(config.output_dir),
-        output_(config.kept_name.empty()
+        out_(config.writing.output_dir),
+        output_(config.plan.kept_name.empty()
                     ? StoreOutput(env, store, out_, attempt.task.job)
-                    : StoreOutput(env, store, out_, attempt.task.job).Kept(config.kept_name)),
-        author_(config.kept_name.empty() ? AttemptName(attempt) : KeptAuthor(attempt)) {}
+                    : StoreOutput(env, store, out_, attempt.task.job).Kept(config.plan.kept_name)),
+        author_(config.plan.kept_name.empty() ? AttemptName(attempt) : KeptAuthor(attempt)) {}
 
   ~StoreWriter() override {
     if (published_) return;

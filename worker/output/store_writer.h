@@ -18,7 +18,7 @@
 
 namespace mr::worker {
 
-// `store` holds config.output_dir, which the job has claimed.
+// `store` holds config.writing.output_dir, which the job has claimed.
 Result<std::unique_ptr<OutputWriter>> OpenStoreWriter(Env& env, ObjectStore& store,
                                                       const wire::JobConfig& config,
                                                       const AttemptId& attempt);

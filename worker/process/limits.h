@@ -24,7 +24,7 @@ void LimitAutopsy();
 uint64_t FileLimit();  // the largest file that this process may write (task_start.h); 0 = none
 
 // "256.0 MiB (the job's --memory)": a limit and where it comes from. `asked_bytes`:
-// JobConfig::memory_limit_bytes.
+// JobLimits::memory_limit_bytes.
 std::string DescribeMemoryLimit(uint64_t limit_bytes, uint64_t asked_bytes);
 
 uint64_t PeakMemoryBytes();  // of this process so far

@@ -76,7 +76,7 @@ MergeOptions MergeOptionsOf(AttemptContext& context, const std::vector<Segment>&
   options.fan_in = memory.FanIn(segments);
   options.memory_bytes = memory.MergeBytes(segments);
   options.scratch_prefix = JoinPath(context.scratch_dir, "merge-");
-  options.compression = ScratchCodec(context.assignment.config.shuffle_codec);
+  options.compression = ScratchCodec(context.assignment.config.shuffle.shuffle_codec);
   options.beat = [&context] { context.black_box.Beat(); };
   return options;
 }
@@ -238,7 +238,7 @@ Attempted<std::vector<wire::BadRecord>> ReducePacked(AttemptContext& context, Us
                                                      std::vector<SegmentInput> inputs,
                                                      MergeOptions options, OutputSinks& sinks) {
   const mr_job_def& def = job.def();
-  const FoldSpec fold = context.assignment.config.combine ? FoldSpec::Of(def) : FoldSpec();
+  const FoldSpec fold = context.assignment.config.shuffle.combine ? FoldSpec::Of(def) : FoldSpec();
   const bool hashes_groups = fold.kind == MR_FOLD_NONE && (def.flags & MR_JOB_PREFIX_GROUPS) != 0;
   GroupedRecords records(context.env, std::move(inputs),
                          {.fold = fold,

@@ -16,8 +16,9 @@ struct ReduceMemory {
   // attempt needs more than its budget: at least one connection, and a merge of two segments.
   static ReduceMemory Of(uint64_t budget, bool writes_parquet = false);
   static ReduceMemory Of(const wire::JobConfig& config) {
-    return Of(config.task_memory_bytes,
-              config.output_format == wire::OutputFormat::kParquet || !config.partition_by.empty());
+    return Of(config.limits.task_memory_bytes,
+              config.writing.output_format == wire::OutputFormat::kParquet ||
+                  !config.writing.partition_by.empty());
   }
 
   // The memory that is left for the merge after `segments` were fetched.

@@ -87,7 +87,7 @@ class CopyFetch {
         store_(store),
         place_(CopyPlace::Of(context.assignment.attempt.task.job, context.assignment.config)),
         buffer_bytes_(
-            std::clamp(BudgetWithinLimit(context.assignment.config.task_memory_bytes) / 16,
+            std::clamp(BudgetWithinLimit(context.assignment.config.limits.task_memory_bytes) / 16,
                        kCopyBufferBytesMin, kCopyBufferBytesMax)),
         readers_(
             std::clamp<uint64_t>(buffer_bytes_ / kCopyBufferBytesPerReader, 1, kCopyReadersMax)) {}

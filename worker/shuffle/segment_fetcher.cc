@@ -81,7 +81,7 @@ class Fetch {
   // If the coordinator's news ever left out a map, the part would lack its records unnoticed.
   Status CheckHasAllMaps() const {
     const wire::Assignment& assignment = context_.assignment;
-    const bool may_give_up_maps = assignment.config.max_failed_permille > 0;
+    const bool may_give_up_maps = assignment.config.faults.max_failed_permille > 0;
     if (!context_.next_sources || may_give_up_maps || sources_.size() >= assignment.map_count)
       return {};
     return Fail(ErrorCode::kInternal, StrCat("the reduce was told of only ", sources_.size(),

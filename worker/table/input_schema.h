@@ -36,7 +36,7 @@ struct ColumnGuess {
   bool is_lenient = false;
 };
 
-// JobConfig::input_schema. With mr_tags, that has only the member "tags", with a schema for each.
+// PlanResults::input_schema. With mr_tags, that has only the member "tags", with a schema for each.
 // With mr_lookups, it also has the member "sides".
 struct InputSchema {
   // Errors: kInvalidArgument.
@@ -49,7 +49,7 @@ struct InputSchema {
   bool reads_json_text = false;
 };
 
-// The text of one InputSchema in JobConfig::input_schema. It is empty for an unknown side table.
+// The text of one InputSchema in PlanResults::input_schema. It is empty for an unknown side table.
 std::string SchemaTextOfInput(const std::string& all, const std::string& tag);
 std::string SchemaTextOfSide(const std::string& all, const std::string& name);
 

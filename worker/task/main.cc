@@ -193,7 +193,7 @@ Result<wire::LawReport> Test(const Options& options) {
                       ReadWholeFile(env, options.order, wire::kMaxMessageBytes));
   MR_ASSIGN_OR_RETURN(const wire::LawOrder order, wire::Decode<wire::LawOrder>(bytes));
   MR_ASSIGN_OR_RETURN(const auto app, AppLibrary::Load(env, options.plugin, ShownName(options)));
-  MR_ASSIGN_OR_RETURN(const mr_job_def* job, app->FindJob(order.config.job_name));
+  MR_ASSIGN_OR_RETURN(const mr_job_def* job, app->FindJob(order.config.code.job_name));
   MR_ASSIGN_OR_RETURN(const Scratch scratch, Scratch::MakeBeside(options.order));
   MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
   return CheckLaws(env, *job, order, {scratch.path(), JoinPath(programs, "mrtask")});
@@ -214,12 +214,12 @@ int RunTest(const Options& options) {
 }
 
 // Code that travels behind the plugin, as a Python class does, needs what a task would have.
-Status PlaceSampledFiles(const std::string& plugin, const wire::JobConfig& config,
+Status PlaceSampledFiles(const std::string& plugin, const wire::JobCode& code,
                          const std::string& scratch) {
   const std::string files = JoinPath(scratch, ".files");
   MR_ASSIGN_OR_RETURN(const bool has_files, UnpackJobFiles(PosixEnv(), plugin, files));
   if (!has_files) return {};
-  ExportJobVariables(config);
+  ExportJobVariables(code);
   ::setenv("MR_FILES", files.c_str(), 1);
   if (::chdir(scratch.c_str()) != 0) return FailErrno(errno, StrCat("cannot enter ", scratch));
   return LinkJobFiles(PosixEnv(), files);
@@ -230,12 +230,13 @@ Attempted<SampledKeys> Sample(const Options& options, const wire::SampleOrder& o
   auto app = AppLibrary::Load(PosixEnv(), options.plugin, ShownName(options));
   if (!app) return tl::unexpected(FailureOf(app.error()));
   const wire::JobConfig& config = order.config;
-  auto job = (*app)->FindJob(config.job_name);
+  auto job = (*app)->FindJob(config.code.job_name);
   if (!job) return tl::unexpected(FailureOf(job.error()));
   const auto scratch = Scratch::MakeBeside(options.order);
   if (!scratch) return tl::unexpected(FailureOf(scratch.error()));
   const auto env = MakeStoreEnv(PosixEnv(), {config.stores, config.user, kFindS3Keys});
-  if (const Status placed = PlaceSampledFiles(options.plugin, config, scratch->path()); !placed)
+  if (const Status placed = PlaceSampledFiles(options.plugin, config.code, scratch->path());
+      !placed)
     return tl::unexpected(FailureOf(placed.error()));
   return SampleKeys(*env, **job, order, scratch->path(), [&](double done) {
     aside.Print(StrCat(static_cast<uint32_t>(done * wire::kSampleDone), "\n"));
@@ -285,12 +286,12 @@ Result<Json> ReadTables(const Options& options) {
   BriefReadEnv brief(*env);
   const bool is_brief = options.action == "check" || options.action == "where";
   TableFiles tables{is_brief ? brief : *env, config, {}};
-  if (config.column.empty()) tables.config.input_format = wire::InputFormat::kRows;
+  if (config.reading.column.empty()) tables.config.reading.input_format = wire::InputFormat::kRows;
   if (const auto* work = std::get_if<wire::MapWork>(&assignment.work)) {
     for (const wire::Split& split : work->splits) tables.files.push_back(split.file);
   }
   if (options.action == "rows") return MeasureRows(tables);
-  if (!config.all_csv && !config.files_as_rows)
+  if (!config.reading.all_csv && !config.reading.files_as_rows)
     MR_RETURN_IF_ERROR(CheckTablesHaveHeaders(tables.env, tables.files));
   if (options.action == "check") return CheckTableFiles(tables, columns);
   if (options.action == "where") return CheckConditions(tables);
@@ -301,7 +302,8 @@ Result<Json> ReadTables(const Options& options) {
         ErrorCode::kInvalidArgument,
         StrCat("'", options.action, "' is not one of check, where, rows, describe, cat, compare"));
   }
-  if (config.output_format == wire::OutputFormat::kParquet) {  // `columns` is from a receipt
+  if (config.writing.output_format ==
+      wire::OutputFormat::kParquet) {  // `columns` is from a receipt
     MR_RETURN_IF_ERROR(PrintParquetPieces(tables, ParseJson(columns), PrintBytes));
     return Json::object();
   }

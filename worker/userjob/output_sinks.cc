@@ -37,24 +37,26 @@ bool CountsLines(const mr_job_def& job) {
 }
 
 // The engine knows the format of bytes only if the SDK makes them of keys and values.
-wire::PartFormat FormatOfBytes(const mr_job_def& job, const wire::JobConfig& config) {
+wire::PartFormat FormatOfBytes(const mr_job_def& job, const wire::WritingConfig& writing) {
   if (job.output_format != nullptr && std::strcmp(job.output_format, "tsv") != 0)
     return wire::PartFormat::kText;
-  return config.output_format == wire::OutputFormat::kJsonLines ? wire::PartFormat::kJsonLines
-                                                                : wire::PartFormat::kPairs;
+  return writing.output_format == wire::OutputFormat::kJsonLines ? wire::PartFormat::kJsonLines
+                                                                 : wire::PartFormat::kPairs;
 }
 
 wire::PartFormat FormatOfBatches(const wire::JobConfig& config, bool keeps_rows) {
-  if (keeps_rows ? config.needs_parquet : config.output_format == wire::OutputFormat::kParquet)
+  if (keeps_rows ? config.plan.needs_parquet
+                 : config.writing.output_format == wire::OutputFormat::kParquet)
     return wire::PartFormat::kParquet;
-  return config.output_format == wire::OutputFormat::kCsv ? wire::PartFormat::kCsv
-                                                          : wire::PartFormat::kJsonLines;
+  return config.writing.output_format == wire::OutputFormat::kCsv ? wire::PartFormat::kCsv
+                                                                  : wire::PartFormat::kJsonLines;
 }
 
 // Empty unless the task's main file belongs into the partition of its input.
 std::string KeptPartitionOf(const wire::Assignment& assignment) {
   const auto* work = std::get_if<wire::MapWork>(&assignment.work);
-  if (!assignment.config.keeps_partitions || work == nullptr || work->splits.empty()) return "";
+  if (!assignment.config.plan.keeps_partitions || work == nullptr || work->splits.empty())
+    return "";
   return wire::KeptPartition(work->splits.front().file);
 }
 
@@ -105,7 +107,7 @@ OutputSinks::OutputSinks(OutputWriter& writer, AttemptContext& context, const mr
       writes_rows_(WritesRows(job)),
       keeps_rows_(writes_rows_ && (job.flags & MR_JOB_KEEPS_ROWS) != 0),
       format_of_batches_(FormatOfBatches(context.assignment.config, keeps_rows_)),
-      format_of_bytes_(FormatOfBytes(job, context.assignment.config)) {
+      format_of_bytes_(FormatOfBytes(job, context.assignment.config.writing)) {
   main_.content = keeps_rows_    ? Content::kKeptRows
                   : writes_rows_ ? Content::kBatches
                                  : Content::kBytes;
@@ -125,16 +127,17 @@ void OutputSinks::MakeSink(Output& output, WindowSink::Namer namer, size_t bytes
        },
        [this, &output](const uint8_t* bitmap) { return Keep(output, bitmap); },
        [this](uint32_t row, uint32_t column, mr_bytes value) { return Set(row, column, value); }});
-  const bool json = context_.assignment.config.output_format == wire::OutputFormat::kJsonLines;
+  const bool json =
+      context_.assignment.config.writing.output_format == wire::OutputFormat::kJsonLines;
   output.sink->set_format(json ? MR_OUTPUT_JSON_LINES : MR_OUTPUT_TSV);
 }
 
 Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
   const wire::JobConfig& config = context_.assignment.config;
-  const wire::OutputFormat format = config.output_format;
+  const wire::OutputFormat format = config.writing.output_format;
   const char* misfit = nullptr;
-  if (keeps_rows_ &&
-      (format != wire::OutputFormat::kPlugins || config.input_format != wire::InputFormat::kRows))
+  if (keeps_rows_ && (format != wire::OutputFormat::kPlugins ||
+                      config.reading.input_format != wire::InputFormat::kRows))
     misfit = "keeps rows as its input has them: leave out --output-format";
   else if (writes_rows_ && format == wire::OutputFormat::kTsv)
     misfit = "writes rows: choose --output-format parquet, jsonl or csv";
@@ -148,11 +151,11 @@ Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
     return FailWith(wire::FailureCause::kBadParameter, StrCat("the job ", misfit));
   if (keeps_rows_) {
     if (const ArrowSchema* declared = table::InputSchemaOf(job, "")) {
-      if (auto chosen = table::ChosenColumns(job, *declared, config.params))
+      if (auto chosen = table::ChosenColumns(job, *declared, config.code.params))
         kept_columns_ = std::move(*chosen);
     }
     if (job.size > offsetof(mr_job_def, set_schema) && job.set_schema != nullptr) {
-      auto chosen = table::ChosenColumns(job, *job.set_schema, config.params);
+      auto chosen = table::ChosenColumns(job, *job.set_schema, config.code.params);
       if (!chosen) return RowWriterFailure("", chosen.error());
       set_columns_ = std::move(*chosen);
     }
@@ -162,7 +165,7 @@ Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
   if (writes_rows_ && job.output_schema != nullptr) return BeginBatches(main_, *job.output_schema);
   if (IsPartitioned(main_)) return Succeeded();
   // A job that gets JSON lines as text may pass them on without making columns of them.
-  const wire::ReadRequest request = wire::ReadRequestOf(config.params);
+  const wire::ReadRequest request = wire::ReadRequestOf(config.code.params);
   if (writes_rows_ && format == wire::OutputFormat::kJsonLines && request.reads_json_text &&
       !request.prints_others)
     main_.content = Content::kUndecided;
@@ -170,7 +173,7 @@ Attempted<void> OutputSinks::BeginMain(const mr_job_def& job) {
 }
 
 bool OutputSinks::IsPartitioned(const Output& output) const {
-  return &output == &main_ && !context_.assignment.config.partition_by.empty();
+  return &output == &main_ && !context_.assignment.config.writing.partition_by.empty();
 }
 
 Attempted<void> OutputSinks::BeginCopy() {
@@ -260,7 +263,7 @@ Attempted<void> OutputSinks::Decide(Output& output, Content content) {
 }
 
 Attempted<void> OutputSinks::Open(Output& output, wire::PartFormat format) {
-  if (output.name.empty() && context_.assignment.config.keeps_partitions) {
+  if (output.name.empty() && context_.assignment.config.plan.keeps_partitions) {
     const auto file = writer_.OpenIn(KeptPartitionOf(context_.assignment), "", format);
     if (!file) return tl::unexpected(FailureOfOutput(file.error()));
     output.file = *file;
@@ -289,15 +292,15 @@ Attempted<void> OutputSinks::BeginBatches(Output& output, const ArrowSchema& sch
     return opened;
   }
   // The finish task cannot read an upload before it has replaced the old part.
-  target.finds_inexact = config.overwrite && wire::MayRewriteParts(config) &&
+  target.finds_inexact = config.writing.overwrite && wire::MayRewriteParts(config) &&
                          format_of_batches_ == wire::PartFormat::kParquet &&
-                         !CapabilitiesOf(config.output_dir).can_rename;
+                         !CapabilitiesOf(config.writing.output_dir).can_rename;
   auto batches = BatchWriter::Create(schema, std::move(target));
   if (!batches) return RowWriterFailure(output.name, batches.error());
   output.batches = std::move(*batches);
   if (IsPartitioned(output)) return Succeeded();
-  output.file->Describe(
-      DescribeBatches(output.batches->columns(), format_of_batches_, config.infers_output_schema));
+  output.file->Describe(DescribeBatches(output.batches->columns(), format_of_batches_,
+                                        config.plan.infers_output_schema));
   return Succeeded();
 }
 
@@ -316,10 +319,10 @@ Attempted<void> OutputSinks::BeginKeptRows(Output& output, const table::SourceFi
 RowTarget OutputSinks::TargetOf(Output& output) {
   const wire::JobConfig& config = context_.assignment.config;
   // With partitions, the rows that wait for their file get half of the writers' share.
-  const table::MemoryShare memory{BudgetWithinLimit(config.task_memory_bytes),
+  const table::MemoryShare memory{BudgetWithinLimit(config.limits.task_memory_bytes),
                                   kRowWritersDivisor * (IsPartitioned(main_) ? 2 : 1)};
   return {format_of_batches_,
-          {config.page_compression, config.row_group_bytes, memory},
+          {config.writing.page_compression, config.writing.row_group_bytes, memory},
           [this, &output](std::string_view bytes) { return Append(*output.file, bytes); }};
 }
 

@@ -26,7 +26,7 @@ class RecordGate {
       : end_(order.end),
         alone_(order.end && order.alone),
         stops_(order.stops),
-        group_type_(wire::GroupTypeOf(order.assignment.config)) {}
+        group_type_(wire::GroupTypeOf(order.assignment.config.code)) {}
 
   // The number (from 0) of the target: the next record of this input for which Reach() must be
   // called, or the next group if the path is empty. nullopt if there is none.

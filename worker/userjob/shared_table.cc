@@ -173,7 +173,8 @@ Result<std::string_view> GetSharedTable(AttemptContext& context, const mr_job_de
   // may be damaged after a reboot.
   const std::string boot_id = CurrentBootId();
   if (boot_id.empty()) return Fail(ErrorCode::kUnsupported, "the kernel tells no boot id");
-  const uint64_t version = Hash64(StrCat(context.assignment.config.plugin_sha256, " ", boot_id));
+  const uint64_t version =
+      Hash64(StrCat(context.assignment.config.code.plugin_sha256, " ", boot_id));
   SharedTable shared(
       context, JoinPath(context.job_scratch_dir, StrCat("table-", index, "-", ToHex64(version))),
       reinterpret_cast<char*>(kFirstImageAddress + index * kImageDistanceBytes));

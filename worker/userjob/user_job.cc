@@ -46,7 +46,7 @@ mr_bytes Find(const std::map<std::string, std::string>& values, mr_bytes name) {
 // The seed is the same in every attempt of a task, and differs between tasks and jobs.
 uint64_t SeedOf(const wire::Assignment& assignment) {
   const TaskId& task = assignment.attempt.task;
-  return Hash64(StrCat(PhaseName(task.phase), " ", task.index), assignment.config.seed);
+  return Hash64(StrCat(PhaseName(task.phase), " ", task.index), assignment.config.code.seed);
 }
 
 uint64_t PhysicalMemoryBytes() {
@@ -104,21 +104,21 @@ void UserJob::Impl::FillTask() {
   task.phase = attempt.task.phase == Phase::kMap ? MR_PHASE_MAP : MR_PHASE_REDUCE;
   task.task_index = attempt.task.index;
   task.attempt = attempt.number;
-  task.partition_count =
-      wire::BroadcastOf(assignment.config) ? assignment.map_count : assignment.config.reducers;
+  task.partition_count = wire::BroadcastOf(assignment.config) ? assignment.map_count
+                                                              : assignment.config.shuffle.reducers;
   task.seed = SeedOf(assignment);
   task.job_id = Bytes(job_id);
   task.job_name = Bytes(assignment.config.name);
   task.worker_name = Bytes(context.worker_name);
-  task.job_dir = Bytes(assignment.config.job_dir);
+  task.job_dir = Bytes(assignment.config.code.job_dir);
   task.scratch_dir = Bytes(context.scratch_dir);
   task.param = [](void* host, mr_bytes name) {
-    return Find(Of(host).context.assignment.config.params, name);
+    return Find(Of(host).context.assignment.config.code.params, name);
   };
   task.side_path = [](void* host, mr_bytes name) {
     const AttemptContext& context = Of(host).context;
     const mr_bytes copy = Find(context.side_copies, name);
-    return copy.data != nullptr ? copy : Find(context.assignment.config.side_files, name);
+    return copy.data != nullptr ? copy : Find(context.assignment.config.code.side_files, name);
   };
   task.counter = Counter;
   task.log = [](void* host, int level, mr_bytes message) {
@@ -132,7 +132,7 @@ void UserJob::Impl::FillTask() {
   task.share_side = ShareSide;
   task.memory_limit =
       context.memory_limit_bytes != 0 ? context.memory_limit_bytes : PhysicalMemoryBytes();
-  task.task_memory = std::min(assignment.config.task_memory_bytes, task.memory_limit);
+  task.task_memory = std::min(assignment.config.limits.task_memory_bytes, task.memory_limit);
 }
 
 // A failure of the table has no position, so no record is blamed or skipped for it.
@@ -333,7 +333,7 @@ std::string_view UserJob::GroupOf(std::string_view key) const {
 }
 
 Attempted<uint32_t> UserJob::PartitionOf(std::string_view key, uint32_t count) {
-  const auto& bounds = impl_->context.assignment.config.range_bounds;
+  const auto& bounds = impl_->context.assignment.config.plan.range_bounds;
   if (impl_->def.partition_kind == MR_PARTITION_RANGE) {
     auto above =
         std::upper_bound(bounds.begin(), bounds.end(), GroupOf(key), std::less<std::string_view>());
@@ -353,7 +353,8 @@ Attempted<uint32_t> UserJob::PartitionOf(std::string_view key, uint32_t count) {
                                StrCat("partition() returned ", partition, ", but the job has only ",
                                       count, " partitions, 0 to ", count - 1));
   failure.excerpt = key.substr(0, kExcerptBytesMax);
-  failure.key_text = DecodeKey(wire::KeyTypeOf(impl_->context.assignment.config), key).value_or("");
+  failure.key_text =
+      DecodeKey(wire::KeyTypeOf(impl_->context.assignment.config.code), key).value_or("");
   return tl::unexpected(std::move(failure));
 }
 

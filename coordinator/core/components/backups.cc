@@ -76,7 +76,7 @@ std::optional<Straggler> JudgeAttempt(const JobEntry& job, const Norm& norm, con
       progress > 0 ? age_ms / progress - age_ms : std::numeric_limits<double>::infinity();
   // A stalled attempt is judged by its age alone.
   const double total_ms = progress > 0 ? age_ms + left_ms : age_ms;
-  const double factor = job.spec.config.backup_factor_percent / 100.0;
+  const double factor = job.spec.config.faults.backup_factor_percent / 100.0;
   if (total_ms <= factor * expected_ms || left_ms <= expected_ms) return std::nullopt;
   return Straggler{task, attempt.worker.worker, left_ms, age_ms / expected_ms};
 }
@@ -138,7 +138,7 @@ bool Backups::Look(const JobEntry& job, const JobRun& run, const Suspects& suspe
   of_job.look_at = now + interval;
   of_job.stragglers.clear();
   of_job.slow_workers.clear();
-  if (!possible || !job.spec.config.backup || job.stage != JobStage::kActive || job.paused())
+  if (!possible || !job.spec.config.faults.backup || job.stage != JobStage::kActive || job.paused())
     return false;
   for (const Straggler& straggler : FindStragglers(job, run, now)) {
     of_job.slow_workers.insert(straggler.worker);

@@ -16,13 +16,13 @@ namespace {
 // with the module can be killed and cleaned up.
 bool CanCommit(const JobEntry& job, const Worker& worker) {
   const wire::JobConfig& config = job.spec.config;
-  if (worker.info.minor < 2 && config.needs_minor >= 2) return false;
+  if (worker.info.minor < 2 && config.plan.needs_minor >= 2) return false;
   return worker.info.has_parquet || !wire::MayRewriteParts(config) ||
          !FindDifferingParts(job, /*fixed=*/false);
 }
 
 bool OffersGpusFor(const JobEntry& job, Phase phase, const Worker& worker) {
-  return worker.info.gpus.size() >= wire::GpuNeedOf(phase, job.spec.config).devices;
+  return worker.info.gpus.size() >= wire::GpuNeedOf(phase, job.spec.config.limits).devices;
 }
 
 }  // namespace
@@ -77,20 +77,21 @@ bool AnotherMayReach(const CoreContext& core, const JobEntry& job, const TaskId&
 bool NeedsSecondOpinion(const JobEntry& job, const TaskEntry& task,
                         const std::string& worker_name) {
   const wire::JobConfig& config = job.spec.config;
-  if (task.failures.empty() || task.failures.size() + 1 < config.max_attempts) return false;
+  if (task.failures.empty() || task.failures.size() + 1 < config.faults.max_attempts) return false;
   const auto is_here = [&](const FailedAttempt& failed) {
     return failed.worker_name == worker_name;
   };
   if (!std::all_of(task.failures.begin(), task.failures.end(), is_here)) return false;
-  const size_t charged = FindBadRecords(config, task).charged.size();
-  return charged > 0 && charged + 1 >= config.max_attempts;
+  const size_t charged = FindBadRecords(config.faults, task).charged.size();
+  return charged > 0 && charged + 1 >= config.faults.max_attempts;
 }
 
 uint32_t BusyGpuMilli(const CoreContext& core, const Worker& worker) {
   if (worker.info.gpus.empty()) return 0;
   uint32_t milli = 0;
   for (const AttemptId& id : worker.running)
-    milli += wire::GpuNeedOf(id.task.phase, core.JobOf(id.task.job).spec.config).total_milli();
+    milli +=
+        wire::GpuNeedOf(id.task.phase, core.JobOf(id.task.job).spec.config.limits).total_milli();
   return milli;
 }
 
@@ -101,7 +102,7 @@ bool HasSpareGpus(const CoreContext& core, const JobEntry& job, const Worker& wo
 }
 
 bool HasWork(const CoreContext& core, const JobEntry& job, const JobRun& run) {
-  const uint32_t limit = job.spec.config.max_running;
+  const uint32_t limit = job.spec.config.limits.max_running;
   if (job.paused() || (limit > 0 && run.pool.attempt_count() >= limit)) return false;
   return run.pool.has_pending() || core.takeovers.HasReserved(job.id) ||
          core.backups.straggler_count(job.id) > 0 || run.pool.MayStartEarly();

@@ -56,7 +56,7 @@ inline Phase WaitingPhase(const JobEntry& job) {
 
 // What each waiting task needs.
 inline wire::GpuNeed GpusFor(const JobEntry& job) {
-  return wire::GpuNeedOf(WaitingPhase(job), job.spec.config);
+  return wire::GpuNeedOf(WaitingPhase(job), job.spec.config.limits);
 }
 
 // What the worker's attempts occupy together.

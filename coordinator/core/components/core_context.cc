@@ -51,7 +51,7 @@ void CoreContext::RecoverJob(const JobEntry& job) {
   run.Warn(options.succession + "; the job continues");
   for (const auto* tasks : {&job.maps, &job.reduces}) {
     for (const TaskEntry& task : *tasks) {
-      for (const FailedAttempt* failed : FindBadRecords(job.spec.config, task).charged)
+      for (const FailedAttempt* failed : FindBadRecords(job.spec.config.faults, task).charged)
         health.CountEarlierFailure(job.id, failed->worker_name);
     }
   }
@@ -62,7 +62,7 @@ void CoreContext::RecoverJob(const JobEntry& job) {
   }
   active.insert(job.id);
   Note(job.id, LeaderChanged());
-  const int64_t tie_ms = job.spec.config.tie_ms;
+  const int64_t tie_ms = job.spec.config.limits.tie_ms;
   if (tie_ms > 0) run.tied_until = now.mono + std::chrono::milliseconds(tie_ms);
   if (job.stage == JobStage::kActive) return;
   if (job.success)

@@ -18,7 +18,7 @@ std::vector<std::string> PluginUse::FindUnused(const State& state, Time now) con
   std::set<std::string> used;
   for (const auto& [sha256, until] : uploaded_)
     if (now < until) used.insert(sha256);
-  for (const auto& [id, job] : state.jobs) used.insert(job.spec.config.plugin_sha256);
+  for (const auto& [id, job] : state.jobs) used.insert(job.spec.config.code.plugin_sha256);
   for (const auto& [id, plugins] : replaced_) used.insert(plugins.begin(), plugins.end());
   std::vector<std::string> unused;
   for (const auto& [sha256, bytes] : state.plugins) {

@@ -83,7 +83,7 @@ std::vector<Contender> ContendersOf(const CoreContext& core) {
     const JobRun& run = core.RunOf(id);
     // A finish task is short and ends its job, so it wins ties.
     const uint64_t last_turn = job.stage == JobStage::kActive ? run.last_turn : 0;
-    jobs.push_back({id, SubmitterOf(job), job.spec.config.priority, SlotsOf(job, run.pool),
+    jobs.push_back({id, SubmitterOf(job), job.spec.config.limits.priority, SlotsOf(job, run.pool),
                     HasWork(core, job, run) ? job.SlotsOf(WaitingPhase(job)) : 0, last_turn});
     if (const wire::GpuNeed need = GpusFor(job); need.devices > 0)
       jobs.back().gpu_milli = run.pool.attempt_count() * need.total_milli();

@@ -28,7 +28,7 @@ void Suspects::Update(const State& state) {
   for (const auto& [task, count] : deaths) {
     CHECK(state.IsOpen(task)) << ToString(task) << " is closed, but deaths still count against it";
     // With a limit of one death, the next death already decides.
-    const bool strict = state.At(task.job).spec.config.max_worker_deaths == 1;
+    const bool strict = state.At(task.job).spec.config.faults.max_worker_deaths == 1;
     if (count >= (strict ? 1 : kDeathsOfASuspect)) tasks_.insert(task);
   }
   reserved_for_supply_ = 0;

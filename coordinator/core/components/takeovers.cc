@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "common/options/job_options.h"
 #include "common/wire/contract.h"
+#include "common/wire/protocol.h"
 #include "coordinator/core/live/worker_table.h"
 #include "coordinator/core/state/bad_records.h"
 
@@ -17,25 +18,25 @@ namespace {
 // Clears every field that cannot affect what a map writes.
 wire::JobConfig ForMaps(const wire::JobConfig& whole) {
   wire::JobConfig config = OnlyWhatMapsSee(whole);
-  config.user = config.plugin_sha256 = config.plugin_name = config.output_real_dir =
-      config.output_mark = "";
+  config.user = config.code.plugin_sha256 = config.code.plugin_name = config.plan.output_real_dir =
+      config.plan.output_mark = "";
   config.resume_from = {};
-  config.stage = config.stages = config.umask = 0;
-  config.needs_minor = 0;  // it follows from other fields, also from the output format
+  config.stage = config.stages = config.writing.umask = 0;
+  config.plan.needs_minor = 0;  // it follows from other fields, also from the output format
   // Without division, the step changes only the plan, whose splits are compared one by one.
-  if (config.divided_group_bytes == 0) config.row_step = 0;
-  config.stores = {};        // the inputs have proofs of their content
-  config.plugin_build = {};  // ContractDifference compares its relevant parts
+  if (config.plan.divided_group_bytes == 0) config.plan.row_step = 0;
+  config.stores = {};             // the inputs have proofs of their content
+  config.code.plugin_build = {};  // ContractDifference compares its relevant parts
   return config;
 }
 
 // The option name of the first field that differs; empty if none does.
 std::string Difference(const wire::JobConfig& a, const wire::JobConfig& b) {
-  const std::vector<std::string_view> names = Split(MrFieldNames(a), ',');
+  const std::vector<std::string_view> names = wire::SplitFieldNames(MrFieldNames(a));
   size_t index = 0;
   std::string found;
   const auto compare = [&](const auto& left, const auto& right) {
-    if (found.empty() && !(left == right)) found = Trim(names.at(index));
+    if (found.empty() && !(left == right)) found = names.at(index);
     ++index;
   };
   MrVisit(a, [&](const auto&... left) {
@@ -55,7 +56,7 @@ std::string WhyNot(const JobEntry* earlier, const wire::JobSpec& spec) {
   if (earlier->success) return "it succeeded and keeps no map outputs";
   if (earlier->last_view) return "its tasks have been forgotten (--state-memory)";
   if (earlier->map_only()) return "it has no reduce tasks, so it keeps no map outputs";
-  if (!spec.config.side_files.empty() || !spec.config.job_dir.empty())
+  if (!spec.config.code.side_files.empty() || !spec.config.code.job_dir.empty())
     return "its tasks read side files or a job directory, whose content may have changed";
   const std::string difference = Difference(ForMaps(spec.config), ForMaps(earlier->spec.config));
   if (!difference.empty()) return StrCat("it differs in ", difference);

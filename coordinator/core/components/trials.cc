@@ -42,7 +42,7 @@ void Trials::Died(const AttemptId& attempt, Duration survived, const State& stat
 }
 
 bool Trials::IsGuilty(const TaskId& task, const State& state) const {
-  const uint32_t limit = state.At(task.job).spec.config.max_worker_deaths;
+  const uint32_t limit = state.At(task.job).spec.config.faults.max_worker_deaths;
   const DeathToll toll = state.TollOf(task);
   const auto found = evidence_.find(task);
   if (limit == 0 || toll.alone == 0 || found == evidence_.end()) return false;
@@ -81,7 +81,7 @@ void Trials::Begin(const AttemptId& attempt, const State& state, Time now, Durat
   // The previous trial has ended without a death.
   if (std::exchange(evidence.trial, std::nullopt)) evidence.hits = 0;
   const std::vector<Duration>& survived = evidence.survived;
-  const uint32_t limit = state.At(attempt.task.job).spec.config.max_worker_deaths;
+  const uint32_t limit = state.At(attempt.task.job).spec.config.faults.max_worker_deaths;
   if (limit == 0 || DeathCountSuffices(limit, state.TollOf(attempt.task))) return;
   if (survived.size() < 2 || evidence.hits >= kHitsToConvict) return;
   const bool wide = survived.size() == kDeathsForWideWindow;

@@ -16,13 +16,13 @@ constexpr size_t kMaxWorkersNamed = 6;
 
 }  // namespace
 
-// JobConfig::needs_minor leaves out the fields that the coordinator clears for an older cluster.
+// PlanResults::needs_minor leaves out the fields that the coordinator clears for an older cluster.
 // An old worker may still join after the job was accepted with them.
 uint32_t MinorForTasks(const wire::JobConfig& job) {
-  if (wire::BroadcastOf(job)) return std::max(job.needs_minor, wire::kBroadcastMinor);
-  if (job.pack_shuffle || !job.kept_name.empty() || job.divided_group_bytes > 0)
-    return std::max(job.needs_minor, 2u);
-  return std::max(job.needs_minor, job.split_csv ? 1u : 0u);
+  if (wire::BroadcastOf(job)) return std::max(job.plan.needs_minor, wire::kBroadcastMinor);
+  if (job.plan.pack_shuffle || !job.plan.kept_name.empty() || job.plan.divided_group_bytes > 0)
+    return std::max(job.plan.needs_minor, 2u);
+  return std::max(job.plan.needs_minor, job.plan.split_csv ? 1u : 0u);
 }
 
 std::string AbiText(const wire::PluginBuild& plugin) {
@@ -35,20 +35,21 @@ bool Speaks(const wire::RegisterRequest& worker, const wire::PluginBuild& plugin
 }
 
 bool Speaks(const wire::RegisterRequest& worker, const wire::JobConfig& job) {
-  return worker.minor >= MinorForTasks(job) && (!job.needs_parquet || worker.has_parquet) &&
-         Speaks(worker, job.plugin_build);
+  return worker.minor >= MinorForTasks(job) && (!job.plan.needs_parquet || worker.has_parquet) &&
+         Speaks(worker, job.code.plugin_build);
 }
 
 uint32_t MinorForFinish(const wire::JobConfig& job) {
   // Even the cleanup must know partitions and kept work.
-  if (wire::HasPartitions(job) || !job.kept_name.empty()) return 2;
+  if (wire::HasPartitions(job) || !job.plan.kept_name.empty()) return 2;
   // With split_csv, it must know MapWork::defers_output.
-  return job.split_csv || HasTableFields(job) ? 1 : 0;
+  return job.plan.split_csv || HasTableFields(job) ? 1 : 0;
 }
 
 bool HasTableFields(const wire::JobConfig& job) {
-  return wire::ReadsTables(job) || job.output_format == wire::OutputFormat::kParquet ||
-         job.per_file || job.needs_parquet;
+  return wire::ReadsTables(job.reading) ||
+         job.writing.output_format == wire::OutputFormat::kParquet || job.splits.per_file ||
+         job.plan.needs_parquet;
 }
 
 Status CheckReadableBy(uint32_t minor, const wire::JobConfig& job) {
@@ -58,7 +59,7 @@ Status CheckReadableBy(uint32_t minor, const wire::JobConfig& job) {
                      ", but this program speaks ", wire::ProtocolText(minor), ". Upgrade it"));
 }
 
-Status CheckProtocol(const wire::JobConfig& job, const WorkerTable& workers) {
+Status CheckProtocol(const wire::PlanResults& job, const WorkerTable& workers) {
   for (const Worker& worker : workers.workers()) {
     if (!worker.alive || worker.info.minor >= job.needs_minor) continue;
     return Fail(

@@ -26,7 +26,7 @@ bool HasTableFields(const wire::JobConfig& job);
 Status CheckReadableBy(uint32_t minor, const wire::JobConfig& job);
 
 // Checks that every live worker knows the protocol that the job needs. Errors: kUnsupported.
-Status CheckProtocol(const wire::JobConfig& job, const WorkerTable& workers);
+Status CheckProtocol(const wire::PlanResults& job, const WorkerTable& workers);
 
 // Checks that every live worker can load the plugin. Otherwise, the job would run or wait
 // depending on which workers are connected. Errors: kUnsupported, naming the plugin, its ABI,

@@ -5,7 +5,7 @@
 namespace mr::coordinator {
 
 RowStarts::RowStarts(const JobEntry& job) {
-  if (!job.spec.config.split_csv) return;
+  if (!job.spec.config.plan.split_csv) return;
   starts_.resize(job.maps.size());
   for (uint32_t map = 0; map < starts_.size(); ++map) {
     starts_[map].confirmed = !BeginsAtCsvCut(job, map);
@@ -22,11 +22,12 @@ RowStarts::RowStarts(const JobEntry& job) {
 // The pieces of a file belong to consecutive maps, so only a map's first piece can begin at a cut.
 bool BeginsAtCsvCut(const JobEntry& job, uint32_t map) {
   const wire::JobConfig& config = job.spec.config;
-  if (!config.split_csv) return false;
+  if (!config.plan.split_csv) return false;
   const auto pieces = job.plan.PiecesOf(map);
   if (pieces.empty() || pieces.front().begin == 0) return false;
-  if (!wire::ReadsTables(config)) return config.input_format == wire::InputFormat::kCsv;
-  return wire::IsCsvTable(config, job.plan.inputs()[pieces.front().input].path);
+  if (!wire::ReadsTables(config.reading))
+    return config.reading.input_format == wire::InputFormat::kCsv;
+  return wire::IsCsvTable(config.reading, job.plan.inputs()[pieces.front().input].path);
 }
 
 bool EndsAtCsvCut(const JobEntry& job, uint32_t map) {

@@ -1,4 +1,4 @@
-// Where the maps of a split CSV file must begin (JobConfig::split_csv).
+// Where the maps of a split CSV file must begin (PlanResults::split_csv).
 //
 // A map that begins within a file guesses its first row. The map is *confirmed* once that row is
 // known: the map before it is confirmed, has begun at the right row, and has reported where its

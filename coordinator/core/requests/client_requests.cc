@@ -35,27 +35,27 @@ wire::JobConfig FittedToCluster(const CoreContext& core, wire::JobConfig config)
   for (const Worker& worker : core.workers.workers()) {
     if (worker.alive) minor = std::min(minor, worker.info.minor);
   }
-  if (minor < 1) config.split_csv = false;
+  if (minor < 1) config.plan.split_csv = false;
   if (minor < 2) {
-    config.pack_shuffle = false;
-    config.kept_name.clear();
-    // With --split-lines, the job is refused instead (JobConfig::needs_minor).
-    config.divided_group_bytes = 0;
+    config.plan.pack_shuffle = false;
+    config.plan.kept_name.clear();
+    // With --split-lines, the job is refused instead (PlanResults::needs_minor).
+    config.plan.divided_group_bytes = 0;
   }
   // A member that does not know the field would plan other splits from the job's record.
-  if (core.state().minor < 2) config.open_bytes = 0;
+  if (core.state().minor < 2) config.plan.open_bytes = 0;
 
   // With other splits, no finished map would fit. With other runs, maps would look as if they had
   // changed their output.
   const JobEntry* resumed = core.state().Find(config.resume_from);
   if (resumed != nullptr && resumed->maps_completed > 0) {
-    config.split_csv &= resumed->spec.config.split_csv;
-    config.pack_shuffle &= resumed->spec.config.pack_shuffle;
+    config.plan.split_csv &= resumed->spec.config.plan.split_csv;
+    config.plan.pack_shuffle &= resumed->spec.config.plan.pack_shuffle;
   }
 
   // mrsubmit sets both fields. Other clients may not know that they must.
-  if (HasTableFields(config)) config.needs_minor = std::max(config.needs_minor, 1u);
-  config.needs_parquet |= config.output_format == wire::OutputFormat::kParquet;
+  if (HasTableFields(config)) config.plan.needs_minor = std::max(config.plan.needs_minor, 1u);
+  config.plan.needs_parquet |= config.writing.output_format == wire::OutputFormat::kParquet;
   return config;
 }
 
@@ -191,9 +191,9 @@ Status ClientRequests::CheckSubmission(const wire::SubmitJobRequest& request) co
   MR_RETURN_IF_ERROR(CheckShownName("the job's --name", spec.config.name));
   MR_RETURN_IF_ERROR(CheckShownName("the job's user", spec.config.user));
   MR_RETURN_IF_ERROR(CheckLabels("the job's label", spec.config.labels));
-  if (!core_.state().plugins.contains(spec.config.plugin_sha256)) {
-    return Fail(ErrorCode::kNotFound, StrCat("the plugin ", Printable(spec.config.plugin_name),
-                                             " (", spec.config.plugin_sha256.substr(0, 12),
+  if (!core_.state().plugins.contains(spec.config.code.plugin_sha256)) {
+    return Fail(ErrorCode::kNotFound, StrCat("the plugin ", Printable(spec.config.code.plugin_name),
+                                             " (", spec.config.code.plugin_sha256.substr(0, 12),
                                              ") is not stored here; send its bytes first"));
   }
   // Until then, the record of the job would lose its fields.
@@ -202,8 +202,9 @@ Status ClientRequests::CheckSubmission(const wire::SubmitJobRequest& request) co
                 "tables and --per-file need protocol 1.1, but the cluster runs with 1.0. Upgrade "
                 "all coordinators, and start each member once; see mrsubmit status");
   }
-  MR_RETURN_IF_ERROR(CheckProtocol(spec.config, core_.workers));
-  MR_RETURN_IF_ERROR(CheckAbi(spec.config.plugin_name, spec.config.plugin_build, core_.workers));
+  MR_RETURN_IF_ERROR(CheckProtocol(spec.config.plan, core_.workers));
+  MR_RETURN_IF_ERROR(
+      CheckAbi(spec.config.code.plugin_name, spec.config.code.plugin_build, core_.workers));
   if (core_.leave_by)
     return Fail(ErrorCode::kUnavailable, "the coordinator is about to stop; submit to another one");
   if (core_.active.size() >= core_.options.max_jobs) {
@@ -225,11 +226,11 @@ Status ClientRequests::CheckLimitsOfUser(const Asker& asker, const wire::JobConf
                        ", which is the limit (--max-jobs-per-user ", options.max_jobs_per_user,
                        "); submit again when one has ended"));
   }
-  if (options.max_slots_per_user > 0 && config.slots_per_task > options.max_slots_per_user) {
+  if (options.max_slots_per_user > 0 && config.limits.slots_per_task > options.max_slots_per_user) {
     return Fail(ErrorCode::kInvalidArgument,
-                StrCat("each task needs ", config.slots_per_task, " slots (--slots-per-task); the ",
-                       "tasks of one user may occupy ", options.max_slots_per_user,
-                       " (--max-slots-per-user)"));
+                StrCat("each task needs ", config.limits.slots_per_task,
+                       " slots (--slots-per-task); the ", "tasks of one user may occupy ",
+                       options.max_slots_per_user, " (--max-slots-per-user)"));
   }
   return {};
 }
@@ -259,7 +260,7 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
   const auto known = core_.state().by_request.find({asker.client, asker.request_id});
   if (known != core_.state().by_request.end() && !request.dry_run) {
     const JobEntry& job = core_.JobOf(known->second);
-    wire::SubmitJobResponse response = DescribePlan(job.plan, job.spec.config.reducers);
+    wire::SubmitJobResponse response = DescribePlan(job.plan, job.spec.config.shuffle.reducers);
     response.job = job.id;
     response.reusable_maps = static_cast<uint32_t>(core_.takeovers.CountFor(job.id));
     return core_.Answer(asker, response);
@@ -291,12 +292,12 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
   if (note.empty()) note = reusable.note;
   wire::SubmitJobResponse response;
   if (request.dry_run) {
-    response = DescribePlan(plan, config.reducers);
+    response = DescribePlan(plan, config.shuffle.reducers);
     for (size_t i = 0; i < std::min(plan.size(), kMaxPreview); ++i)
       response.preview.push_back(plan.Describe(i));
   } else {
     const JobId job = lifecycle_.Create(asker, request, std::move(reusable));
-    response = DescribePlan(core_.JobOf(job).plan, config.reducers);
+    response = DescribePlan(core_.JobOf(job).plan, config.shuffle.reducers);
     response.job = job;
   }
   response.reusable_maps = reusable_maps;
@@ -326,9 +327,9 @@ void ClientRequests::Handle(const Asker& asker, const wire::WatchJobRequest& req
   const JobEntry& entry = core_.JobOf(*job);
   const Duration wait = std::min<Duration>(std::chrono::milliseconds(request.wait_ms), kMaxWait);
   // The submitter sends nothing while its request is held, so its lease starts with the answer.
-  if (asker.client == entry.client && entry.spec.config.tie_ms > 0)
+  if (asker.client == entry.client && entry.spec.config.limits.tie_ms > 0)
     core_.ShallowRunOf(*job).tied_until =
-        core_.now.mono + wait + std::chrono::milliseconds(entry.spec.config.tie_ms);
+        core_.now.mono + wait + std::chrono::milliseconds(entry.spec.config.limits.tie_ms);
   // Some findings depend on time alone. A new one ends the wait, because it changes the version.
   if (request.details) CurrentFindings(core_, *job);
   const Watch watch{
@@ -568,11 +569,11 @@ void ClientRequests::KillUntied() {
     const std::optional<Time> until = core_.RunOf(id).tied_until;
     const JobEntry& job = core_.JobOf(id);
     if (!until || *until > core_.now.mono || job.stage != JobStage::kActive) continue;
-    DCHECK_GT(job.spec.config.tie_ms, 0) << ToString(id) << " is not tied to its submitter";
+    DCHECK_GT(job.spec.config.limits.tie_ms, 0) << ToString(id) << " is not tied to its submitter";
     lifecycle_.BeginFinish(
         id, false, true,
-        StrCat("its submitter was silent for ", static_cast<double>(job.spec.config.tie_ms) / 1000,
-               " s (--tie)"));
+        StrCat("its submitter was silent for ",
+               static_cast<double>(job.spec.config.limits.tie_ms) / 1000, " s (--tie)"));
   }
 }
 

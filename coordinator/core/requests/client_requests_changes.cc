@@ -23,8 +23,8 @@ constexpr size_t kMaxReasonBytes = 300;
 std::string WhyNotContinue(const JobEntry& job, bool any_output,
                            const wire::SetJobRequest& request) {
   wire::JobConfig config = job.spec.config;
-  config.plugin_sha256 = *request.plugin_sha256;
-  config.plugin_build = request.plugin_build;
+  config.code.plugin_sha256 = *request.plugin_sha256;
+  config.code.plugin_build = request.plugin_build;
   const std::string difference = wire::ContractDifference(job.spec.config, config, any_output);
   if (difference.empty()) return "";
   return StrCat(
@@ -130,19 +130,19 @@ void ClientRequests::Handle(const Asker& asker, const wire::SetJobRequest& reque
     return core_.Answer(asker, response);
   }
   const wire::JobConfig& config = job->spec.config;
-  const bool same_plugin =
-      !request.plugin_sha256 || (*request.plugin_sha256 == config.plugin_sha256 && !job->paused());
+  const bool same_plugin = !request.plugin_sha256 ||
+                           (*request.plugin_sha256 == config.code.plugin_sha256 && !job->paused());
   const bool is_retry = IsRepeated(asker);
   const bool same =
       is_retry ||
-      (same_plugin && (!request.max_running || *request.max_running == config.max_running) &&
-       (!request.priority || *request.priority == config.priority));
+      (same_plugin && (!request.max_running || *request.max_running == config.limits.max_running) &&
+       (!request.priority || *request.priority == config.limits.priority));
   if (Status allowed = is_retry ? Status() : CheckChange(request, *job, same); !allowed)
     return core_.AnswerError(asker, allowed.error());
   wire::SetJobResponse response;
   if (!same) {
     response.resumed = job->paused() && request.plugin_sha256.has_value();
-    if (request.plugin_sha256) core_.plugins.Replaced(job->id, config.plugin_sha256);
+    if (request.plugin_sha256) core_.plugins.Replaced(job->id, config.code.plugin_sha256);
     core_.Commit(wire::JobChanged{request.job, request.plugin_sha256, request.plugin_name,
                                   request.max_running, request.plugin_build, request.priority,
                                   KeyOf(asker)});

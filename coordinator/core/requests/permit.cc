@@ -43,12 +43,12 @@ class Judge {
 
   Status CheckContent(const wire::SubmitJobRequest& request) const {
     const wire::JobConfig& config = request.spec.config;
-    MR_RETURN_IF_ERROR(CheckPriority(config.priority));
+    MR_RETURN_IF_ERROR(CheckPriority(config.limits.priority));
     if (const JobEntry* earlier = state_.Find(config.resume_from))
       MR_RETURN_IF_ERROR(Apply({kOwners, "resume"}, earlier));
     // A later stage of a chain replaces no output, but it writes beside that of the earlier ones.
     const JobEntry* writer =
-        config.overwrite || config.stage > 1 ? LastWriter(state_, config) : nullptr;
+        config.writing.overwrite || config.stage > 1 ? LastWriter(state_, config) : nullptr;
     return writer == nullptr ? Status() : Apply({kOwners, "replace the output of"}, writer);
   }
 
@@ -64,7 +64,7 @@ class Judge {
     if (all || plugin == state_.plugins.end() || Owns(plugin->second.owner)) return {};
     const bool used = std::any_of(state_.jobs.begin(), state_.jobs.end(), [&](const auto& entry) {
       const JobEntry& job = entry.second;
-      return Owns(job.owner) && job.spec.config.plugin_sha256 == request.sha256;
+      return Owns(job.owner) && job.spec.config.code.plugin_sha256 == request.sha256;
     });
     return used ? Status() : Apply({kOperators, "download a plugin of other users"}, nullptr);
   }

@@ -224,7 +224,7 @@ void WorkerSessions::FailForDeaths(Worker& worker, const AttemptId& id) {
   failure.cause = wire::FailureCause::kKilledWorker;
   failure.message = StrCat("killed its worker ", Times(toll.deaths), " (", Join(toll.workers, ", "),
                            "); the limit is --max-worker-deaths ",
-                           core_.JobOf(id.task.job).spec.config.max_worker_deaths);
+                           core_.JobOf(id.task.job).spec.config.faults.max_worker_deaths);
   JobRun& run = core_.RunOf(id.task.job);
   if (run.row_starts.IsConfirmed(id.task)) {
     run.pool.Release(id.task);

@@ -135,7 +135,7 @@ bool Fits(const JobEntry& job, const TaskId& task, const wire::AttemptResult& re
     return PublishedAsItShould(job.spec.config, task, files);
   };
   const auto may_leave_out = [&](const std::vector<wire::BadRecord>& skipped) {
-    return CountPlaces(skipped) <= job.spec.config.skip_bad_records;
+    return CountPlaces(skipped) <= job.spec.config.faults.skip_bad_records;
   };
   if (const auto* map = std::get_if<wire::MapResult>(&result)) {
     return task.phase == Phase::kMap && may_leave_out(map->skipped) &&
@@ -365,7 +365,7 @@ void Lifecycle::StopForTrouble(Worker& worker, const AttemptId& id, const wire::
                                uint32_t times, const std::string& reason) {
   const JobEntry& job = core_.JobOf(id.task.job);
   if (job.stage != JobStage::kActive) return FailJob(job.id, id.task, reason);
-  if (job.spec.config.on_failure == wire::OnFailure::kPause) {
+  if (job.spec.config.faults.on_failure == wire::OnFailure::kPause) {
     // Only a recorded failure can pause a job. The task has all its retries when the job continues.
     RecordFailure(worker, id, failure);
     core_.TaskOf(id.task).ForgetTrouble();
@@ -416,13 +416,13 @@ void Lifecycle::Fail(Worker& worker, const AttemptId& id, const wire::Failure& f
   JobRun& run = core_.RunOf(id.task.job);
   const JobEntry& job = core_.JobOf(id.task.job);
   const std::string text = DescribeFailure(failure);
-  const BadRecords bad = FindBadRecords(job.spec.config, job.At(id.task));
+  const BadRecords bad = FindBadRecords(job.spec.config.faults, job.At(id.task));
   if (!bad.newest_charged) return LeaveOut(id, worker, text);
   if (core_.health.CountFailure(job.id, worker.id)) ++core_.supply;
   const uint32_t times = static_cast<uint32_t>(bad.charged.size());
   // With --max-attempts 1, no record could fail twice, and so none would be skipped.
   const uint32_t limit =
-      std::max(job.spec.config.max_attempts, bad.awaits_second_failure ? 2u : 1u);
+      std::max(job.spec.config.faults.max_attempts, bad.awaits_second_failure ? 2u : 1u);
   const bool once_more = MayLackSomething(failure) && AnotherMayReach(core_, job, id.task, worker);
   if ((!IsFinalFailure(failure) || once_more) && times < limit) {
     run.Warn(StrCat(ToString(id), " failed on ", worker.info.name, " (", times, " of ", limit,
@@ -443,12 +443,13 @@ void Lifecycle::Fail(Worker& worker, const AttemptId& id, const wire::Failure& f
 // Pauses or fails the job: the task has failed permanently, and the job cannot continue without it.
 void Lifecycle::FailTask(const TaskId& task, const wire::Failure& failure, const BadRecords& bad) {
   const JobEntry& job = core_.JobOf(task.job);
-  const std::string how = IsFinalFailure(failure)
-                              ? std::string(" failed: ")
-                              : StrCat(" failed ", Counted(bad.charged.size(), "time"),
-                                       " (--max-attempts ", job.spec.config.max_attempts, "): ");
-  const std::string reason =
-      StrCat(ToString(task), how, DescribeFailure(failure), WhyNoMoreSkips(job.spec.config, bad));
+  const std::string how =
+      IsFinalFailure(failure)
+          ? std::string(" failed: ")
+          : StrCat(" failed ", Counted(bad.charged.size(), "time"), " (--max-attempts ",
+                   job.spec.config.faults.max_attempts, "): ");
+  const std::string reason = StrCat(ToString(task), how, DescribeFailure(failure),
+                                    WhyNoMoreSkips(job.spec.config.faults, bad));
   PauseOrFailJob(task, MakeFailureReport(job.At(task)), reason);
 }
 
@@ -456,11 +457,12 @@ void Lifecycle::FailTask(const TaskId& task, const wire::Failure& failure, const
 void Lifecycle::LeaveOut(const AttemptId& id, const Worker& worker, const std::string& error) {
   JobRun& run = core_.RunOf(id.task.job);
   const JobEntry& job = core_.JobOf(id.task.job);
-  const size_t count = FindBadRecords(job.spec.config, job.At(id.task)).skip.size();
+  const size_t count = FindBadRecords(job.spec.config.faults, job.At(id.task)).skip.size();
   DCHECK_GT(count, 0u) << ToString(id) << " would fail at the same record again";
   run.Warn(StrCat(ToString(id), " failed on ", worker.info.name,
                   " at a bad record, which is now skipped (", count, " of at most ",
-                  std::min(job.spec.config.skip_bad_records, kMaxSkipBadRecords), "): ", error));
+                  std::min(job.spec.config.faults.skip_bad_records, kMaxSkipBadRecords),
+                  "): ", error));
   if (CountBadRecords(job) <= kMaxBadRecordsPerJob) return;
   PauseOrFailJob(id.task, MakeFailureReport(job.At(id.task)),
                  StrCat("the job has more than ", FormatCount(kMaxBadRecordsPerJob),

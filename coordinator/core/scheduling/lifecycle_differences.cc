@@ -36,7 +36,7 @@ bool Lifecycle::AskForRecord(const Worker& worker, const MapDifference& differen
   const JobEntry& job = core_.JobOf(map.job);
   const Worker* holder = core_.workers.Find(core_.TaskOf(map).output_at);
   const wire::PartitionDifference& band = difference.partitions.front();
-  if (job.spec.config.audit != wire::Audit::kWarn || worker.draining || holder == nullptr ||
+  if (job.spec.config.faults.audit != wire::Audit::kWarn || worker.draining || holder == nullptr ||
       !holder->alive || !holder->map_outputs.contains(difference.before) ||
       BytesOf(job.At(map), band) > wire::kMaxComparedBytes)
     return false;
@@ -45,8 +45,8 @@ bool Lifecycle::AskForRecord(const Worker& worker, const MapDifference& differen
                                   band.partition,
                                   job.job_key,
                                   band.partition_count,
-                                  wire::KeyTypeOf(job.spec.config),
-                                  wire::ValueTypeOf(job.spec.config)},
+                                  wire::KeyTypeOf(job.spec.config.code),
+                                  wire::ValueTypeOf(job.spec.config.code)},
                                  difference, core_.now.mono);
 }
 
@@ -68,7 +68,7 @@ void Lifecycle::ReportDifference(const MapDifference& difference,
   JobRun& run = core_.RunOf(map.job);
   const std::vector<std::string>& known = run.warnings;  // workers repeat their reports
   if (std::ranges::find(known, warning) == known.end()) run.Warn(warning);
-  if (core_.JobOf(map.job).spec.config.audit == wire::Audit::kFail)
+  if (core_.JobOf(map.job).spec.config.faults.audit == wire::Audit::kFail)
     FailJob(map.job, map, StrCat(warning, " (--audit fail)"));
 }
 

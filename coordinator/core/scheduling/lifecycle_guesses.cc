@@ -81,7 +81,7 @@ void Lifecycle::Postpone(const AttemptId& id, const wire::Failure& failure) {
 void Lifecycle::PreemptStalledGuess(JobId id) {
   const JobEntry& job = core_.JobOf(id);
   const JobRun& run = core_.RunOf(id);
-  if (!job.spec.config.split_csv || job.stage != JobStage::kActive || job.paused() ||
+  if (!job.spec.config.plan.split_csv || job.stage != JobStage::kActive || job.paused() ||
       run.pool.held() || run.pool.NoneWaits(Phase::kMap))
     return;
   const Time limit = core_.now.mono - kStalledGuessHeartbeats * core_.options.heartbeat;

@@ -30,7 +30,7 @@ std::string WhatIsMissing(const JobEntry& job) {
   add(job.reduces_given_up, job.reduces.size(), "reduce");
   if (text.empty()) return "";
   return StrCat(text, ", which failed (--max-failed-tasks ",
-                wire::FormatPermille(job.spec.config.max_failed_permille), ")");
+                wire::FormatPermille(job.spec.config.faults.max_failed_permille), ")");
 }
 
 }  // namespace
@@ -56,10 +56,11 @@ JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& reques
   const auto [run, added] = core_.runs.emplace(id, JobRun(job, core_.options.epoch));
   CHECK(added) << ToString(id) << " already has a run";
   const wire::JobConfig& config = job.spec.config;
-  if (config.tie_ms > 0) run->second.tied_until = now + std::chrono::milliseconds(config.tie_ms);
+  if (config.limits.tie_ms > 0)
+    run->second.tied_until = now + std::chrono::milliseconds(config.limits.tie_ms);
   core_.active.insert(id);
   core_.history.Began(id);
-  core_.plugins.Submitted(config.plugin_sha256);
+  core_.plugins.Submitted(config.code.plugin_sha256);
   for (const std::string& page : request.input_pages) core_.uploads.Submitted(page);
   DCHECK(reusable.maps.empty() || !job.map_only()) << ToString(id) << " has no map outputs";
   for (const auto& [index, source] : reusable.maps)
@@ -81,7 +82,7 @@ void Lifecycle::OnSettled(const TaskId& task) {
     return;
   if (job.stage != JobStage::kActive || run.finish_bytes <= kMaxFinishBytes)
     return FinishIfDone(task.job);
-  const std::string& columns = job.spec.config.partition_by;
+  const std::string& columns = job.spec.config.writing.partition_by;
   const std::string advice =
       columns.empty()
           ? "Use fewer tasks or fewer named outputs, or split the job"
@@ -112,8 +113,8 @@ void Lifecycle::PauseOrFailJob(const TaskId& task, wire::FailureReport report,
                                const std::string& reason) {
   const JobEntry& job = core_.JobOf(task.job);
   JobRun& run = core_.RunOf(task.job);
-  const bool pauses =
-      job.spec.config.on_failure == wire::OnFailure::kPause && job.stage == JobStage::kActive;
+  const bool pauses = job.spec.config.faults.on_failure == wire::OnFailure::kPause &&
+                      job.stage == JobStage::kActive;
   if (!pauses || !run.failure) run.failure = std::move(report);
   if (pauses) return PauseJob(task.job, task, reason);
   FailJob(task.job, task, reason);
@@ -212,8 +213,9 @@ void Lifecycle::CleanUpIfQuiet(JobRun& run) {
 void Lifecycle::EndUncleaned(JobId id, const std::string& why) {
   DCHECK(!core_.JobOf(id).success) << ToString(id) << " may have published its success";
   const wire::JobConfig& config = core_.JobOf(id).spec.config;
-  const std::string text = StrCat(why, "; temporary files may remain in ", config.output_dir,
-                                  config.copy_dir.empty() ? "" : " and ", config.copy_dir);
+  const std::string text =
+      StrCat(why, "; temporary files may remain in ", config.writing.output_dir,
+             config.shuffle.copy_dir.empty() ? "" : " and ", config.shuffle.copy_dir);
   core_.RunOf(id).Warn(text);
   EndJob(id, text);
 }

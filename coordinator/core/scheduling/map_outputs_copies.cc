@@ -31,18 +31,18 @@ CopyOrders::Output OutputToCopy(const JobEntry& job, const AttemptId& map) {
 wire::CopyOrder MakeCopyOrder(const State& state, std::vector<AttemptId> maps) {
   const JobEntry& job = state.At(maps.front().task.job);
   wire::CopyOrder order{"", std::move(maps), job.spec.config, job.owner};
-  order.config.params.clear();
-  order.config.range_bounds.clear();
-  order.config.damaged_files.clear();
-  order.config.input_schema.clear();
-  order.config.table_schemas.clear();
+  order.config.code.params.clear();
+  order.config.plan.range_bounds.clear();
+  order.config.plan.damaged_files.clear();
+  order.config.plan.input_schema.clear();
+  order.config.plan.table_schemas.clear();
   return order;
 }
 
 }  // namespace
 
 bool MapOutputs::WantsCopies(const JobEntry& job, const Worker& worker) const {
-  const wire::CopyPolicy policy = job.spec.config.copy_maps;
+  const wire::CopyPolicy policy = job.spec.config.shuffle.copy_maps;
   if (policy == wire::CopyPolicy::kOff || core_.RunOf(job.id).copies_evicted) return false;
   const bool is_time = policy == wire::CopyPolicy::kOn || job.copying_began || IsLeaving(worker);
   return is_time && job.needs_map_outputs() && core_.CanCopy(job) &&
@@ -103,7 +103,7 @@ bool MapOutputs::OnCopied(Worker& worker, const wire::CopyOutcome& outcome) {
 }
 
 void MapOutputs::BeginCopying(const JobEntry& job, std::string_view why) {
-  if (job.copying_began || job.spec.config.copy_maps != wire::CopyPolicy::kAuto ||
+  if (job.copying_began || job.spec.config.shuffle.copy_maps != wire::CopyPolicy::kAuto ||
       !core_.CanCopy(job) || core_.RunOf(job.id).copies_evicted)
     return;
   core_.Commit(wire::CopyingBegan{job.id});

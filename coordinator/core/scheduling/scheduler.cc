@@ -160,9 +160,9 @@ std::vector<JobId> Scheduler::WithGpusFirst(const Worker& worker, std::vector<Jo
   const auto rank = [&](JobId id) {
     const JobEntry& job = core_.JobOf(id);
     // This includes the finish task, which must not starve either.
-    const bool needs_gpus = job.spec.config.gpu_milli > 0;
+    const bool needs_gpus = job.spec.config.limits.gpu_milli > 0;
     const bool is_loaded = std::ranges::count(room.loaded, id) > 0;
-    return std::tuple(job.spec.config.priority == wire::Priority::kUrgent, is_loaded,
+    return std::tuple(job.spec.config.limits.priority == wire::Priority::kUrgent, is_loaded,
                       is_loaded || (needs_gpus && below_half));
   };
   std::stable_sort(turns.begin(), turns.end(), [&](JobId a, JobId b) { return rank(a) > rank(b); });
@@ -194,7 +194,9 @@ Scheduler::Pick Scheduler::PickFor(const Worker& worker, const std::vector<JobId
   if (!worker.held || worker.held->free_slots == 0 || !IsUsable(core_, worker)) return {};
   if (core_.health.IsProbing(worker.id) && !worker.running.empty()) return {};
   if (RunsSuspect(worker)) return {};
-  const auto needs_gpus = [this](JobId id) { return core_.JobOf(id).spec.config.gpu_milli > 0; };
+  const auto needs_gpus = [this](JobId id) {
+    return core_.JobOf(id).spec.config.limits.gpu_milli > 0;
+  };
   if (worker.info.gpus.empty() || std::ranges::none_of(turns, needs_gpus))
     return FirstPickOf(turns, worker);
   return FirstPickOf(WithGpusFirst(worker, turns), worker);

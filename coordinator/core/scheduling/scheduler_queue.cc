@@ -32,12 +32,12 @@ uint32_t DepthFor(const DurationSample& durations) {
 // what runs: because of a limit, or to find a task that kills its workers.
 bool Scheduler::MayQueue(const JobEntry& job, const Worker& worker) const {
   const wire::JobConfig& config = job.spec.config;
-  const bool counts =
-      config.max_running > 0 || config.gpu_milli > 0 || core_.options.max_slots_per_user > 0;
-  return job.stage == JobStage::kActive && !job.paused() && !counts && config.slots_per_task == 1 &&
-         core_.takeovers.CountFor(job.id) == 0 && core_.suspects.empty() &&
-         !core_.suspects.MayConcern(job.id, core_.state()) && !core_.health.IsProbing(worker.id) &&
-         CanRun(core_, job, Phase::kMap, worker);
+  const bool counts = config.limits.max_running > 0 || config.limits.gpu_milli > 0 ||
+                      core_.options.max_slots_per_user > 0;
+  return job.stage == JobStage::kActive && !job.paused() && !counts &&
+         config.limits.slots_per_task == 1 && core_.takeovers.CountFor(job.id) == 0 &&
+         core_.suspects.empty() && !core_.suspects.MayConcern(job.id, core_.state()) &&
+         !core_.health.IsProbing(worker.id) && CanRun(core_, job, Phase::kMap, worker);
 }
 
 // Another job has tasks for the worker, so its next free slot may not be for this one.

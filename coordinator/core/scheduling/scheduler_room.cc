@@ -62,7 +62,7 @@ void Scheduler::MakeRoomFor(const JobEntry& job, const JobRun& run,
       --above;
     }
   };
-  if (const size_t limit = job.spec.config.max_running; limit > 0) {
+  if (const size_t limit = job.spec.config.limits.max_running; limit > 0) {
     allow(limit - std::min<size_t>(limit, run.pool.attempt_count()),
           [&](JobId id) { return id == job.id; });
   }

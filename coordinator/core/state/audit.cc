@@ -43,7 +43,8 @@ std::vector<uint32_t> ChangedPartitions(const TaskEntry& map, const wire::MapRes
 bool AllMapsRanTheSameCode(const State& state, const JobEntry& job) {
   for (const JobEntry* each = &job; each != nullptr;) {
     const wire::JobConfig& config = each->spec.config;
-    if (each->plugin_replaced || config.plugin_sha256 != job.spec.config.plugin_sha256) break;
+    if (each->plugin_replaced || config.code.plugin_sha256 != job.spec.config.code.plugin_sha256)
+      break;
     if (config.resume_from.value == 0) return true;
     each = config.resume_from.value < each->id.value ? state.Find(config.resume_from) : nullptr;
   }
@@ -55,7 +56,7 @@ std::optional<MapDifference> AuditMap(const State& state, const AttemptId& attem
   const JobEntry* job = state.Find(attempt.task.job);
   if (job == nullptr || job->stage != JobStage::kActive) return std::nullopt;
   const TaskEntry* map = job->Find(attempt.task);
-  if (job->spec.config.audit == wire::Audit::kOff || map == nullptr ||
+  if (job->spec.config.faults.audit == wire::Audit::kOff || map == nullptr ||
       !AllMapsRanTheSameCode(state, *job))
     return std::nullopt;
   const Completion* earlier = Earlier(*map, attempt);

@@ -67,7 +67,7 @@ struct Suspect {
 };
 
 // Uses the same names as a failure in common/json.
-Json LineOf(const wire::JobConfig& config, const TaskId& task, const wire::BadRecord& record) {
+Json LineOf(const wire::JobCode& code, const TaskId& task, const wire::BadRecord& record) {
   Json line{{"task", ToString(task)}};
   if (task.phase == Phase::kMap) {
     line["input"] = record.input_path;
@@ -82,7 +82,7 @@ Json LineOf(const wire::JobConfig& config, const TaskId& task, const wire::BadRe
   line["excerpt"] = JsonData(record.data, record.bytes);
   if (task.phase == Phase::kReduce) {
     line["key_text"] =
-        KeyText(wire::GroupTypeOf(config), record.data, record.data.size() < record.bytes);
+        KeyText(wire::GroupTypeOf(code), record.data, record.data.size() < record.bytes);
   }
   const Json excerpt{{"bytes", record.data}, {"text", line["excerpt"]}};
   AddDeprecatedFields(
@@ -113,8 +113,8 @@ void ForSkipped(const JobEntry& job, What what) {
 
 }  // namespace
 
-BadRecords FindBadRecords(const wire::JobConfig& config, const TaskEntry& task) {
-  const size_t limit = std::min(config.skip_bad_records, kMaxSkipBadRecords);
+BadRecords FindBadRecords(const wire::FaultPolicy& faults, const TaskEntry& task) {
+  const size_t limit = std::min(faults.skip_bad_records, kMaxSkipBadRecords);
   BadRecords bad;
   std::vector<Suspect> suspects;
   std::vector<const FailedAttempt*> excused;
@@ -131,7 +131,7 @@ BadRecords FindBadRecords(const wire::JobConfig& config, const TaskEntry& task) 
     bad.awaits_second_failure = !guilty && has_room && &failed == &task.failures.back();
     if (!guilty || suspect->condemned) continue;
     if (!has_room) {
-      bad.used_up = config.skip_bad_records > 0;
+      bad.used_up = faults.skip_bad_records > 0;
       continue;
     }
     suspect->condemned = true;
@@ -156,7 +156,7 @@ uint32_t CountBadRecords(const JobEntry& job) {
   for (const auto* tasks : {&job.maps, &job.reduces}) {
     for (const TaskEntry& task : *tasks) {
       if (!task.failures.empty())
-        count += static_cast<uint32_t>(FindBadRecords(job.spec.config, task).skip.size());
+        count += static_cast<uint32_t>(FindBadRecords(job.spec.config.faults, task).skip.size());
     }
   }
   return count;
@@ -173,22 +173,23 @@ size_t CountPlaces(const std::vector<wire::BadRecord>& skipped) {
   return places.size();
 }
 
-std::string WhyNoMoreSkips(const wire::JobConfig& config, const BadRecords& bad) {
+std::string WhyNoMoreSkips(const wire::FaultPolicy& faults, const BadRecords& bad) {
   if (!bad.used_up) return "";
   if (bad.skip.size() == kMaxSkipBadRecords) {
     return StrCat("; the task had already skipped ", kMaxSkipBadRecords,
                   " records at which its code failed. Each costs an attempt, so that is the limit "
                   "for any --skip-bad-records: let the code count such records and return");
   }
-  return StrCat("; the task had already skipped ", Counted(config.skip_bad_records, "bad record"),
-                ", the limit of --skip-bad-records ", config.skip_bad_records);
+  return StrCat("; the task had already skipped ", Counted(faults.skip_bad_records, "bad record"),
+                ", the limit of --skip-bad-records ", faults.skip_bad_records);
 }
 
 std::string WhyShareIsExceeded(const JobEntry& job, Phase phase) {
   const wire::JobConfig& config = job.spec.config;
   const bool is_map = phase == Phase::kMap;
-  const bool has_share = config.skip_bad_permille > 0;
-  if (!has_share && !(is_map && config.skip_bad_records > 0 && wire::MapsBatches(config)))
+  const bool has_share = config.faults.skip_bad_permille > 0;
+  if (!has_share &&
+      !(is_map && config.faults.skip_bad_records > 0 && wire::MapsBatches(config.code)))
     return "";
   uint64_t skipped = 0, all = 0;
   std::string example;
@@ -204,7 +205,7 @@ std::string WhyShareIsExceeded(const JobEntry& job, Phase phase) {
     const wire::BadRecord& first = SkippedBy(completion).front();
     example = StrCat("; the first", is_map ? " is in " : "", first.input_path, ": ", first.error);
   }
-  if (skipped * 1000 <= all * config.skip_bad_permille) return "";
+  if (skipped * 1000 <= all * config.faults.skip_bad_permille) return "";
   constexpr char kOfBatch[] = "mr.batch";  // kBatchLabel, whose header the core may not include
   const char* const scope =
       config.labels.contains(kOfBatch)
@@ -219,24 +220,24 @@ std::string WhyShareIsExceeded(const JobEntry& job, Phase phase) {
   const auto needed = static_cast<uint32_t>((skipped * 1000 + all - 1) / all);
   return StrCat(FormatCount(skipped), " of ", FormatCounted(all, is_map ? "record" : "group"),
                 skipped == 1 ? " is" : " are", " bad, more than --skip-bad-records ",
-                wire::FormatPermille(config.skip_bad_permille), " allows (",
+                wire::FormatPermille(config.faults.skip_bad_permille), " allows (",
                 wire::FormatPermille(needed), " would do)", scope, example);
 }
 
 void FitSkipped(const wire::JobConfig& config, const TaskId& task, uint64_t finish_bytes,
                 std::vector<wire::BadRecord>& skipped) {
-  if (config.skip_bad_records <= kMaxSkipBadRecords) return;
+  if (config.faults.skip_bad_records <= kMaxSkipBadRecords) return;
   size_t count = 0;
   for (; count < skipped.size() && finish_bytes < kMaxListingBytes; ++count)
-    finish_bytes += DumpJson(LineOf(config, task, skipped[count])).size() + 1;
+    finish_bytes += DumpJson(LineOf(config.code, task, skipped[count])).size() + 1;
   skipped.resize(count);
 }
 
-std::string BadRecordText(const wire::JobConfig& config, const TaskId& task,
+std::string BadRecordText(const wire::JobCode& code, const TaskId& task,
                           const Completion& completion) {
   std::string text;
   for (const wire::BadRecord& record : SkippedBy(completion))
-    text += DumpJson(LineOf(config, task, record)) + "\n";
+    text += DumpJson(LineOf(code, task, record)) + "\n";
   return text;
 }
 
@@ -247,9 +248,9 @@ std::vector<wire::BadRecordFile> BadRecordFiles(const JobEntry& job) {
   });
   std::vector<wire::BadRecordFile> files;
   // Programs that load a directory take every file with the suffix .jsonl for data.
-  const char* const suffix = job.spec.config.dataset_layout ? ".log" : ".jsonl";
+  const char* const suffix = job.spec.config.writing.dataset_layout ? ".log" : ".jsonl";
   ForSkipped(job, [&](const TaskId& task, const Completion& completion) {
-    std::string text = BadRecordText(job.spec.config, task, completion);
+    std::string text = BadRecordText(job.spec.config.code, task, completion);
     if (unlisted > 0 && CountSkipped(completion) > SkippedBy(completion).size())
       text += DumpJson(Json{{"unlisted_records", std::exchange(unlisted, 0)}}) + "\n";
     if (text.empty()) return;

@@ -29,7 +29,7 @@ struct BadRecords {
 
 // A record is bad if an attempt reports it with mr::BadRecord, or if two attempts fail at it by an
 // exception, a crash, a timeout or the memory limit.
-BadRecords FindBadRecords(const wire::JobConfig& config, const TaskEntry& task);
+BadRecords FindBadRecords(const wire::FaultPolicy& faults, const TaskEntry& task);
 
 // The number of records that the job's attempts must skip, over all tasks.
 uint32_t CountBadRecords(const JobEntry& job);
@@ -39,7 +39,7 @@ size_t CountPlaces(const std::vector<wire::BadRecord>& skipped);
 
 // Why the task may not skip the record at which it has failed, as the end of a sentence. Empty if
 // the job skips no records, or the task has not reached a limit.
-std::string WhyNoMoreSkips(const wire::JobConfig& config, const BadRecords& bad);
+std::string WhyNoMoreSkips(const wire::FaultPolicy& faults, const BadRecords& bad);
 
 // Why the job must fail, if the completed tasks of the phase have skipped more than the share that
 // it allows. Without a share, only a job with map_batch() has such a limit: it may not skip all of
@@ -57,7 +57,7 @@ std::vector<wire::BadRecordFile> BadRecordFiles(const JobEntry& job);
 uint64_t CountSkipped(const JobEntry& job);
 uint64_t CountSkipped(const Completion& completion);
 // The text of one such file.
-std::string BadRecordText(const wire::JobConfig& config, const TaskId& task,
+std::string BadRecordText(const wire::JobCode& code, const TaskId& task,
                           const Completion& completion);
 
 }  // namespace mr::coordinator

@@ -72,8 +72,8 @@ uint64_t ReportedBytes(const JobEntry& job) {
 }
 
 JobMemory ActiveJobMemory(const wire::JobConfig& config, const InputList& inputs, size_t maps) {
-  return {(maps + config.reducers) * kActiveTask + inputs.size() * kPiece,
-          maps * wire::BandCount(config.reducers) * kActiveBand, SpecBytes(config, inputs)};
+  return {(maps + config.shuffle.reducers) * kActiveTask + inputs.size() * kPiece,
+          maps * wire::BandCount(config.shuffle.reducers) * kActiveBand, SpecBytes(config, inputs)};
 }
 
 JobMemory EndedJobMemory(const JobEntry& job) {

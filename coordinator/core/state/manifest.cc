@@ -30,17 +30,17 @@ uint64_t InputEntryBytes(const std::string& path) {
   return kFieldBytes + DumpJson(path).size();
 }
 
-// With JobConfig::per_file, the file that the task has read; otherwise empty.
+// With SplitConfig::per_file, the file that the task has read; otherwise empty.
 std::string OnlyInputOf(const JobEntry& job, const TaskId& task) {
   const InputList& inputs = job.plan.inputs();
-  const bool has_one = job.spec.config.per_file && task.index < inputs.size();
+  const bool has_one = job.spec.config.splits.per_file && task.index < inputs.size();
   return has_one ? inputs[task.index].path : std::string();
 }
 
 // `files`: all that the job has published.
 Json PublishedFilesJson(const JobEntry& job, const std::vector<wire::OutputFile>& files) {
   Json entries = ListJson(files);
-  for (uint32_t index = 0; job.spec.config.per_file && index < job.maps.size(); ++index) {
+  for (uint32_t index = 0; job.spec.config.splits.per_file && index < job.maps.size(); ++index) {
     const std::string input = OnlyInputOf(job, {job.id, Phase::kMap, index});
     const std::optional<Completion>& completion = job.maps[index].completion;
     if (input.empty() || !completion) continue;
@@ -114,7 +114,7 @@ std::vector<wire::OutputFile> PublishedFiles(const JobEntry& job) {
     if (task.completion) add(std::get<wire::ReduceResult>(task.completion->result).files);
   }
   // Beside partitions, such a part would make DuckDB and Polars lose their columns or fail.
-  if (!job.spec.config.partition_by.empty() && std::ranges::any_of(files, IsInPartition)) {
+  if (!job.spec.config.writing.partition_by.empty() && std::ranges::any_of(files, IsInPartition)) {
     std::erase_if(files, [](const wire::OutputFile& file) {
       return file.name.starts_with("part-") && !IsInPartition(file) && file.record_count == 0;
     });
@@ -163,7 +163,7 @@ uint64_t FinishBytesOf(const JobEntry& job, const TaskId& id) {
     }
   };
   std::visit(add_files, task.completion->result);
-  const size_t skipped = BadRecordText(job.spec.config, id, *task.completion).size();
+  const size_t skipped = BadRecordText(job.spec.config.code, id, *task.completion).size();
   return bytes + (skipped > 0 ? kFinishEntryBytes + skipped : 0);
 }
 
@@ -171,9 +171,9 @@ Status CheckReceiptFits(const wire::JobConfig& config, const InputList& inputs) 
   // A name like part-m-00000.parquet in both lists, and the attempt that has uploaded the file.
   constexpr uint64_t kNameBytes = 60;
   uint64_t bytes = 0;
-  for (size_t index = 0; config.per_file && index < inputs.size(); ++index) {
+  for (size_t index = 0; config.splits.per_file && index < inputs.size(); ++index) {
     bytes += kFinishEntryBytes + kNameBytes + InputEntryBytes(inputs[index].path);
-    if (config.keeps_partitions) bytes += 2 * inputs[index].partition.size();
+    if (config.plan.keeps_partitions) bytes += 2 * inputs[index].partition.size();
     if (bytes <= kMaxFinishBytes) continue;
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("with --per-file, _SUCCESS names each input file, and its ",
@@ -212,8 +212,8 @@ std::string MakeManifest(const JobEntry& job, const wire::Counters& counters,
                   {"records", records},
                   {"files", PublishedFilesJson(job, files)},
                   {"counters", ToJson(counters)}});
-  if (!job.spec.config.damaged_files.empty())
-    receipt["damaged_files"] = job.spec.config.damaged_files;
+  if (!job.spec.config.plan.damaged_files.empty())
+    receipt["damaged_files"] = job.spec.config.plan.damaged_files;
   // With these, the counters of several jobs can be added up without rounding.
   for (const auto& [name, text] : ExactCounterTexts(counters))
     receipt["exact_counters"][name] = text;

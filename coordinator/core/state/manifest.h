@@ -25,7 +25,7 @@ std::optional<std::pair<std::string, std::string>> FindDifferingParts(const JobE
 inline constexpr uint64_t kMaxFinishBytes = 32u << 20;
 // What a map or reduce task has added; an estimate that errs on the high side.
 uint64_t FinishBytesOf(const JobEntry& job, const TaskId& task);
-// Refuses a job with JobConfig::per_file whose main files alone would exceed that limit. Errors:
+// Refuses a job with SplitConfig::per_file whose main files alone would exceed that limit. Errors:
 // kInvalidArgument.
 Status CheckReceiptFits(const wire::JobConfig& config, const InputList& inputs);
 

@@ -14,20 +14,21 @@ using wire::WholeOutput;
 
 // One directory may have several names, so the resolved paths are compared too.
 bool SameOutput(const wire::JobConfig& a, const wire::JobConfig& b) {
-  return a.output_dir == b.output_dir ||
-         (!a.output_real_dir.empty() && a.output_real_dir == b.output_real_dir);
+  return a.writing.output_dir == b.writing.output_dir ||
+         (!a.plan.output_real_dir.empty() && a.plan.output_real_dir == b.plan.output_real_dir);
 }
 
 bool SameWholeOutput(const wire::JobConfig& a, const wire::JobConfig& b) {
-  const bool same_real = !a.output_real_dir.empty() && !b.output_real_dir.empty() &&
-                         WholeOutput(a, a.output_real_dir) == WholeOutput(b, b.output_real_dir);
-  return same_real || WholeOutput(a, a.output_dir) == WholeOutput(b, b.output_dir);
+  const bool same_real =
+      !a.plan.output_real_dir.empty() && !b.plan.output_real_dir.empty() &&
+      WholeOutput(a, a.plan.output_real_dir) == WholeOutput(b, b.plan.output_real_dir);
+  return same_real || WholeOutput(a, a.writing.output_dir) == WholeOutput(b, b.writing.output_dir);
 }
 
 }  // namespace
 
 Status CheckOutputIsFree(const State& state, const wire::JobConfig& config, int64_t now_unix_ms) {
-  const std::string output = WholeOutput(config, config.output_dir);
+  const std::string output = WholeOutput(config, config.writing.output_dir);
   const JobEntry* newest = nullptr;
   for (const auto& [id, job] : state.jobs) {
     if (!SameOutput(job.spec.config, config) && !SameWholeOutput(job.spec.config, config)) continue;

@@ -18,8 +18,8 @@ std::set<std::string, std::less<>> MainNamesOf(const wire::JobConfig& config, co
   std::set<std::string, std::less<>> names;
   for (const wire::PartFormat format : {kText, kParquet, kCsv, kTsv, kJsonLines, kPairs}) {
     if (wire::MainPartFormat(config).value_or(format) == format)
-      names.insert(wire::OutputFileName(kMainOutput, task, config.output_compression, format,
-                                        config.dataset_layout));
+      names.insert(wire::OutputFileName(kMainOutput, task, config.writing.output_compression,
+                                        format, config.writing.dataset_layout));
   }
   return names;
 }
@@ -29,7 +29,7 @@ std::set<std::string, std::less<>> MainNamesOf(const wire::JobConfig& config, co
 bool PublishedAsItShould(const wire::JobConfig& config, const TaskId& task,
                          const std::vector<wire::OutputFile>& files) {
   const bool publishes =
-      task.phase == Phase::kReduce || (task.phase == Phase::kMap && config.reducers == 0);
+      task.phase == Phase::kReduce || (task.phase == Phase::kMap && config.shuffle.reducers == 0);
   if (!publishes) return files.empty();
   const auto main_names = MainNamesOf(config, wire::NamingTask(config, task));
   const bool is_copy = wire::IsCopyJob(config);
@@ -46,7 +46,7 @@ bool PublishedAsItShould(const wire::JobConfig& config, const TaskId& task,
     if (is_main && !is_copy && !main_names.contains(name)) return false;
     main_files += is_main ? 1 : 0;
   }
-  return main_files == 1 || (main_files > 1 && !config.partition_by.empty());
+  return main_files == 1 || (main_files > 1 && !config.writing.partition_by.empty());
 }
 
 }  // namespace mr::coordinator

@@ -62,9 +62,9 @@ tl::unexpected<Error> TooLarge() {
 }
 
 // Larger splits cannot help, because the number of files per task is limited.
-tl::unexpected<Error> TooMany(const wire::JobConfig& config, const InputList& inputs) {
+tl::unexpected<Error> TooMany(const wire::SplitConfig& splits, const InputList& inputs) {
   return Reject(StrCat("the input (", FormatSize(inputs.total_bytes()), " in ", inputs.size(),
-                       " files) makes more than ", FormatCount(config.max_splits),
+                       " files) makes more than ", FormatCount(splits.max_splits),
                        " map tasks however large the splits are: a task takes at most ",
                        kMaxFilesPerTask, " files; give a larger --max-splits, or fewer files"));
 }
@@ -73,16 +73,16 @@ constexpr uint64_t DivideUp(uint64_t a, uint64_t b) { return a / b + (a % b > 0 
 
 // Whether no task gets more than one piece. With too many files for that, pieces are packed.
 bool IsTaskPerSplit(const wire::JobConfig& config, const InputList& inputs) {
-  const bool has_cuts = config.split_lines > 0 && !wire::ReadsFilesAsRows(config);
-  return (config.task_per_split || has_cuts) && inputs.size() <= config.max_splits;
+  const bool has_cuts = config.splits.split_lines > 0 && !wire::ReadsFilesAsRows(config.reading);
+  return (config.splits.task_per_split || has_cuts) && inputs.size() <= config.splits.max_splits;
 }
 
-// For files as rows: JobConfig::row_step, or a multiple if there would be too many tasks.
+// For files as rows: PlanResults::row_step, or a multiple if there would be too many tasks.
 uint64_t MostFilesPerTask(const wire::JobConfig& config, const InputList& inputs) {
-  if (!wire::ReadsFilesAsRows(config) || config.row_step == 0) return kMaxFilesPerTask;
-  const uint64_t tasks = DivideUp(inputs.size(), config.row_step);
-  const uint64_t factor = std::max<uint64_t>(DivideUp(tasks, config.max_splits), 1);
-  return std::min<uint64_t>(factor * config.row_step, kMaxFilesPerTask);
+  if (!wire::ReadsFilesAsRows(config.reading) || config.plan.row_step == 0) return kMaxFilesPerTask;
+  const uint64_t tasks = DivideUp(inputs.size(), config.plan.row_step);
+  const uint64_t factor = std::max<uint64_t>(DivideUp(tasks, config.splits.max_splits), 1);
+  return std::min<uint64_t>(factor * config.plan.row_step, kMaxFilesPerTask);
 }
 
 // Adds the pieces between the cuts that the submitter has found.
@@ -101,11 +101,11 @@ void AddLineGroups(uint32_t input, const wire::InputFile& file, Packer& packer) 
 // reason, Hadoop's first group of lines is one byte shorter than its lines.
 void ArrangeAsHadoop(const wire::JobConfig& config, const InputList& inputs,
                      std::vector<SplitPlan::Piece>& pieces) {
-  const bool by_lines = config.split_lines > 0;
+  const bool by_lines = config.splits.split_lines > 0;
   std::ranges::stable_sort(pieces, std::greater(), [by_lines](const SplitPlan::Piece& piece) {
     return piece.end - piece.begin + (by_lines && piece.begin > 0 ? 1 : 0);
   });
-  if (by_lines || !IsText(config.input_format)) return;
+  if (by_lines || !IsText(config.reading.input_format)) return;
   for (SplitPlan::Piece& piece : pieces) {
     if (piece.begin > 0) ++piece.begin;
     if (piece.end < inputs.ShapeOf(piece.input).size_bytes) ++piece.end;
@@ -116,34 +116,37 @@ void ArrangeAsHadoop(const wire::JobConfig& config, const InputList& inputs,
 // `cuts` may be null: this only finds out whether the step is large enough.
 std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs, uint64_t step,
                           SplitPlan::Cuts* cuts) {
-  const InputFormatRow& format = FormatRow(config.input_format);
+  const InputFormatRow& format = FormatRow(config.reading.input_format);
   if (format.end == InputFormatRow::End::kFixedSize)
-    step = std::max(step / config.record_bytes, uint64_t{1}) * config.record_bytes;
-  const bool by_count = format.cuts == InputFormatRow::Cuts::kByCount && config.splits_per_file > 1;
+    step = std::max(step / config.reading.record_bytes, uint64_t{1}) * config.reading.record_bytes;
+  const bool by_count =
+      format.cuts == InputFormatRow::Cuts::kByCount && config.splits.splits_per_file > 1;
   const bool alone = IsTaskPerSplit(config, inputs);
-  const bool by_lines = config.split_lines > 0;
-  const bool files_as_rows = wire::ReadsFilesAsRows(config);
+  const bool by_lines = config.splits.split_lines > 0;
+  const bool files_as_rows = wire::ReadsFilesAsRows(config.reading);
   if (files_as_rows && by_lines) step = UINT64_MAX;
-  Packer packer(by_count || alone ? 0 : step, config.open_bytes, MostFilesPerTask(config, inputs),
-                cuts);
+  Packer packer(by_count || alone ? 0 : step, config.plan.open_bytes,
+                MostFilesPerTask(config, inputs), cuts);
   const std::optional<wire::Broadcast> broadcast = wire::BroadcastOf(config);
   const bool fits = inputs.ForEachShape([&](uint32_t input, const FileShape& file) {
     // An empty compressed file lacks its header: the task that reads it reports that.
-    const bool no_records = file.size_bytes == 0 && HasRecords(config.input_format) &&
+    const bool no_records = file.size_bytes == 0 && HasRecords(config.reading.input_format) &&
                             !files_as_rows && file.compression == wire::Compression::kNone;
     if (no_records && (by_lines || !alone)) return true;
     if (broadcast && broadcast->HasInput(input)) {
       if (cuts != nullptr) cuts->broadcast.push_back({input, 0, file.size_bytes});
       return true;
     }
-    if (by_count) step = std::max<uint64_t>(1, DivideUp(file.size_bytes, config.splits_per_file));
+    if (by_count)
+      step = std::max<uint64_t>(1, DivideUp(file.size_bytes, config.splits.splits_per_file));
     // The name of a table tells whether it is CSV. It is unpacked only if the file might be cut.
-    const bool needs_name = wire::ReadsTables(config) && (file.size_bytes > step || by_lines);
+    const bool needs_name =
+        wire::ReadsTables(config.reading) && (file.size_bytes > step || by_lines);
     const bool can_be_cut = needs_name ? CanBeCut(config, inputs[input])
                                        : CanBeCut(config, file.compression, file.has_data_begin);
     if (by_lines && alone && can_be_cut) {
       AddLineGroups(input, inputs[input], packer);
-      return packer.task_count() <= config.max_splits;
+      return packer.task_count() <= config.splits.max_splits;
     }
     const bool is_whole = file.size_bytes <= step || by_lines || !can_be_cut;
     if (is_whole) packer.Add({input, 0, file.size_bytes});
@@ -154,9 +157,9 @@ std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs
       const uint64_t length = rest <= step + slack ? rest : step;
       packer.Add({input, begin, begin + length});
       begin += length;
-      if (packer.task_count() > config.max_splits) return false;
+      if (packer.task_count() > config.splits.max_splits) return false;
     }
-    return packer.task_count() <= config.max_splits;
+    return packer.task_count() <= config.splits.max_splits;
   });
   return fits ? std::optional(packer.task_count()) : std::nullopt;
 }
@@ -182,26 +185,27 @@ struct Plan {
 Result<Plan> FindPlan(const wire::JobConfig& config, const InputList& inputs) {
   const uint64_t total = inputs.total_bytes();
   if (total > kMaxInputBytes) return TooLarge();
-  if (config.per_file && inputs.size() > config.max_splits) {
+  if (config.splits.per_file && inputs.size() > config.splits.max_splits) {
     return Reject(StrCat("--per-file needs a map task for each of the ", FormatCount(inputs.size()),
-                         " input files, but --max-splits is ", FormatCount(config.max_splits),
+                         " input files, but --max-splits is ",
+                         FormatCount(config.splits.max_splits),
                          "; raise it, or divide the files among several jobs"));
   }
-  if (config.per_file) return Plan{0, std::max<uint64_t>(inputs.size(), 1)};
-  uint64_t step = std::max<uint64_t>(config.split_bytes, 1);
+  if (config.splits.per_file) return Plan{0, std::max<uint64_t>(inputs.size(), 1)};
+  uint64_t step = std::max<uint64_t>(config.splits.split_bytes, 1);
   std::optional<size_t> tasks = Cut(config, inputs, step, nullptr);
   if (!tasks) {
     // Spares the search if even the largest step is too small.
-    if (!Cut(config, inputs, UINT64_MAX, nullptr)) return TooMany(config, inputs);
-    step = std::max(step, total / config.max_splits);
+    if (!Cut(config, inputs, UINT64_MAX, nullptr)) return TooMany(config.splits, inputs);
+    step = std::max(step, total / config.splits.max_splits);
   }
   // If there are too many tasks, make the splits larger. Search for the size, because fixed-size
   // records and uncut files make it hard to compute.
-  while (!tasks && step <= total + inputs.size() * config.open_bytes) {
+  while (!tasks && step <= total + inputs.size() * config.plan.open_bytes) {
     step = step + step / 8 + 1;
     tasks = Cut(config, inputs, step, nullptr);
   }
-  if (!tasks) return TooMany(config, inputs);
+  if (!tasks) return TooMany(config.splits, inputs);
   return Plan{step, std::max<uint64_t>(*tasks, 1)};
 }
 
@@ -214,12 +218,13 @@ Status CheckPath(std::string_view what, const std::string& path) {
 }
 
 Status CheckRangeBounds(const wire::JobConfig& config) {
-  if (config.range_bounds.empty()) return {};
-  if (config.range_bounds.size() + 1 != config.reducers) {
-    return Reject(StrCat("a total order over ", config.reducers, " reducers needs ",
-                         config.reducers - 1, " bounds, not ", config.range_bounds.size()));
+  if (config.plan.range_bounds.empty()) return {};
+  if (config.plan.range_bounds.size() + 1 != config.shuffle.reducers) {
+    return Reject(StrCat("a total order over ", config.shuffle.reducers, " reducers needs ",
+                         config.shuffle.reducers - 1, " bounds, not ",
+                         config.plan.range_bounds.size()));
   }
-  if (!std::is_sorted(config.range_bounds.begin(), config.range_bounds.end())) {
+  if (!std::is_sorted(config.plan.range_bounds.begin(), config.plan.range_bounds.end())) {
     return Reject("the bounds of a total order must ascend");
   }
   return {};
@@ -228,22 +233,23 @@ Status CheckRangeBounds(const wire::JobConfig& config) {
 // mrsubmit has checked most of this in its own words. These checks are for other clients.
 Status CheckTableFields(const wire::JobConfig& config) {
   using enum wire::Compression;
-  if (!config.column.empty() && !IsLineFormat(config.input_format)) {
+  if (!config.reading.column.empty() && !IsLineFormat(config.reading.input_format)) {
     return Reject(StrCat("--columns gives a job lines or blocks, but this job reads ",
-                         InputFormatText(config), "; leave it out"));
+                         InputFormatText(config.reading), "; leave it out"));
   }
-  const wire::Compression codec = config.page_compression;
+  const wire::Compression codec = config.writing.page_compression;
   if (codec != kZstd && codec != kSnappy && codec != kGzip && codec != kNone)
     return Reject("--compress-output: the pages of Parquet take zstd, snappy, gzip or none");
-  if (!config.per_file) return {};
-  if (config.reducers > 0) {
+  if (!config.splits.per_file) return {};
+  if (config.shuffle.reducers > 0) {
     return Reject(StrCat("--per-file is for map-only jobs, but this job has ",
-                         Counted(config.reducers, "reduce task"), "; leave it out, or give -r 0"));
+                         Counted(config.shuffle.reducers, "reduce task"),
+                         "; leave it out, or give -r 0"));
   }
-  const char* other = config.task_per_split        ? "--task-per-split"
-                      : config.split_lines > 0     ? "--split-lines"
-                      : config.splits_per_file > 1 ? "--splits-per-file"
-                                                   : nullptr;
+  const char* other = config.splits.task_per_split        ? "--task-per-split"
+                      : config.splits.split_lines > 0     ? "--split-lines"
+                      : config.splits.splits_per_file > 1 ? "--splits-per-file"
+                                                          : nullptr;
   if (other == nullptr) return {};
   return Reject(StrCat("with --per-file, each file is one task; leave out ", other));
 }
@@ -290,22 +296,22 @@ uint64_t ConfigBytes(const wire::JobConfig& config) {
 
 Status CheckSpec(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (!IsSha256(config.plugin_sha256)) {
-    return Reject(StrCat("the plugin's hash '", Printable(config.plugin_sha256, 80),
+  if (!IsSha256(config.code.plugin_sha256)) {
+    return Reject(StrCat("the plugin's hash '", Printable(config.code.plugin_sha256, 80),
                          "' is not a SHA-256 in lower-case hex"));
   }
-  MR_RETURN_IF_ERROR(CheckPath("output directory", config.output_dir));
-  if (!config.copy_dir.empty())
-    MR_RETURN_IF_ERROR(CheckPath("directory for copies", config.copy_dir));
-  if (!config.job_dir.empty()) {
-    MR_RETURN_IF_ERROR(CheckPath("job directory", config.job_dir));
-    if (!IsLocalPath(config.job_dir))
+  MR_RETURN_IF_ERROR(CheckPath("output directory", config.writing.output_dir));
+  if (!config.shuffle.copy_dir.empty())
+    MR_RETURN_IF_ERROR(CheckPath("directory for copies", config.shuffle.copy_dir));
+  if (!config.code.job_dir.empty()) {
+    MR_RETURN_IF_ERROR(CheckPath("job directory", config.code.job_dir));
+    if (!IsLocalPath(config.code.job_dir))
       return Reject("the job directory must be a directory that tasks can open");
   }
-  for (const auto& [name, path] : config.side_files)
+  for (const auto& [name, path] : config.code.side_files)
     MR_RETURN_IF_ERROR(CheckPath("side file", path));
   MR_RETURN_IF_ERROR(CheckJobOptions(config));
-  MR_RETURN_IF_ERROR(CheckInputFormat(config));
+  MR_RETURN_IF_ERROR(CheckInputFormat(config.reading));
   MR_RETURN_IF_ERROR(CheckTableFields(config));
   MR_RETURN_IF_ERROR(CheckRangeBounds(config));
   MR_RETURN_IF_ERROR(CheckSize(config));
@@ -333,14 +339,15 @@ Status CheckInputs(const std::vector<wire::InputFile>& inputs) {
 Result<SplitPlan> PlanSplits(const wire::JobSpec& spec, const std::vector<StoredPage>& pages) {
   InputList inputs(spec.inputs, pages);
   MR_ASSIGN_OR_RETURN(const Plan plan, FindPlan(spec.config, inputs));
-  if (spec.config.per_file) return SplitPlan(inputs, CutPerFile(inputs));
+  if (spec.config.splits.per_file) return SplitPlan(inputs, CutPerFile(inputs));
   SplitPlan::Cuts cuts;
   cuts.pieces.reserve(inputs.size() + plan.maps);
   CHECK(Cut(spec.config, inputs, plan.step, &cuts)) << "the same step has given few enough tasks";
   if (IsTaskPerSplit(spec.config, inputs) && !wire::SplitsByRows(spec.config))
     ArrangeAsHadoop(spec.config, inputs, cuts.pieces);
   if (cuts.ends.empty()) cuts.ends.emplace_back();
-  DCHECK_LE(cuts.ends.size(), std::max(spec.config.max_splits, 1u)) << "--max-splits is exceeded";
+  DCHECK_LE(cuts.ends.size(), std::max(spec.config.splits.max_splits, 1u))
+      << "--max-splits is exceeded";
   return SplitPlan(std::move(inputs), std::move(cuts));
 }
 

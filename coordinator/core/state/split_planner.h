@@ -3,13 +3,13 @@
 //
 // Files are taken in the user's order. A file is cut every split_bytes (kFixed: rounded down to
 // whole records); most compressed files (common/wire/file_cuts.h) and those of kWhole never;
-// those of kCsv only with JobConfig::split_csv. Pieces smaller than split_bytes are packed
-// together with their neighbours; each but the first of a task counts JobConfig::open_bytes more.
-// JobConfig::task_per_split and split_lines select the rules of Hadoop instead.
+// those of kCsv only with PlanResults::split_csv. Pieces smaller than split_bytes are packed
+// together with their neighbours; each but the first of a task counts PlanResults::open_bytes more.
+// SplitConfig::task_per_split and split_lines select the rules of Hadoop instead.
 //
 // In a job that reads tables, CSV files are cut as with kCsv, and all others as lines: a task finds
-// the rows of a Parquet file itself. Files as rows are never cut, and JobConfig::row_step limits
-// how many a task gets. With JobConfig::per_file, map i reads all of input i.
+// the rows of a Parquet file itself. Files as rows are never cut, and PlanResults::row_step limits
+// how many a task gets. With SplitConfig::per_file, map i reads all of input i.
 #pragma once
 
 #include <cstdint>

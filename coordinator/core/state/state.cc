@@ -102,7 +102,7 @@ uint64_t JobEntry::InputBytesOf(const TaskId& task) const {
 uint32_t JobEntry::give_up_limit(Phase phase) const {
   if (phase == Phase::kFinish) return 0;
   const uint64_t tasks = phase == Phase::kMap ? maps.size() : reduces.size();
-  return static_cast<uint32_t>(tasks * spec.config.max_failed_permille / 1000);
+  return static_cast<uint32_t>(tasks * spec.config.faults.max_failed_permille / 1000);
 }
 
 bool JobEntry::CanGiveUp(const TaskId& id) const {

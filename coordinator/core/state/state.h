@@ -137,10 +137,10 @@ struct JobEntry {
 
   bool paused() const { return stage == JobStage::kActive && paused_by.has_value(); }
 
-  bool map_only() const { return spec.config.reducers == 0; }
+  bool map_only() const { return spec.config.shuffle.reducers == 0; }
   // How many slots one attempt of this phase occupies.
   uint32_t SlotsOf(Phase phase) const {
-    return phase == Phase::kFinish ? 1 : spec.config.slots_per_task;
+    return phase == Phase::kFinish ? 1 : spec.config.limits.slots_per_task;
   }
   bool maps_done() const { return maps_completed + maps_given_up == maps.size(); }
   bool reduces_done() const { return reduces_completed + reduces_given_up == reduces.size(); }

@@ -92,8 +92,9 @@ Supply Survey(const CoreContext& core, const JobEntry& job) {
     }
     if (obstacle == Obstacle::kAbi) {
       supply.foreign.push_back(name);
-      if (Speaks(worker.info, job.spec.config.plugin_build)) supply.old_protocol.push_back(name);
-      if (job.spec.config.needs_parquet && !worker.info.has_parquet)
+      if (Speaks(worker.info, job.spec.config.code.plugin_build))
+        supply.old_protocol.push_back(name);
+      if (job.spec.config.plan.needs_parquet && !worker.info.has_parquet)
         supply.no_parquet.push_back(name);
       continue;
     }
@@ -185,7 +186,7 @@ Why SlotsAreBusy(const CoreContext& core, const JobEntry& entry, const Supply& s
 
 Why WhyGpusAreMissing(const JobEntry& job, const Supply& supply) {
   const Why idle = DescribeIdle(supply.idle);
-  return {StrCat("each task takes ", wire::CountedGpus(job.spec.config.gpu_milli),
+  return {StrCat("each task takes ", wire::CountedGpus(job.spec.config.limits.gpu_milli),
                  " (--gpus); the largest worker has ", supply.most_gpus.value_or(0),
                  idle.reason.empty() ? "" : "; other workers: ", idle.reason),
           StrCat("add a worker with ", Counted(GpusFor(job).devices, "GPU"), " or more")};
@@ -196,7 +197,7 @@ Why WhyGpusAreBusy(const CoreContext& core, const JobEntry& job, const Supply& s
   for (const auto& [user, count] : supply.users) {
     if (GpusFor(core.JobOf(user)).devices > 0) users.push_back(TasksOf(user, count, job.id));
   }
-  return {StrCat("each task takes ", wire::CountedGpus(job.spec.config.gpu_milli),
+  return {StrCat("each task takes ", wire::CountedGpus(job.spec.config.limits.gpu_milli),
                  " (--gpus); those of ", Names(supply.gpus_taken), " are in use or reserved",
                  users.empty() ? "" : "; GPUs are used by ", Names(users)),
           "add workers with GPUs, or lower --gpus"};
@@ -220,7 +221,7 @@ Why WhyPendingWaits(const CoreContext& core, const JobEntry& job) {
   const Supply supply = Survey(core, job);
   if (supply.alive == 0) return {"no worker is connected", "mrworker -c COORDINATOR, on each host"};
   if (supply.usable == 0 && !supply.foreign.empty()) {
-    if (const Status known = CheckProtocol(job.spec.config, core.workers); !known)
+    if (const Status known = CheckProtocol(job.spec.config.plan, core.workers); !known)
       return {known.error().text, "mrsubmit workers"};
     if (job.maps_copied > 0 && core.copies.has_old_workers()) {
       return {StrCat("the job has copies of map outputs, which workers before protocol 1.2 cannot ",
@@ -244,7 +245,7 @@ Why WhyPendingWaits(const CoreContext& core, const JobEntry& job) {
                      ", which no available worker speaks (", Names(supply.old_protocol), ")"),
               "upgrade mrworker there"};
     }
-    return {StrCat("the plugin speaks plugin ABI ", AbiText(job.spec.config.plugin_build),
+    return {StrCat("the plugin speaks plugin ABI ", AbiText(job.spec.config.code.plugin_build),
                    ", which no available worker supports (", Names(supply.foreign), ")"),
             "upgrade the workers, or build the plugin against their headers"};
   }
@@ -255,7 +256,7 @@ Why WhyPendingWaits(const CoreContext& core, const JobEntry& job) {
                    supply.largest),
             StrCat("add a worker with --slots ", slots, " or more")};
   }
-  const uint32_t limit = job.spec.config.max_running;
+  const uint32_t limit = job.spec.config.limits.max_running;
   if (limit > 0 && core.RunOf(job.id).pool.attempt_count() >= limit)
     return {
         StrCat("the job is at its limit of ", Counted(limit, "running task"), " (--max-running)"),
@@ -315,7 +316,7 @@ class Explainer {
     Add(id,
         {StrCat("it runs on ", Join(workers, " and "), ", but has made no progress for ",
                 ToMs(kStalledAfter) / 1000, " s or more; it fails after ",
-                job_.spec.config.task_timeout_ms / 1000,
+                job_.spec.config.limits.task_timeout_ms / 1000,
                 " s without a sign of life (--task-timeout)"),
          StrCat("mrsubmit logs ", ToString(id), "; to restart it: mrsubmit kill ", ToString(id))});
   }

@@ -165,11 +165,11 @@ void FillSlowWorker(const CoreContext& core, const Look& maps, JobFacts& facts) 
 }
 
 uint32_t SlotsFor(const CoreContext& core, const JobEntry& job) {
-  const wire::GpuNeed gpus = wire::GpuNeedOf(Phase::kMap, job.spec.config);
+  const wire::GpuNeed gpus = wire::GpuNeedOf(Phase::kMap, job.spec.config.limits);
   uint32_t slots = 0;
   for (const Worker& worker : core.workers.workers()) {
     if (!worker.alive) continue;
-    size_t tasks = worker.info.slots / std::max(job.spec.config.slots_per_task, 1u);
+    size_t tasks = worker.info.slots / std::max(job.spec.config.limits.slots_per_task, 1u);
     if (gpus.devices > 0)
       tasks = std::min(tasks,
                        worker.info.gpus.size() / gpus.devices * (wire::kMilliPerGpu / gpus.milli));
@@ -218,12 +218,12 @@ void FillPartitions(const JobEntry& job, JobFacts& facts) {
 }
 
 // <mr/join.hpp> names its partitioning in these ways.
-std::optional<JoinFacts> JoinFactsOf(const wire::JobConfig& config) {
-  const std::string partitions = wire::TermOf(config.plugin_build, wire::term::kPartitions);
+std::optional<JoinFacts> JoinFactsOf(const wire::JobCode& code) {
+  const std::string partitions = wire::TermOf(code.plugin_build, wire::term::kPartitions);
   if (partitions != "join" && partitions != "join without hot keys") return std::nullopt;
-  const auto hot = config.params.find("hot");
-  JoinFacts join{partitions == "join", hot == config.params.end() ? "" : hot->second};
-  if (const auto found = config.params.find(wire::kHotKeysParam); found != config.params.end()) {
+  const auto hot = code.params.find("hot");
+  JoinFacts join{partitions == "join", hot == code.params.end() ? "" : hot->second};
+  if (const auto found = code.params.find(wire::kHotKeysParam); found != code.params.end()) {
     join.could_search = found->second.empty();
     join.found_keys = found->second;
   }
@@ -231,10 +231,10 @@ std::optional<JoinFacts> JoinFactsOf(const wire::JobConfig& config) {
 }
 
 // A join spreads the rows of its hot keys, and those with a null key, over all partitions.
-bool JoinSpreads(const wire::JobConfig& config, const JoinFacts& join, std::string_view group,
+bool JoinSpreads(const wire::JobCode& code, const JoinFacts& join, std::string_view group,
                  std::string_view text) {
   const bool is_null =
-      wire::KeyTypeOf(config).starts_with("tuple<optional<") && group.starts_with('\0');
+      wire::KeyTypeOf(code).starts_with("tuple<optional<") && group.starts_with('\0');
   const std::vector<std::string_view> hot = Split(join.hot_keys, ',');
   return is_null || wire::ListsHotKey(join.found_keys, group) ||
          (!join.hot_keys.empty() && std::ranges::find(hot, text) != hot.end());
@@ -242,20 +242,21 @@ bool JoinSpreads(const wire::JobConfig& config, const JoinFacts& join, std::stri
 
 void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   const wire::JobConfig& config = job.spec.config;
-  const wire::InputFormat format = config.input_format;
+  const wire::InputFormat format = config.reading.input_format;
   const InputFormatRow::Cuts cuts = FormatRow(format).cuts;
-  const bool uncut = config.per_file ||
+  const bool uncut = config.splits.per_file ||
                      (HasRecords(format) && cuts == InputFormatRow::Cuts::kNever) ||
-                     (cuts == InputFormatRow::Cuts::kGuessed && !config.split_csv);
+                     (cuts == InputFormatRow::Cuts::kGuessed && !config.plan.split_csv);
   const InputList& inputs = job.plan.inputs();
   facts.input_bytes = inputs.total_bytes();
   std::optional<uint32_t> largest;
   uint64_t bytes = 0;
   inputs.ForEachShape([&](uint32_t index, const FileShape& file) {
     // The name of a table tells whether it is CSV. It must be unpacked, so it is looked at last.
-    const bool is_whole = uncut || !IsCuttable(file.compression, format) ||
-                          (wire::ReadsTables(config) && file.size_bytes > config.split_bytes &&
-                           !CanBeCut(config, inputs[index]));
+    const bool is_whole =
+        uncut || !IsCuttable(file.compression, format) ||
+        (wire::ReadsTables(config.reading) && file.size_bytes > config.splits.split_bytes &&
+         !CanBeCut(config, inputs[index]));
     if (is_whole && (!largest || file.size_bytes > bytes)) {
       largest = index;
       bytes = file.size_bytes;
@@ -265,7 +266,8 @@ void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   if (!largest) return;
   const std::string path = inputs[*largest].path;
   const bool bgzip_helps =
-      IsCuttable(wire::Compression::kBgzf, FormatOfFile(config, path)) && !config.per_file;
+      IsCuttable(wire::Compression::kBgzf, FormatOfFile(config.reading, path)) &&
+      !config.splits.per_file;
   facts.whole_file = {{path, bytes, bgzip_helps}};
 }
 
@@ -294,7 +296,7 @@ LossFacts LossesOf(const CoreContext& core, const JobEntry& job) {
           .repeats_maps = !job.success && lost.RepeatsMaps(job),
           .repeats_attempts = !job.success && lost.RepeatsAttempts(),
           .copying_began = job.copying_began,
-          .copies_off = job.spec.config.copy_maps == wire::CopyPolicy::kOff,
+          .copies_off = job.spec.config.shuffle.copy_maps == wire::CopyPolicy::kOff,
           .can_copy = core.CanCopy(job)};
 }
 
@@ -317,7 +319,7 @@ void FillWait(const CoreContext& core, const JobEntry& job, int64_t last_end_uni
 }  // namespace
 
 void FillHotKeys(const JobEntry& job, const JobRun& run, JobFacts& facts) {
-  facts.join = JoinFactsOf(job.spec.config);
+  facts.join = JoinFactsOf(job.spec.config.code);
   const uint64_t emitted = CountIn(run.counters, "mr.map_output_records");
   const uint64_t combined = CountIn(run.counters, "mr.combine_input_records");
   const uint64_t left = CountIn(run.counters, "mr.combine_output_records");
@@ -329,8 +331,8 @@ void FillHotKeys(const JobEntry& job, const JobRun& run, JobFacts& facts) {
       kept * static_cast<double>(CountIn(run.counters, "mr.map_output_bytes")));
   for (const wire::HeavyGroup& group : run.hot_groups.Heaviest(kMaxHotKeys)) {
     const bool is_cut = group.head.size() == wire::kMaxGroupHead;
-    std::string text = KeyText(wire::GroupTypeOf(job.spec.config), group.head, is_cut);
-    if (facts.join && JoinSpreads(job.spec.config, *facts.join, group.head, text)) continue;
+    std::string text = KeyText(wire::GroupTypeOf(job.spec.config.code), group.head, is_cut);
+    if (facts.join && JoinSpreads(job.spec.config.code, *facts.join, group.head, text)) continue;
     facts.hot_keys.push_back({std::move(text), group.partition, group.records, group.bytes});
   }
 }
@@ -342,26 +344,29 @@ JobFacts MakeJobFacts(const CoreContext& core, const JobEntry& job) {
   JobFacts facts;
   facts.job = job.id;
   facts.elapsed_ms = (job.ended_unix_ms != 0 ? job.ended_unix_ms : now) - job.submitted_unix_ms;
-  facts.split_bytes = config.split_bytes;
+  facts.split_bytes = config.splits.split_bytes;
   facts.part_bytes = PartBytesOf(config);
-  facts.task_memory_bytes = config.task_memory_bytes;
-  facts.reducers = config.reducers;
+  facts.task_memory_bytes = config.limits.task_memory_bytes;
+  facts.reducers = config.shuffle.reducers;
   facts.slots = SlotsFor(core, job);
   facts.maps_completed = run.pool.completed_count(Phase::kMap);
   facts.counters = run.counters;
   facts.records_per_group = run.hot_groups.RecordsPerGroup();
   facts.cpu_ms = run.cpu_ms;
   facts.losses = LossesOf(core, job);
-  facts.unoptimized = config.plugin_build.unoptimized;
-  const auto combiner = config.plugin_build.contract.find(wire::term::kCombiner);
-  facts.combiner_off = !config.combine && combiner != config.plugin_build.contract.end() &&
+  facts.unoptimized = config.code.plugin_build.unoptimized;
+  const auto combiner = config.code.plugin_build.contract.find(wire::term::kCombiner);
+  facts.combiner_off = !config.shuffle.combine &&
+                       combiner != config.code.plugin_build.contract.end() &&
                        combiner->second != "none";
   facts.is_local = job.id.local();
-  facts.is_streaming = config.job_name == "stream" || config.job_name == "stream_by_fields";
-  const auto command = config.params.find("combine");
+  facts.is_streaming =
+      config.code.job_name == "stream" || config.code.job_name == "stream_by_fields";
+  const auto command = config.code.params.find("combine");
   facts.has_combiner = facts.is_streaming
-                           ? command != config.params.end() && !command->second.empty()
-                           : config.combine && combiner != config.plugin_build.contract.end() &&
+                           ? command != config.code.params.end() && !command->second.empty()
+                           : config.shuffle.combine &&
+                                 combiner != config.code.plugin_build.contract.end() &&
                                  combiner->second != "none";
 
   Kinds failures;

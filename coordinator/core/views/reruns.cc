@@ -45,7 +45,8 @@ Result<Attempt> ChooseAttempt(const CoreContext& core, const TaskId& id,
 // The memory limit of a task process on this worker; 0 if the worker is unknown.
 uint64_t MemoryLimitOn(const CoreContext& core, const JobEntry& job, Phase phase,
                        const std::string& worker_name) {
-  if (job.spec.config.memory_limit_bytes > 0) return job.spec.config.memory_limit_bytes;
+  if (job.spec.config.limits.memory_limit_bytes > 0)
+    return job.spec.config.limits.memory_limit_bytes;
   for (const Worker& worker : core.workers.workers()) {
     if (worker.info.name == worker_name)
       return worker.info.memory_bytes / std::max(1u, worker.info.slots) * job.SlotsOf(phase);
@@ -166,7 +167,7 @@ wire::Assignment BeginAssignment(const CoreContext& core, const AttemptId& attem
   for (const FailedAttempt& failed : entry->failures) {
     if (failed.attempt < attempt) before.failures.push_back(failed);
   }
-  assignment.skip = FindBadRecords(job.spec.config, before).skip;
+  assignment.skip = FindBadRecords(job.spec.config.faults, before).skip;
   return assignment;
 }
 
@@ -179,8 +180,8 @@ wire::MapWork MapWorkOf(const CoreContext& core, const TaskId& map) {
 
 wire::JobConfig ConfigOfTasks(const CoreContext& core, JobId job) {
   wire::JobConfig config = core.JobOf(job).spec.config;
-  if (config.shuffle_codec == wire::Compression::kAuto && core.workers.OnOneHost())
-    config.shuffle_codec = wire::Compression::kNone;
+  if (config.shuffle.shuffle_codec == wire::Compression::kAuto && core.workers.OnOneHost())
+    config.shuffle.shuffle_codec = wire::Compression::kNone;
   return config;
 }
 

@@ -71,7 +71,7 @@ void FillBytes(const JobEntry& job, const JobRun& run, wire::JobView& view) {
 
 uint64_t CountMappedRows(const JobEntry& job, const JobRun& run) {
   using enum wire::InputFormat;
-  const wire::InputFormat format = job.spec.config.input_format;
+  const wire::InputFormat format = job.spec.config.reading.input_format;
   if (format != kRows && format != kLines && format != kCsv) return 0;
   uint64_t rows = CountIn(run.counters, "mr.map_input_records");
   for (const TaskId& id : run.pool.running_tasks()) {
@@ -105,7 +105,7 @@ std::string WaitReason(const CoreContext& core, const JobEntry& job) {
   if (core.workers.alive_count() == 0) return "no worker is connected";
   uint32_t largest = 0;
   std::optional<size_t> most_gpus;  // of the workers that have too few
-  const uint32_t gpu_milli = job.spec.config.gpu_milli;
+  const uint32_t gpu_milli = job.spec.config.limits.gpu_milli;
   for (const Worker& worker : core.workers.workers()) {
     const Obstacle obstacle = ObstacleFor(core, job, Phase::kMap, worker);
     if (obstacle == Obstacle::kNone)
@@ -119,7 +119,7 @@ std::string WaitReason(const CoreContext& core, const JobEntry& job) {
                   " (--gpus); the largest has ", *most_gpus);
   }
   if (largest == 0) return "no worker takes tasks at the moment; see mrsubmit workers";
-  return StrCat("waiting for a worker with ", job.spec.config.slots_per_task,
+  return StrCat("waiting for a worker with ", job.spec.config.limits.slots_per_task,
                 " slots (--slots-per-task); the largest has ", largest);
 }
 
@@ -240,9 +240,9 @@ wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full, const Li
   view.version = run.version();
   view.name = config.name;
   view.user = config.user;
-  view.plugin_name = config.plugin_name;
-  view.job_name = config.job_name;
-  view.priority = config.priority;
+  view.plugin_name = config.code.plugin_name;
+  view.job_name = config.code.job_name;
+  view.priority = config.limits.priority;
   view.labels = config.labels;
   for (const auto& [name, value] : run.pipeline_report) view.labels[name] = value;
   view.state = StateOf(job, run);
@@ -252,7 +252,7 @@ wire::JobView MakeJobView(const CoreContext& core, JobId id, bool full, const Li
   view.submitted_unix_ms = job.submitted_unix_ms;
   view.started_unix_ms = run.started_unix_ms;
   view.ended_unix_ms = job.ended_unix_ms;
-  view.output_dir = config.output_dir;
+  view.output_dir = config.writing.output_dir;
   view.input_files = static_cast<uint32_t>(job.plan.inputs().size());
   view.input_bytes = run.input_bytes;
   view.map = CountTasks(job, run.pool, Phase::kMap);

@@ -39,7 +39,7 @@ std::string With(const std::string& text, const std::map<std::string, Json>& val
 // A test that has found a wrong combiner.
 std::string BrokenLawJson() {
   wire::LawOrder order;
-  order.config.job_name = "Mean";
+  order.config.code.job_name = "Mean";
   wire::LawReport report;
   report.records = 31'102;
   report.bytes = 4'404'019;
@@ -251,10 +251,11 @@ std::vector<JsonExample> JobExamples() {
        "The plan. No job is created.",
        {CurrentFields(
            JsonKind::kPlan,
-           submit::PlanJson(sample::Plan(), sample::SucceededEntry().spec,
-                            submit::ChooseSizing(
-                                {.split_bytes = sample::SucceededEntry().spec.config.split_bytes,
-                                 .reducers = sample::Plan().reduce_count})))},
+           submit::PlanJson(
+               sample::Plan(), sample::SucceededEntry().spec,
+               submit::ChooseSizing(
+                   {.split_bytes = sample::SucceededEntry().spec.config.splits.split_bytes,
+                    .reducers = sample::Plan().reduce_count})))},
        {{"maps_reason",
          "why the map tasks have their size; a text for people, like `reduces_reason`"},
         {"splits", "the input of the first map tasks: file, first byte and end"}}},

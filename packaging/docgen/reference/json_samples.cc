@@ -24,18 +24,18 @@ wire::JobSpec Spec() {
   wire::JobConfig& config = spec.config;
   config.name = "november";
   config.user = "alice";
-  config.plugin_sha256 = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
-  config.plugin_name = "totals.so";
-  config.job_name = "Totals";
-  config.params = {{"currency", "EUR"}};
-  config.side_files = {{"rates", "/data/rates.tsv"}};
-  config.environment = {{"TZ", "UTC"}};
+  config.code.plugin_sha256 = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
+  config.code.plugin_name = "totals.so";
+  config.code.job_name = "Totals";
+  config.code.params = {{"currency", "EUR"}};
+  config.code.side_files = {{"rates", "/data/rates.tsv"}};
+  config.code.environment = {{"TZ", "UTC"}};
   config.labels = {{"team", "billing"}};
-  config.output_dir = "/data/out/november";
-  config.job_dir = "/data/tmp/november";
-  config.reducers = 2;
-  config.max_failed_permille = 10;
-  config.skip_bad_records = 5;
+  config.writing.output_dir = "/data/out/november";
+  config.code.job_dir = "/data/tmp/november";
+  config.shuffle.reducers = 2;
+  config.faults.max_failed_permille = 10;
+  config.faults.skip_bad_records = 5;
   return spec;
 }
 
@@ -110,12 +110,12 @@ wire::JobView RunningJob() {
   job.name = spec.config.name;
   job.user = spec.config.user;
   job.labels = spec.config.labels;
-  job.plugin_name = spec.config.plugin_name;
-  job.job_name = spec.config.job_name;
+  job.plugin_name = spec.config.code.plugin_name;
+  job.job_name = spec.config.code.job_name;
   job.state = wire::JobState::kRunning;
   job.submitted_unix_ms = kStart;
   job.started_unix_ms = kStart + 12;
-  job.output_dir = spec.config.output_dir;
+  job.output_dir = spec.config.writing.output_dir;
   job.input_files = 1;
   job.input_bytes = kInputBytes;
   job.map = {412, 297, 8, 4, kInputBytes, 20'199'046'643, {}, 0, 1, 1};

@@ -63,16 +63,16 @@ std::string_view LooksLike(const Ends& ends) {
 }
 
 // Whether a table is in Parquet. Errors: kInvalidArgument if it is, but cannot be read as such.
-Result<bool> IsParquetTable(const wire::JobConfig& config, const wire::InputFile& file,
+Result<bool> IsParquetTable(const wire::ReadingConfig& reading, const wire::InputFile& file,
                             const Ends& ends) {
   constexpr uint64_t kMagicBytes = 4;
   constexpr uint64_t kSmallestBytes = kMagicBytes + kContentTailBytes;
-  if (wire::IsCsvTable(config, file.path)) {
+  if (wire::IsCsvTable(reading, file.path)) {
     if (LooksLike(ends) != "Parquet") return false;
     return Refuse(kCodeInputContent, ErrorCode::kInvalidArgument,
                   StrCat("input ", file.path, " looks like Parquet, but ",
-                         config.all_csv ? "--input-format csv says that it is CSV. Omit the option"
-                                        : "its name says that it is CSV. Rename it"));
+                         reading.all_csv ? "--input-format csv says that it is CSV. Omit the option"
+                                         : "its name says that it is CSV. Rename it"));
   }
   const bool is_stub = file.size_bytes < kMagicBytes && HasParquetSuffix(file.path);
   if (!is_stub && !BeginsAsParquet(ends.head)) return false;
@@ -87,9 +87,9 @@ Result<bool> IsParquetTable(const wire::JobConfig& config, const wire::InputFile
 }
 
 // Reads a compressed file again, unless its name promises another table.
-Result<bool> IsStreamInput(Env& env, const wire::JobConfig& config, const wire::InputFile& file,
-                           const Ends& ends) {
-  if (wire::IsCsvTable(config, file.path)) return false;
+Result<bool> IsStreamInput(Env& env, const wire::ReadingConfig& reading,
+                           const wire::InputFile& file, const Ends& ends) {
+  if (wire::IsCsvTable(reading, file.path)) return false;
   // The name counts even if the file is empty.
   if (wire::IsStream(wire::FormatByName(file.path)) && !ends.head.starts_with('{')) return true;
   if (file.compression == wire::Compression::kNone)
@@ -99,9 +99,9 @@ Result<bool> IsStreamInput(Env& env, const wire::JobConfig& config, const wire::
 }
 
 // Workers check all files, and for more flaws, but a warning before the job starts saves its time.
-std::string WarnOfBinary(const wire::JobConfig& config, const wire::InputFile& file,
+std::string WarnOfBinary(const wire::ReadingConfig& reading, const wire::InputFile& file,
                          const Ends& ends) {
-  const TextFlaw flaw = FindTextFlaw(ends.head, config.delimiter);
+  const TextFlaw flaw = FindTextFlaw(ends.head, reading.delimiter);
   return flaw == TextFlaw::kBinary ? DescribeTextFlaw(file.path, flaw) : "";
 }
 
@@ -132,11 +132,12 @@ class InputJudge {
       : env_(env),
         given_(given),
         config_(config),
-        is_text_(IsText(config.input_format)),
-        may_be_parquet_(wire::ReadsTables(config) &&
+        is_text_(IsText(config.reading.input_format)),
+        may_be_parquet_(wire::ReadsTables(config.reading) &&
                         given.value_or(wire::Compression::kNone) == wire::Compression::kNone),
-        may_be_filter_(config.input_format == wire::InputFormat::kRows && config.per_file &&
-                       config.output_format == wire::OutputFormat::kTsv) {}
+        may_be_filter_(config.reading.input_format == wire::InputFormat::kRows &&
+                       config.splits.per_file &&
+                       config.writing.output_format == wire::OutputFormat::kTsv) {}
 
   // For a file that is not inspected. Returns whether it needs the Parquet module.
   bool JudgeByName(wire::InputFile& file) const {
@@ -147,7 +148,7 @@ class InputJudge {
   Status Judge(wire::InputFile& file, InputVerdict& verdict) const {
     MR_ASSIGN_OR_RETURN(const Ends ends, ReadEnds(env_, file));
     if (may_be_parquet_) {
-      const Result<bool> is_parquet = IsParquetTable(config_, file, ends);
+      const Result<bool> is_parquet = IsParquetTable(config_.reading, file, ends);
       if (!is_parquet) {
         verdict.looks_like = LooksLike(ends);
         return Fail(is_parquet.error());
@@ -171,19 +172,20 @@ class InputJudge {
       file.compression = CompressionFor(*kind);
     }
     // A filter writes the rows of a stream format as Parquet.
-    if (may_be_filter_ && !config_.needs_parquet) {
-      MR_ASSIGN_OR_RETURN(verdict.needs_parquet, IsStreamInput(env_, config_, file, ends));
+    if (may_be_filter_ && !config_.plan.needs_parquet) {
+      MR_ASSIGN_OR_RETURN(verdict.needs_parquet, IsStreamInput(env_, config_.reading, file, ends));
     }
     if (may_be_parquet_ && wire::StreamFormatOf(ends.head)) return {};  // it may hold binary data
     if (given_ || file.compression != wire::Compression::kNone) return {};
-    verdict.warning = is_text_ ? WarnOfBinary(config_, file, ends) : WarnOfRawFile(file, ends);
+    verdict.warning =
+        is_text_ ? WarnOfBinary(config_.reading, file, ends) : WarnOfRawFile(file, ends);
     return {};
   }
 
  private:
   // Sets the compression, unless the content decides it. Returns whether it has.
   bool SetWithoutContent(wire::InputFile& file) const {
-    if (config_.input_format == wire::InputFormat::kFile)
+    if (config_.reading.input_format == wire::InputFormat::kFile)
       file.compression = given_.value_or(wire::Compression::kNone);
     else if (given_ || !is_text_)
       file.compression = given_ ? *given_ : CompressionFor(ExpectedContent(file.path).kind);
@@ -241,11 +243,11 @@ std::string_view GivenCompression(Env& env, const wire::JobSpec& spec) {
 Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, RefusedInput* refused,
                    std::vector<std::string>* warnings, const InputProgress& progress) {
   if (wire::IsCheckJob(spec.config)) {  // its tasks judge the files
-    spec.config.needs_parquet = std::ranges::any_of(
+    spec.config.plan.needs_parquet = std::ranges::any_of(
         spec.inputs, [](const wire::InputFile& file) { return HasParquetSuffix(file.path); });
     return {};
   }
-  if (wire::ReadsFilesAsRows(spec.config)) {
+  if (wire::ReadsFilesAsRows(spec.config.reading)) {
     for (wire::InputFile& file : spec.inputs) file.compression = wire::Compression::kNone;
     return {};
   }
@@ -254,7 +256,7 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, Refuse
   bool needs_parquet = false;
   for (size_t i = 0, small_files = 0; i < spec.inputs.size(); ++i) {
     wire::InputFile& file = spec.inputs[i];
-    const bool small = file.size_bytes <= spec.config.split_bytes;
+    const bool small = file.size_bytes <= spec.config.splits.split_bytes;
     if (file.size_bytes == 0 || !small || small_files++ < kSmallFilesLookedInto)
       inspected.push_back(i);
     else
@@ -277,7 +279,7 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, Refuse
     if (warnings != nullptr && !verdict.warning.empty())
       warnings->push_back(std::move(verdict.warning));
   }
-  spec.config.needs_parquet |= needs_parquet;
+  spec.config.plan.needs_parquet |= needs_parquet;
   return judged;
 }
 
@@ -290,8 +292,9 @@ std::vector<std::string> TellCompression(const wire::JobSpec& spec) {
     for (const wire::InputFile& file : spec.inputs) {
       if (file.compression != compression) continue;
       ++count;
-      has_cuts |= !spec.config.per_file &&
-                  IsCuttable(wire::Compression::kBgzf, FormatOfFile(spec.config, file.path));
+      has_cuts |=
+          !spec.config.splits.per_file &&
+          IsCuttable(wire::Compression::kBgzf, FormatOfFile(spec.config.reading, file.path));
     }
     if (count == 0) continue;
     std::string line = StrCat(name, ": ", FormatCounted(count, "file"));

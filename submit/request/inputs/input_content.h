@@ -33,7 +33,7 @@ struct RefusedInput {
 // name decides and no content is refused; a job that reads files itself gets them as they are,
 // unless a compression is given. `warnings` gets a line for each inspected file that seems to be
 // something else than what the job takes it for.
-// A job that reads tables also takes Parquet files, and then gets JobConfig::needs_parquet.
+// A job that reads tables also takes Parquet files, and then gets PlanResults::needs_parquet.
 // Errors: kInvalidArgument for the first file that the job cannot read, saying what to do.
 // `refused` then describes that file.
 Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec,

@@ -27,29 +27,29 @@ constexpr size_t kUsualHeaderBytes = 16u << 10;  // more is read only if it is n
 // rarely have a header, so it is not worth a search: one task reads them. In a CSV file, the first
 // task tells the next one where to begin.
 bool NeedsDataBegin(const wire::JobConfig& config, const wire::InputFile& file) {
-  if (config.skip_header == 0 || config.per_file) return false;
-  const InputFormatRow& format = FormatRow(FormatOfFile(config, file.path));
+  if (config.reading.skip_header == 0 || config.splits.per_file) return false;
+  const InputFormatRow& format = FormatRow(FormatOfFile(config.reading, file.path));
   const bool has_cheap_ends = format.cuts != InputFormatRow::Cuts::kNever &&
                               format.cuts != InputFormatRow::Cuts::kGuessed &&
                               format.end != InputFormatRow::End::kNone &&
                               format.end != InputFormatRow::End::kBlankLine;
-  return has_cheap_ends && file.size_bytes > config.split_bytes &&
+  return has_cheap_ends && file.size_bytes > config.splits.split_bytes &&
          file.compression == wire::Compression::kNone;
 }
 
 // Returns the offset of the first record behind the header, or 0 if there is none. Then one task
 // reads the file.
 Result<uint64_t> FindDataBegin(const ReadableFile& file, uint64_t size,
-                               const wire::JobConfig& config) {
-  const uint64_t count = config.skip_header;
+                               const wire::ReadingConfig& reading) {
+  const uint64_t count = reading.skip_header;
   const auto unless_empty = [size](uint64_t begin) { return begin < size ? begin : 0; };
-  if (FormatRow(config.input_format).end == InputFormatRow::End::kFixedSize)
-    return unless_empty(std::min(size / config.record_bytes, count) * config.record_bytes);
-  const std::string end = RecordEnds(config).front();
+  if (FormatRow(reading.input_format).end == InputFormatRow::End::kFixedSize)
+    return unless_empty(std::min(size / reading.record_bytes, count) * reading.record_bytes);
+  const std::string end = RecordEnds(reading).front();
   const auto read = [&](uint64_t bytes) { return ReadStoredHead(file, std::min(size, bytes)); };
   MR_ASSIGN_OR_RETURN(std::string head, read(kUsualHeaderBytes));
   // Parquet has no header to skip, and its first row group follows the four bytes of its mark.
-  if (wire::ReadsTables(config) && BeginsAsParquet(head)) return unless_empty(4);
+  if (wire::ReadsTables(reading) && BeginsAsParquet(head)) return unless_empty(4);
   size_t begin = 0;
   for (uint64_t i = 0; i < count; ++i) {
     size_t found = head.find(end, begin);
@@ -84,13 +84,13 @@ size_t ThinLineCuts(std::vector<wire::InputFile>& files) {
 // doubled as often as necessary to keep the number of tasks within its limits.
 Status FindLineCuts(Env& env, wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
-  if (!IsLineFormat(config.input_format) || config.skip_header > 0) {
+  if (!IsLineFormat(config.reading.input_format) || config.reading.skip_header > 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 "--split-lines needs --input-format lines or blocks, and no --skip-header");
   }
-  if (spec.inputs.size() >= config.max_splits) return {};
-  const size_t most = std::min(kLineCutsMax, config.max_splits - spec.inputs.size());
-  uint64_t group = config.split_lines;
+  if (spec.inputs.size() >= config.splits.max_splits) return {};
+  const size_t most = std::min(kLineCutsMax, config.splits.max_splits - spec.inputs.size());
+  uint64_t group = config.splits.split_lines;
   size_t cuts = 0;
   std::string buffer(1u << 20, '\0');
   for (wire::InputFile& file : spec.inputs) {
@@ -115,7 +115,7 @@ Status FindLineCuts(Env& env, wire::JobSpec& spec) {
 }  // namespace
 
 Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress) {
-  if (spec.config.split_lines > 0 && !wire::ReadsTables(spec.config))
+  if (spec.config.splits.split_lines > 0 && !wire::ReadsTables(spec.config.reading))
     MR_RETURN_IF_ERROR(FindLineCuts(env, spec));
   const wire::JobConfig& config = spec.config;
   std::set<std::string> sampled;  // directories
@@ -126,8 +126,9 @@ Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress) 
     // Stores have their own marks.
     const bool is_local = IsLocalPath(file.path);
     is_sampled[i] =
-        is_local && (config.growing_inputs || (sampled.size() < kSampledMax &&
-                                               sampled.insert(ParentPath(file.path)).second));
+        is_local &&
+        (config.reading.growing_inputs ||
+         (sampled.size() < kSampledMax && sampled.insert(ParentPath(file.path)).second));
     if (is_sampled[i] || NeedsDataBegin(config, file)) marked.push_back(i);
   }
   const auto mark = [&](size_t index) -> Status {
@@ -137,7 +138,7 @@ Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress) 
       MR_ASSIGN_OR_RETURN(file.sample_hash, SampleHash(*opened, file.size_bytes));
     }
     if (NeedsDataBegin(config, file)) {
-      MR_ASSIGN_OR_RETURN(file.data_begin, FindDataBegin(*opened, file.size_bytes, config));
+      MR_ASSIGN_OR_RETURN(file.data_begin, FindDataBegin(*opened, file.size_bytes, config.reading));
     }
     return {};
   };

@@ -209,12 +209,12 @@ Result<const LakeSnapshot*> ReadLakeSnapshot(Env& env, const LakeName& name) {
   return &known.by_name.at(key);
 }
 
-void SetTableSchemas(std::span<const wire::InputFile> inputs, wire::JobConfig& config) {
+void SetTableSchemas(std::span<const wire::InputFile> inputs, wire::PlanResults& plan) {
   KnownSnapshots& known = SnapshotsOfProcess();
   const MutexLock lock(known.mutex);
   for (const auto& [name, snapshot] : known.by_name) {
     if (std::ranges::find(inputs, snapshot.table, &wire::InputFile::table) != inputs.end())
-      config.table_schemas[snapshot.table] = snapshot.schema;
+      plan.table_schemas[snapshot.table] = snapshot.schema;
   }
 }
 

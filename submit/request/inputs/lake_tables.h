@@ -37,14 +37,14 @@ struct LakeSnapshot {
     FileStat stat = {};
   };
   std::string table;             // for InputFile::table
-  std::string schema;            // for JobConfig::table_schemas
+  std::string schema;            // for PlanResults::table_schemas
   std::vector<File> files = {};  // at least one, sorted by path
 };
 // The result is valid until the process ends. Errors: kUnsupported, whatever the cause.
 Result<const LakeSnapshot*> ReadLakeSnapshot(Env& env, const LakeName& name);
 
-// Sets JobConfig::table_schemas for inputs that have come from ReadLakeSnapshot().
-void SetTableSchemas(std::span<const wire::InputFile> inputs, wire::JobConfig& config);
+// Sets PlanResults::table_schemas for inputs that have come from ReadLakeSnapshot().
+void SetTableSchemas(std::span<const wire::InputFile> inputs, wire::PlanResults& plan);
 
 std::span<const EmbeddedFile> LakeProgramFiles();  // lake_tables.py
 

@@ -324,7 +324,7 @@ Status CheckSideFiles(const PluginJob& job, const wire::JobConfig& config) {
   std::vector<std::string> names;
   for (const SideFileInfo& file : job.side_files) names.push_back(file.name);
   // Report the unknown name first: it may be the missing one, misspelt.
-  for (const auto& [name, path] : config.side_files) {
+  for (const auto& [name, path] : config.code.side_files) {
     if (config.stages > 0 || std::find(names.begin(), names.end(), name) != names.end()) continue;
     const std::string_view near = Nearest(name, names);
     return Refuse(
@@ -333,7 +333,7 @@ Status CheckSideFiles(const PluginJob& job, const wire::JobConfig& config) {
                near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
   }
   for (const SideFileInfo& file : job.side_files) {
-    if (!file.required || config.side_files.contains(file.name)) continue;
+    if (!file.required || config.code.side_files.contains(file.name)) continue;
     return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
                   StrCat(job.name, " needs the side file ", file.name,
                          file.help.empty() ? "" : StrCat(" (", file.help, ")"),

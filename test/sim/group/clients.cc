@@ -65,8 +65,8 @@ void JobClient::SubmitNext() {
   if (!has_sent_plugin_) return SendPlugin();
   output_ = StrCat("/out-", number_, "-", ++submitted_);
   wire::JobSpec spec = coordinator::test::MakeSpec(3, 0, output_);
-  spec.config.plugin_sha256 = kFaultyPlugin.sha256;
-  spec.config.max_attempts = 100;
+  spec.config.code.plugin_sha256 = kFaultyPlugin.sha256;
+  spec.config.faults.max_attempts = 100;
   caller_.Call(
       0, wire::SubmitJobRequest{spec, false, group_.world().random().Next() | 1},
       [this](const wire::Response& response) {

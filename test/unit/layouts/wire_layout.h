@@ -10,6 +10,7 @@
 
 #include "common/base/strings.h"
 #include "common/wire/codec_fields.h"
+#include "common/wire/protocol.h"
 #include "test/unit/layouts/layout.h"
 
 namespace mr::test {
@@ -101,7 +102,7 @@ class WireLayout {
     const T value{};
     std::string table(MrName(value));
     if (!layout_.emplace(table, LayoutTable()).second) return table;
-    const std::vector<std::string_view> names = mr::Split(MrFieldNames(value), ',');
+    const std::vector<std::string_view> names = wire::SplitFieldNames(MrFieldNames(value));
     [[maybe_unused]] const auto next_name = [&] {
       return std::string(Trim(names.at(layout_[table].size())));
     };

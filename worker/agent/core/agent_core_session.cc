@@ -254,7 +254,7 @@ void AgentCore::Accept(std::vector<wire::Assignment> assignments) {
   // The job has another plugin now: its tasks should run with that one.
   attempts_.Return([&](const QueuedAttempt& queued) {
     return queued.assignment.attempt.task.job == first.attempt.task.job &&
-           queued.config->plugin_sha256 != job_config_->plugin_sha256;
+           queued.config->code.plugin_sha256 != job_config_->code.plugin_sha256;
   });
   for (wire::Assignment& assignment : assignments) {
     accepted_.push_back(assignment.attempt);

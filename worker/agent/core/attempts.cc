@@ -40,9 +40,9 @@ uint64_t Bound(wire::AttemptOutcome& outcome) {
 }
 
 // The plugin that the attempt's process must have; empty for a task without user code.
-std::string PluginOf(const wire::Assignment& assignment, const wire::JobConfig& config) {
+std::string PluginOf(const wire::Assignment& assignment, const wire::JobCode& code) {
   const bool runs_user_code = !std::holds_alternative<wire::FinishWork>(assignment.work);
-  return runs_user_code ? config.plugin_sha256 : std::string();
+  return runs_user_code ? code.plugin_sha256 : std::string();
 }
 
 // A signal may also end a command or an interpreter, which the job reports as an exception.
@@ -64,7 +64,7 @@ std::string DescribeUse(const MemoryUse& use) {
 }  // namespace
 
 uint32_t SlotsOf(Phase phase, const wire::JobConfig& config) {
-  return phase == Phase::kFinish ? 1 : std::max(1u, config.slots_per_task);
+  return phase == Phase::kFinish ? 1 : std::max(1u, config.limits.slots_per_task);
 }
 
 Attempts::Attempts(const AgentConfig& config, const Now& now, AgentActions& actions,
@@ -118,7 +118,7 @@ void Attempts::Place(QueuedAttempt attempt) {
     slot.stage = Stage::kFetching;
     return;
   }
-  const std::string plugin = PluginOf(*slot.assignment, *slot.config);
+  const std::string plugin = PluginOf(*slot.assignment, slot.config->code);
   if (plugin.empty() || ready_plugins_.contains(plugin) || reuse) return Start(index);
   slot.stage = Stage::kFetching;
   if (fetching_.insert(plugin).second) Do(FetchPlugin{plugin});
@@ -142,10 +142,10 @@ bool Attempts::CanReuseProcess(const Slot& slot, const wire::Assignment& assignm
                                const wire::JobConfig& config) const {
   // The finish task may remove the output directory, which is not possible in a full sandbox. Nor
   // may it keep GPUs from other jobs.
-  const auto level = std::max(config_.sandbox.level, config.sandbox);
+  const auto level = std::max(config_.sandbox.level, config.code.sandbox);
   const bool finishes = std::holds_alternative<wire::FinishWork>(assignment.work);
   if (finishes && (level == wire::SandboxLevel::kFull || !slot.gpus.devices.empty())) return false;
-  const std::string plugin = PluginOf(assignment, config);
+  const std::string plugin = PluginOf(assignment, config.code);
   return slot.has_process && slot.process_job == assignment.attempt.task.job &&
          (plugin.empty() || plugin == slot.process_plugin);
 }
@@ -164,9 +164,9 @@ void Attempts::Start(uint32_t index) {
     HoldGpus(slot.gpus);
     slot.process_cpu_ms = 0;
     slot.process_works = false;
-    slot.process_plugin = PluginOf(*slot.assignment, *slot.config);
+    slot.process_plugin = PluginOf(*slot.assignment, slot.config->code);
   }
-  const uint64_t asked = slot.config->memory_limit_bytes;
+  const uint64_t asked = slot.config->limits.memory_limit_bytes;
   slot.memory_limit_bytes =
       asked != 0 ? asked : config_.memory_bytes / std::max(1u, config_.slots) * slot.width;
   slot.stage = Stage::kRunning;
@@ -189,7 +189,7 @@ void Attempts::Conclude(uint32_t index, wire::AttemptOutcome outcome) {
   }
   const uint64_t bytes = Bound(outcome);
   const bool holds_output = outcome.attempt.task.phase == Phase::kMap &&
-                            outcome.result.has_value() && slot.config->reducers > 0;
+                            outcome.result.has_value() && slot.config->shuffle.reducers > 0;
   if (slot.silent || !holds_output) Do(DropAttempt{outcome.attempt});
   if (slot.silent) {
     logs_.Drop(outcome.attempt);
@@ -318,7 +318,9 @@ void Attempts::On(const PluginUnavailable& event) {
   const auto cause = missing                                   ? wire::FailureCause::kBadPlugin
                      : event.error.code == ErrorCode::kNoSpace ? wire::FailureCause::kDiskFull
                                                                : wire::FailureCause::kIo;
-  Return([&](const QueuedAttempt& queued) { return queued.config->plugin_sha256 == event.sha256; });
+  Return([&](const QueuedAttempt& queued) {
+    return queued.config->code.plugin_sha256 == event.sha256;
+  });
   for (uint32_t index = 0; index < slots_.size(); ++index) {
     if (!AwaitsPlugin(slots_[index], event.sha256)) continue;
     Kill(index, KillReason{cause, event.error.text}, false);
@@ -378,12 +380,13 @@ void Attempts::On(const TaskDied& event) {
     } else {
       DeathReport death = event.death;
       death.memory_limit_bytes = slot.memory_limit_bytes;
-      death.memory_asked_bytes = slot.config->memory_limit_bytes;
+      death.memory_asked_bytes = slot.config->limits.memory_limit_bytes;
       // The task process has only waited for the interpreter, whose own stack is in the log.
-      if (slot.kill_reason && death.phase != MR_PHASE_NONE && wire::IsPythonJob(*slot.config))
+      if (slot.kill_reason && death.phase != MR_PHASE_NONE && wire::IsPythonJob(slot.config->code))
         death.stack.clear();
-      outcome.failure = FailureOfDeath(death, slot.kill_reason, wire::MapsBatches(*slot.config));
-      AddGroupText(*slot.config, *outcome.failure);
+      outcome.failure =
+          FailureOfDeath(death, slot.kill_reason, wire::MapsBatches(slot.config->code));
+      AddGroupText(slot.config->code, *outcome.failure);
     }
     Conclude(event.slot, std::move(outcome));
   }
@@ -413,11 +416,11 @@ void Attempts::On(const TaskOutgrewLimit& event) {
   const Slot& slot = slots_[event.slot];
   if (!slot.assignment || slot.stage == Stage::kFetching) return;
   Kill(event.slot,
-       KillReason{
-           wire::FailureCause::kMemory,
-           StrCat("out of memory; ", DescribeUse(event.use), ", its limit is ",
-                  DescribeMemoryLimit(slot.memory_limit_bytes, slot.config->memory_limit_bytes),
-                  ": use less, or raise the limit")},
+       KillReason{wire::FailureCause::kMemory,
+                  StrCat("out of memory; ", DescribeUse(event.use), ", its limit is ",
+                         DescribeMemoryLimit(slot.memory_limit_bytes,
+                                             slot.config->limits.memory_limit_bytes),
+                         ": use less, or raise the limit")},
        true);
 }
 
@@ -439,10 +442,10 @@ void Attempts::CheckTasks() {
       Do(KillTask{index});
     }
     if (!MustProgress(slot)) continue;
-    const int64_t limit_ms = slot.config->task_timeout_ms;
+    const int64_t limit_ms = slot.config->limits.task_timeout_ms;
     if (limit_ms > 0 && now_.mono - slot.progressed_at >= milliseconds(limit_ms)) {
       const char* const advice =
-          wire::IsPythonJob(*slot.config)
+          wire::IsPythonJob(slot.config->code)
               ? ". If a model or a batch takes so long, raise this limit, or call self.status() "
                 "while it works"
               : "";
@@ -460,8 +463,8 @@ Time Attempts::next_deadline() const {
   const auto consider = [&](Time time) { due = std::min(due, time); };
   for (const Slot& slot : slots_) {
     if (slot.kill_at) consider(*slot.kill_at);
-    if (MustProgress(slot) && slot.config->task_timeout_ms > 0) {
-      consider(slot.progressed_at + milliseconds(slot.config->task_timeout_ms));
+    if (MustProgress(slot) && slot.config->limits.task_timeout_ms > 0) {
+      consider(slot.progressed_at + milliseconds(slot.config->limits.task_timeout_ms));
     }
   }
   return due;

@@ -9,7 +9,7 @@ namespace mr::worker {
 namespace {
 
 wire::GpuNeed GpusNeededBy(const QueuedAttempt& attempt) {
-  return wire::GpuNeedOf(attempt.assignment.attempt.task.phase, *attempt.config);
+  return wire::GpuNeedOf(attempt.assignment.attempt.task.phase, attempt.config->limits);
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ void Attempts::ReserveGpus(uint32_t index) {
   Slot& slot = slots_[index];
   // NOLINTNEXTLINE(bugprone-unchecked-optional-access): the caller has assigned the attempt
   const AttemptId attempt = slot.assignment->attempt;
-  const wire::GpuNeed need = wire::GpuNeedOf(attempt.task.phase, *slot.config);
+  const wire::GpuNeed need = wire::GpuNeedOf(attempt.task.phase, slot.config->limits);
   // The lease describes one process, so the old process cannot stay until the plugin has arrived.
   if (need.devices > 0 || !slot.gpus.devices.empty()) StopProcess(index);
   slot.gpus = ChooseGpus(need);

@@ -41,7 +41,7 @@ bool Attempts::AwaitsPages(const Slot& slot) {
 
 bool Attempts::AwaitsPlugin(const Slot& slot, const std::string& sha256) {
   return slot.stage == Stage::kFetching && !AwaitsPages(slot) &&
-         slot.config->plugin_sha256 == sha256;
+         slot.config->code.plugin_sha256 == sha256;
 }
 
 bool Attempts::awaits_sources() const {
@@ -82,7 +82,7 @@ ScratchUse Attempts::scratch_use() const {
     const wire::Assignment& assignment = *slot.assignment;
     use.attempts.insert(AttemptFileName(assignment.attempt));
     if (assignment.earlier) use.attempts.insert(AttemptFileName(assignment.earlier->attempt));
-    use.plugins.insert(slot.config->plugin_sha256 + ".so");
+    use.plugins.insert(slot.config->code.plugin_sha256 + ".so");
     for (const QueuedAttempt& next : slot.next)
       use.attempts.insert(AttemptFileName(next.assignment.attempt));
   }

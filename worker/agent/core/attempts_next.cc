@@ -45,8 +45,9 @@ bool Attempts::CanFollow(const Slot& slot, const QueuedAttempt& attempt) {
          slot.config == attempt.config &&
          slot.assignment->attempt.task.job == next.attempt.task.job &&
          slot.assignment->attempt.task.phase == Phase::kMap &&
-         next.attempt.task.phase == Phase::kMap && !next.earlier && attempt.config->reducers > 0 &&
-         attempt.config->stores.s3.empty() && attempt.config->gpu_milli == 0;
+         next.attempt.task.phase == Phase::kMap && !next.earlier &&
+         attempt.config->shuffle.reducers > 0 && attempt.config->stores.s3.empty() &&
+         attempt.config->limits.gpu_milli == 0;
 }
 
 // Hands queued attempts to running processes, in turn.

@@ -81,7 +81,8 @@ void Copiers::StartWaiting() {
     const wire::CopyOrder& order =
         copiers_.emplace(id, Copier{std::move(*next)}).first->second.order;
     waiting_.erase(next);
-    const wire::SandboxLevel level = SandboxOf(settings_, order.owner, order.config.sandbox).level;
+    const wire::SandboxLevel level =
+        SandboxOf(settings_, order.owner, order.config.code.sandbox).level;
     groups_.Add(id);
     const Status asked =
         spawner_.Spawn(id, settings_.mrtask_path, level == wire::SandboxLevel::kFull);
@@ -118,7 +119,7 @@ void Copiers::SendOrder(uint64_t id, const wire::S3KeyRing& ring) {
   const Result<KeyBoard> keys = BoardWithKeys(ring);
   if (!keys) LOG(ERROR) << keys.error().text;  // the copy fails, and says why
   SendToCopier(*copier.process,
-               tasks_.HelloFor(JobOfOrder(order), order.owner, order.config.sandbox));
+               tasks_.HelloFor(JobOfOrder(order), order.owner, order.config.code.sandbox));
   SendToCopier(*copier.process, order, keys ? keys->descriptor() : -1);
 }
 

@@ -46,7 +46,7 @@ void Stacks::Read(Time now) {
 
 void Stacks::Log(const Tasks::Task& task) {
   wire::AutopsyRequest request;
-  request.plugin_name = task.config->plugin_name;
+  request.plugin_name = task.config->code.plugin_name;
   request.frames = task.process->LiveFrames();
   chores_.Add(
       [this, attempt = task.assignment->attempt, request]() -> Chores::Sequel {

@@ -125,7 +125,7 @@ void Tasks::SendAttemptNow(Task& task) {
   if (!run.same_config) run.assignment.config = *task.config;
   SendTo(task, std::move(run), task.keys.descriptor());
   if (!std::exchange(task.has_attempt, true))
-    trail_.Started(*task.assignment, task.config->sandbox, task.process->pid());
+    trail_.Started(*task.assignment, task.config->code.sandbox, task.process->pid());
   for (wire::SourceUpdate& update : std::exchange(task.updates, {}))
     SendTo(task, std::move(update));
 }
@@ -159,7 +159,7 @@ void Tasks::EndAttempt(Task& task, bool failed) {
   task.assignment = std::move(task.next.front());
   task.next.pop_front();
   task.process->BeginLog(false);
-  trail_.Started(*task.assignment, task.config->sandbox, task.process->pid());
+  trail_.Started(*task.assignment, task.config->code.sandbox, task.process->pid());
 }
 
 }  // namespace mr::worker

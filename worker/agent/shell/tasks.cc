@@ -125,7 +125,7 @@ void Tasks::Perform(StartAttempt action) {
     return;
   }
   const wire::TaskSandbox sandbox =
-      SandboxOf(settings_, action.assignment.owner, action.config->sandbox);
+      SandboxOf(settings_, action.assignment.owner, action.config->code.sandbox);
   const bool full = sandbox.level == wire::SandboxLevel::kFull;
   const bool spares_fit = full == (settings_.sandbox.level == wire::SandboxLevel::kFull);
   const std::optional<uint64_t> spare = spares_fit ? TakeSpare() : std::nullopt;
@@ -138,8 +138,8 @@ void Tasks::Perform(StartAttempt action) {
   task.first = task.assignment->attempt;
   task.config = std::move(action.config);
   task.plugin =
-      plugins_.Use(task.config->plugin_sha256,
-                   SandboxOf(settings_, task.assignment->owner, task.config->sandbox).level);
+      plugins_.Use(task.config->code.plugin_sha256,
+                   SandboxOf(settings_, task.assignment->owner, task.config->code.sandbox).level);
   if (spare) {
     if (task.process) Greet(id, task);
     return;
@@ -204,14 +204,14 @@ wire::TaskHello Tasks::HelloFor(JobId job, const std::string& owner,
 // Sends the process its job and its first attempt.
 void Tasks::Greet(uint64_t id, Task& task) {
   memory_.Watch(id, task.process->pid(), task.memory_limit_bytes);
-  wire::TaskHello hello =
-      HelloFor(task.assignment->attempt.task.job, task.assignment->owner, task.config->sandbox);
+  wire::TaskHello hello = HelloFor(task.assignment->attempt.task.job, task.assignment->owner,
+                                   task.config->code.sandbox);
   hello.memory_limit_bytes = task.memory_limit_bytes;
   AddDevices(id, task, hello);
   limits_.Limit(id, task.memory_limit_bytes,
                 SlotsOf(task.assignment->attempt.task.phase, *task.config));
   const SealedPlugin plugin = std::exchange(task.plugin, nullptr);
-  if (plugin) hello.plugin_path = plugins_.PathOf(task.config->plugin_sha256);
+  if (plugin) hello.plugin_path = plugins_.PathOf(task.config->code.plugin_sha256);
   SendTo(task, hello, plugin ? plugin->descriptor() : -1);
   StartAttemptIn(task);
 }
@@ -256,7 +256,7 @@ std::optional<std::string> Tasks::OnMessage(uint64_t id, Task& task, const std::
     PassLog(task);
     limits_.Judge(id, ended->outcome);
     const auto& failure = ended->outcome.failure;
-    trail_.Ended(*task.assignment, task.config->sandbox, task.process->pid(),
+    trail_.Ended(*task.assignment, task.config->code.sandbox, task.process->pid(),
                  failure ? wire::CodeOf(failure->cause) : std::string_view());
     EndAttempt(task, failure.has_value());
     totals_.Add(ended->outcome);
@@ -413,7 +413,7 @@ void Tasks::OnExited(const Exited& exited) {
     CloseLog(exited.id, task);
   }
   const std::shared_ptr<TaskProcess> process = std::move(task.process);
-  if (assignment) trail_.Died(*assignment, config->sandbox, exited.pid, exited.wait_status);
+  if (assignment) trail_.Died(*assignment, config->code.sandbox, exited.pid, exited.wait_status);
   tasks_.erase(found);
   if (exited.stuck > 0) {
     LOG(WARNING) << "processes of " << (assignment ? ToString(assignment->attempt) : "an idle task")

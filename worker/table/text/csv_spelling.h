@@ -7,7 +7,7 @@ namespace mr::table {
 
 // The default is the standard spelling, which JSON always has.
 struct CsvSpelling {
-  // `Config` is test::Input, or wire::JobConfig, whose header cannot be included with the SDK.
+  // `Config` is test::Input, or wire::ReadingConfig, whose header cannot be included with the SDK.
   template <class Config>
   static CsvSpelling Of(const Config& config) {
     return {config.csv_null, config.decimal_comma, config.date_format};

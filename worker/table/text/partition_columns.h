@@ -46,7 +46,7 @@ struct GivenColumn {
 void InsertGivenColumns(std::span<const GivenColumn> given, ArrowArray& batch,
                         std::vector<ArrowArray*>& children);
 
-// Reads JobConfig::partition_types. The columns are nullable, and PartitionColumn takes them all.
+// Reads PlanResults::partition_types. The columns are nullable, and PartitionColumn takes them all.
 // Errors: those of SchemaFromText().
 Result<Column> PartitionTypesFromText(std::string_view text);
 

@@ -63,10 +63,10 @@ const wire::InputFile* InputNamed(const wire::Assignment& assignment, const std:
 }
 
 void AddLineNumber(Env& env, const wire::Assignment& assignment, wire::Failure& failure) {
-  const bool text = IsText(assignment.config.input_format);
+  const bool text = IsText(assignment.config.reading.input_format);
   if (!text || failure.input_path.empty() || failure.record_offset > kLineCountBytesMax) return;
   // A table may be a Parquet file, which has no lines.
-  if (wire::ReadsTables(assignment.config) && !failure.at_record) return;
+  if (wire::ReadsTables(assignment.config.reading) && !failure.at_record) return;
   if (failure.row > 0 || failure.line_no > 0) return;
   if (const wire::InputFile* file = InputNamed(assignment, failure.input_path)) {
     failure.line_no = LineNumberAt(env, *file, failure.record_offset);
@@ -77,9 +77,10 @@ void AddLineNumber(Env& env, const wire::Assignment& assignment, wire::Failure& 
 void AddMemoryLimit(uint64_t limit_bytes, const wire::Assignment& assignment,
                     wire::Failure& failure) {
   if (failure.cause != wire::FailureCause::kMemory) return;
-  failure.message = StrCat(failure.message, ": out of memory; the task's peak was ",
-                           FormatSize(PeakMemoryBytes()), ", its limit is ",
-                           DescribeMemoryLimit(limit_bytes, assignment.config.memory_limit_bytes));
+  failure.message =
+      StrCat(failure.message, ": out of memory; the task's peak was ",
+             FormatSize(PeakMemoryBytes()), ", its limit is ",
+             DescribeMemoryLimit(limit_bytes, assignment.config.limits.memory_limit_bytes));
 }
 
 // Nothing is wrong with the worker or its disks, and the file would be too large again.
@@ -97,11 +98,11 @@ void AddExplanation(Env& env, const AttemptContext& context, uint64_t memory_lim
   const wire::Assignment& assignment = context.assignment;
   AddLineNumber(env, assignment, failure);
   AddMemoryLimit(memory_limit_bytes, assignment, failure);
-  AddGroupText(assignment.config, failure);
+  AddGroupText(assignment.config.code, failure);
   ExplainFileLimit(failure);
   if (!wire::IsFromUserCode(failure.cause)) return;
   const std::string program = JoinPath(ProgramDirectory().value_or("."), "mrtask");
-  ExplainThrow(context.thrown_at, program, assignment.config.plugin_name, failure);
+  ExplainThrow(context.thrown_at, program, assignment.config.code.plugin_name, failure);
 }
 
 // Most variables are the same for all attempts, and setting one takes long: the C library compares
@@ -145,8 +146,8 @@ std::optional<wire::Failure> MisuseOf(const BlackBox& black_box, const AttemptId
 // file, which distinguishes a full output directory from full scratch space.
 void MakeRoomForOutput(const AttemptContext& context, wire::Failure& failure) {
   const wire::JobConfig& config = context.assignment.config;
-  if (failure.cause != wire::FailureCause::kDiskFull || config.output_dir.empty() ||
-      failure.message.find(JoinPath(config.output_dir, "")) == std::string::npos)
+  if (failure.cause != wire::FailureCause::kDiskFull || config.writing.output_dir.empty() ||
+      failure.message.find(JoinPath(config.writing.output_dir, "")) == std::string::npos)
     return;
   const Result<bool> evicted =
       EvictCopies(context.outputs(), context.assignment.attempt.task.job, config);
@@ -165,11 +166,11 @@ std::string EnvironmentName(std::string_view prefix, std::string_view name) {
   return out;
 }
 
-void ExportJobVariables(const wire::JobConfig& config) {
-  for (const auto& [name, value] : config.environment) SetTaskVariable(name, value);
-  for (const auto& [name, value] : config.params)
+void ExportJobVariables(const wire::JobCode& code) {
+  for (const auto& [name, value] : code.environment) SetTaskVariable(name, value);
+  for (const auto& [name, value] : code.params)
     SetTaskVariable(EnvironmentName("MR_PARAM_", name), value);
-  for (const auto& [name, path] : config.side_files)
+  for (const auto& [name, path] : code.side_files)
     SetTaskVariable(EnvironmentName("MR_SIDE_", name), path);
 }
 
@@ -245,9 +246,9 @@ void AttemptRunner::ResetBlackBox(const AttemptId& attempt) {
 // job's name, so that it is removed together with the job's other files.
 Status AttemptRunner::EnterWorkdir(const wire::Assignment& assignment,
                                    const std::string& scratch_dir) {
-  if (assignment.config.workdir == wire::Workdir::kWorkers) return {};
+  if (assignment.config.code.workdir == wire::Workdir::kWorkers) return {};
   std::string directory = scratch_dir;
-  if (assignment.config.workdir == wire::Workdir::kShared) {
+  if (assignment.config.code.workdir == wire::Workdir::kShared) {
     directory = JoinPath(hello_.scratch_dirs.front(),
                          JobFileName(assignment.attempt.task.job) + "-workdir");
     MR_RETURN_IF_ERROR(env_.CreateDirectories(directory));
@@ -265,7 +266,7 @@ Status AttemptRunner::PlaceJobFiles(const wire::JobConfig& config, JobId job) {
   }
   if (!*has_files_) return {};
   ::setenv("MR_FILES", directory.c_str(), 1);
-  if (config.workdir == wire::Workdir::kWorkers) return {};
+  if (config.code.workdir == wire::Workdir::kWorkers) return {};
   return LinkJobFiles(env_, directory);
 }
 
@@ -273,34 +274,37 @@ void AttemptRunner::ExportEnvironment(const wire::Assignment& assignment,
                                       const std::string& scratch_dir) {
   const TaskId& task = assignment.attempt.task;
   const wire::JobConfig& config = assignment.config;
-  ::umask(config.umask & 0777);  // what user code writes is as private as its user wants
-  ExportJobVariables(config);
+  ::umask(config.writing.umask & 0777);  // what user code writes is as private as its user wants
+  ExportJobVariables(config.code);
   SetTaskVariable("MR_JOB", ToString(task.job));
   SetTaskVariable("MR_TASK", ToString(task));
   SetTaskVariable("MR_ATTEMPT", ToString(assignment.attempt));
   SetTaskVariable("MR_PHASE", std::string(PhaseName(task.phase)));
   SetTaskVariable("MR_MAP_TASKS", std::to_string(assignment.map_count));
-  SetTaskVariable("MR_TASK_SLOTS", std::to_string(config.slots_per_task));
-  SetTaskVariable("MR_CPUS", std::to_string(hello_.cpus > 0 ? hello_.cpus : config.slots_per_task));
-  SetTaskVariable("MR_GPUS", StrCat(wire::AsGpus(config.gpu_milli)));
+  SetTaskVariable("MR_TASK_SLOTS", std::to_string(config.limits.slots_per_task));
+  SetTaskVariable("MR_CPUS",
+                  std::to_string(hello_.cpus > 0 ? hello_.cpus : config.limits.slots_per_task));
+  SetTaskVariable("MR_GPUS", StrCat(wire::AsGpus(config.limits.gpu_milli)));
   // Only a job that asks for no GPUs may choose its devices with --env.
-  if (hello_.gpus && (config.gpu_milli > 0 || !config.environment.contains(kVisibleGpusVariable)))
+  if (hello_.gpus &&
+      (config.limits.gpu_milli > 0 || !config.code.environment.contains(kVisibleGpusVariable)))
     SetTaskVariable(kVisibleGpusVariable, *hello_.gpus);
-  SetTaskVariable("MR_TASK_SKIPS", std::to_string(config.skip_bad_records));
+  SetTaskVariable("MR_TASK_SKIPS", std::to_string(config.faults.skip_bad_records));
   SetTaskVariable("MR_WORKER", hello_.worker_name);
   SetTaskVariable("MR_SCRATCH", scratch_dir);
   const bool sandboxed = hello_.sandbox.level != wire::SandboxLevel::kOff;
-  if (sandboxed && !config.environment.contains("TMPDIR")) SetTaskVariable("TMPDIR", scratch_dir);
-  if (!config.job_dir.empty()) SetTaskVariable("MR_JOB_DIR", config.job_dir);
+  if (sandboxed && !config.code.environment.contains("TMPDIR"))
+    SetTaskVariable("TMPDIR", scratch_dir);
+  if (!config.code.job_dir.empty()) SetTaskVariable("MR_JOB_DIR", config.code.job_dir);
   const auto* reduce = std::get_if<wire::ReduceWork>(&assignment.work);
   if (reduce != nullptr)
     SetTaskVariable("MR_PARTITION", std::to_string(reduce->partition));
   else
     ::unsetenv("MR_PARTITION");
   constexpr size_t kVariableBytesMax = 100'000;  // Linux allows 128 KiB
-  if (reduce != nullptr && !config.input_schema.empty() &&
-      config.input_schema.size() <= kVariableBytesMax)
-    SetTaskVariable("MR_INPUT_SCHEMA", config.input_schema);
+  if (reduce != nullptr && !config.plan.input_schema.empty() &&
+      config.plan.input_schema.size() <= kVariableBytesMax)
+    SetTaskVariable("MR_INPUT_SCHEMA", config.plan.input_schema);
   else
     ::unsetenv("MR_INPUT_SCHEMA");
   const auto* map = std::get_if<wire::MapWork>(&assignment.work);
@@ -318,25 +322,25 @@ void AttemptRunner::ExportEnvironment(const wire::Assignment& assignment,
 Attempted<void> AttemptRunner::EnterSandboxOf(const wire::JobConfig& config) {
   if (in_sandbox_) return {};
   std::vector<std::string> own = FoldersOf(hello_);
-  for (const std::string& directory : {config.output_dir, config.job_dir}) {
+  for (const std::string& directory : {config.writing.output_dir, config.code.job_dir}) {
     if (!directory.empty() && IsLocalPath(directory)) own.push_back(directory);
   }
   // CUDA names its threads through /proc, and does not start if it cannot.
-  if (config.gpu_milli > 0) own.emplace_back(kProcessFiles);
+  if (config.limits.gpu_milli > 0) own.emplace_back(kProcessFiles);
   // The Parquet module is found by this path, which only the present mount namespace can tell.
   [[maybe_unused]] const Result<std::string> programs = ProgramDirectory();
   const Status entered = EnterSandbox(hello_.sandbox, own);
   in_sandbox_ = entered.has_value();
   if (entered) return {};
   // Otherwise, the worker has promised it.
-  const bool asked = config.sandbox == hello_.sandbox.level;
+  const bool asked = config.code.sandbox == hello_.sandbox.level;
   return FailWith(asked ? wire::FailureCause::kBadParameter : wire::FailureCause::kInternal,
                   StrCat("worker ", hello_.worker_name, " ", entered.error().text));
 }
 
 Result<std::unique_ptr<AppLibrary>> AttemptRunner::Load(const AttemptContext& context) {
   PhaseScope scope(black_box_, MR_PHASE_CREATE);  // static constructors are user code
-  const std::string& name = context.assignment.config.plugin_name;
+  const std::string& name = context.assignment.config.code.plugin_name;
   if (!plugin_.empty() && !plugin_.allows_code()) {
     MR_ASSIGN_OR_RETURN(plugin_, plugin_.CopyToDisk(context.scratch_dir));
   }
@@ -359,7 +363,7 @@ Attempted<const mr_job_def*> AttemptRunner::FindJob(const AttemptContext& contex
     if (!loaded) return bad_plugin(loaded.error());
     app_ = std::move(*loaded);
   }
-  auto job = app_->FindJob(context.assignment.config.job_name);
+  auto job = app_->FindJob(context.assignment.config.code.job_name);
   if (!job) return bad_plugin(job.error());
   return *job;
 }
@@ -371,10 +375,10 @@ Attempted<void> AttemptRunner::FindOutput(const AttemptContext& context) {
   if (has_output_ || SeesOutput(context.outputs(), context.assignment.attempt.task.job, config))
     return {};
   return FailWith(wire::FailureCause::kOtherDirectory,
-                  StrCat(config.output_dir,
+                  StrCat(config.writing.output_dir,
                          " is not the directory that mrsubmit sees: the path is not shared with "
                          "this worker. Compare them: mrsubmit doctor --paths ",
-                         ParentPath(config.output_mark)));
+                         ParentPath(config.plan.output_mark)));
 }
 
 Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
@@ -391,7 +395,7 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
     const Status done = FinishJob(context.outputs(), assignment.attempt.task.job, assignment.config,
                                   *finish, [this] { black_box_.Beat(); });
     if (!done) return tl::unexpected(FailureOfOutput(done.error()));
-    RemovePlaceMark(context.outputs(), assignment.config);
+    RemovePlaceMark(context.outputs(), assignment.config.plan);
     const Status removed =
         RemoveCopiesOf(context.outputs(), assignment.attempt.task.job, assignment.config);
     if (!removed) context.log(MR_LOG_WARNING, removed.error().text);
@@ -399,7 +403,7 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
   }
   // Claim the output directory before any work, so that a job that cannot write its output fails at
   // once.
-  if (!has_output_ && !assignment.config.output_dir.empty()) {
+  if (!has_output_ && !assignment.config.writing.output_dir.empty()) {
     const WaitScope claiming(WaitKind::kOutput);
     const Status taken = ClaimForJob(context.outputs(), assignment.attempt.task.job,
                                      assignment.config, assignment.earlier_writers);

@@ -101,7 +101,7 @@ class AttemptRunner {
 // capitals, with '_' for all bytes that are not letters or digits.
 std::string EnvironmentName(std::string_view prefix, std::string_view name);
 // Sets the variables for the job's --env, parameters and side files.
-void ExportJobVariables(const wire::JobConfig& config);
+void ExportJobVariables(const wire::JobCode& code);
 // Writes one line to stderr, which is the attempt's log: "09:14:02.118 I message". `level`:
 // MR_LOG_*.
 void WriteLogLine(const Clock& clock, int level, std::string_view message);

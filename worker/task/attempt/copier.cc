@@ -24,7 +24,7 @@ constexpr int64_t kCopierPatienceMs = 30'000;
 
 Status EnterCopierSandbox(const wire::TaskHello& hello, const wire::JobConfig& config) {
   std::vector<std::string> own = OutputFoldersOf(hello);
-  for (const std::string& directory : {config.output_dir, config.copy_dir}) {
+  for (const std::string& directory : {config.writing.output_dir, config.shuffle.copy_dir}) {
     if (!directory.empty() && IsLocalPath(directory)) own.push_back(directory);
   }
   return EnterSandbox(hello.sandbox, own);
@@ -40,12 +40,12 @@ Status ServeCopy(Env& env, FrameSocket& link, const wire::TaskHello& hello,
   // Slurm gives its notice to every process, and copies matter most just then. The copier still
   // ends with its worker.
   std::signal(SIGTERM, SIG_IGN);
-  ::umask(config.umask & 0777);
+  ::umask(config.writing.umask & 0777);
 
   const KeyBoard keys(link.TakeDescriptor());
   const auto find_keys = [&keys](const std::string& profile) { return keys.Find(profile); };
   // `env` creates private files, as a --copy-dir needs them.
-  const auto stores = MakeStoreEnv(config.copy_dir.empty() ? ForOutputs(env) : env,
+  const auto stores = MakeStoreEnv(config.shuffle.copy_dir.empty() ? ForOutputs(env) : env,
                                    {config.stores, config.user, find_keys, kCopierPatienceMs});
   CopyWriter writer(*stores, job, config, [&link] {
     const auto message = link.Next();

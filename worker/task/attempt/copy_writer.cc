@@ -35,10 +35,11 @@ Result<uint64_t> CopyWriter::Write(const std::string& name, const Content& conte
 // The job's first attempt has made the claim, so it also proves that this machine sees the same
 // output directory as the others.
 Status CopyWriter::CheckClaim() {
-  MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env_, config_.output_dir));
+  MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder,
+                      HolderOf(env_, config_.writing.output_dir));
   if (holder && holder->nonce == place_.job.nonce) return {};
   return Fail(ErrorCode::kFenced, StrCat("job ", ToString(place_.job), " does not hold ",
-                                         config_.output_dir, ": it has probably ended"));
+                                         config_.writing.output_dir, ": it has probably ended"));
 }
 
 Status CopyWriter::Fill(WritableFile& file, const Content& content) const {
@@ -62,7 +63,7 @@ Status CopyWriter::MakeFolder() {
   // A reduce that has failed removes the job's directory if that is empty.
   if (place_.is_in_output()) return MakeJobDirectory(env_, place_.folder);
   // If this machine lacks the directory, creating it would put the copy where no other can read it.
-  MR_RETURN_IF_ERROR(env_.Stat(config_.copy_dir));
+  MR_RETURN_IF_ERROR(env_.Stat(config_.shuffle.copy_dir));
   MR_RETURN_IF_ERROR(env_.CreateDirectories(place_.folder));
   if (!IsLocalPath(place_.folder)) return env_.SetMode(place_.folder, 0700);
   // Another user may have created the folder first.

@@ -40,7 +40,7 @@ std::optional<wire::MapResult> TakeOverRun(Env& env, const wire::TaskHello& hell
 // `mrsubmit set` may have given the job another plugin than its recipe names.
 bool SharesKeptWork(const wire::Assignment& assignment) {
   const wire::JobConfig& config = assignment.config;
-  return !config.kept_name.empty() && config.plugin_sha256 == config.kept_plugin &&
+  return !config.plan.kept_name.empty() && config.code.plugin_sha256 == config.plan.kept_plugin &&
          std::holds_alternative<wire::MapWork>(assignment.work);
 }
 
@@ -74,7 +74,7 @@ Attempted<std::optional<wire::MapResult>> AdoptEarlierWork(Env& env, const wire:
 
 Status KeepForLaterJobs(AttemptContext& context, wire::MapResult& result) {
   const wire::Assignment& assignment = context.assignment;
-  if (assignment.config.kept_name.empty()) return {};
+  if (assignment.config.plan.kept_name.empty()) return {};
   const WaitScope keeping(WaitKind::kOutput);
   MR_RETURN_IF_ERROR(KeepFiles(context.outputs(), assignment, result));
   // The task may have read a side file that has changed since the submission.
@@ -89,10 +89,10 @@ Status KeepForLaterJobs(AttemptContext& context, wire::MapResult& result) {
 
 void RemoveStaleWork(const AttemptContext& context) {
   const wire::JobConfig& config = context.assignment.config;
-  if (config.kept_name.empty()) return;
+  if (config.plan.kept_name.empty()) return;
   [[maybe_unused]] const Status removed =
-      RemoveOtherKeptWork(context.outputs(), config.output_dir,
-                          context.assignment.attempt.task.job.nonce, config.kept_name);
+      RemoveOtherKeptWork(context.outputs(), config.writing.output_dir,
+                          context.assignment.attempt.task.job.nonce, config.plan.kept_name);
 }
 
 }  // namespace mr::worker

@@ -162,7 +162,7 @@ Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& 
     if (!run->assignment.job_key.empty()) PreloadTls();
     keys = KeyBoard(link.TakeDescriptor());
     if (run->same_config) run->assignment.config = std::move(config);
-    if (wire::IsPythonJob(run->assignment.config)) AskInterpreterForStackOnQuit();
+    if (wire::IsPythonJob(run->assignment.config.code)) AskInterpreterForStackOnQuit();
     wire::AttemptOutcome outcome = ready ? runner.Run(run->assignment, run->scratch)
                                          : Refuse(run->assignment, worker, ready.error().text);
     config = std::move(run->assignment.config);

@@ -11,7 +11,7 @@ Result<std::map<std::string, std::string>> CopySideFiles(Env& env, const wire::J
                                                          const std::string& directory,
                                                          std::set<std::string>& directories) {
   std::map<std::string, std::string> copies;
-  for (const auto& [name, path] : config.side_files) {
+  for (const auto& [name, path] : config.code.side_files) {
     if (IsLocalPath(path) || directories.contains(name)) continue;
     const std::string place = JoinPath(directory, StrCat("side-", copies.size()));
     // The file's own name may say what it contains: stop.txt.gz

@@ -37,8 +37,8 @@ wire::TimeUse TimeUseOf(const wire::Assignment& assignment, WaitMeter::Times thr
   (ReadsFromStore(assignment) ? network : disk) += blocked(WaitKind::kInput);
   // A map of a job with reducers writes its output to a scratch disk.
   const bool to_store =
-      !IsLocalPath(assignment.config.output_dir) &&
-      (assignment.attempt.task.phase != Phase::kMap || assignment.config.reducers == 0);
+      !IsLocalPath(assignment.config.writing.output_dir) &&
+      (assignment.attempt.task.phase != Phase::kMap || assignment.config.shuffle.reducers == 0);
   (to_store ? network : disk) += blocked(WaitKind::kOutput);
   return {.attempts = 1,
           .cpu_us = MicrosecondsOf(thread.running),

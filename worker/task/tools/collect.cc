@@ -112,7 +112,8 @@ class Collector {
         segment != nullptr ? WithItsKind(env_, SegmentInput::From(*segment)) : SegmentInput();
     RunOptions options;
     options.packed = input.is_packed;
-    options.partitions = std::max(capsule_.order.assignment.config.reducers, work_.partition + 1);
+    options.partitions =
+        std::max(capsule_.order.assignment.config.shuffle.reducers, work_.partition + 1);
     MR_RETURN_IF_ERROR(env_.RemoveTree(unfinished));
     MR_ASSIGN_OR_RETURN(const auto writer, RunWriter::Create(env_, unfinished, options));
     if (segment != nullptr) {

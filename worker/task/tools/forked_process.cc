@@ -200,9 +200,10 @@ wire::Failure ForkedProcess::Explain(const End& end, const std::string& program,
   DeathReport death = ExamineDeath(*black_box_, end.wait_status, end.log, program, assignment);
   death.peak_memory_bytes = end.peak_memory_bytes;
   death.memory_limit_bytes = memory_bytes;
-  death.memory_asked_bytes = assignment.config.memory_limit_bytes;
-  wire::Failure failure = FailureOfDeath(death, end.killed, wire::MapsBatches(assignment.config));
-  AddGroupText(assignment.config, failure);
+  death.memory_asked_bytes = assignment.config.limits.memory_limit_bytes;
+  wire::Failure failure =
+      FailureOfDeath(death, end.killed, wire::MapsBatches(assignment.config.code));
+  AddGroupText(assignment.config.code, failure);
   return failure;
 }
 

@@ -107,7 +107,7 @@ class LawCheck {
     if (outcome.finding) outcome.symptom = outcome.finding->law;
     if (outcome.finding && outcome.finding->failure) {
       outcome.symptom += " " + outcome.finding->failure->type;
-      AddGroupText(order_.config, *outcome.finding->failure);
+      AddGroupText(order_.config.code, *outcome.finding->failure);
     }
     return outcome;
   }
@@ -136,7 +136,7 @@ class LawCheck {
   // No file can hold rows of both CSV and JSON lines.
   bool CanJoinRecords(const std::vector<test::Input>& inputs) const {
     const auto csv = static_cast<size_t>(std::ranges::count(inputs, true, &test::Input::is_csv));
-    return HasRecords(order_.config.input_format) && (csv == 0 || csv == inputs.size());
+    return HasRecords(order_.config.reading.input_format) && (csv == 0 || csv == inputs.size());
   }
 
   // One input for each tag, named like the file that the caller will write.
@@ -269,13 +269,13 @@ void PlaceInFile(Env& env, const wire::LawOrder& order, const InputSample& sampl
   failure.line_no = place.row > 0 ? 0 : LineNumberAt(env, *file, place.file_offset);
 }
 
-// A table that has the sampled values of JobConfig::column.
-std::string ValuesAsJsonLines(const wire::JobConfig& config, std::string_view values) {
-  const std::string_view end = EndOfValue(config);
+// A table that has the sampled values of ReadingConfig::column.
+std::string ValuesAsJsonLines(const wire::ReadingConfig& reading, std::string_view values) {
+  const std::string_view end = EndOfValue(reading);
   std::string lines;
   while (!values.empty()) {
     const std::string_view value = values.substr(0, values.find(end));
-    lines += DumpJson(Json{{config.column, value}}) + "\n";
+    lines += DumpJson(Json{{reading.column, value}}) + "\n";
     values.remove_prefix(std::min(value.size() + end.size(), values.size()));
   }
   return lines;
@@ -286,9 +286,9 @@ wire::LawReport ForUsersFiles(Env& env, const wire::LawOrder& order, const Input
                               wire::LawReport report) {
   if (report.finding && report.finding->failure)
     PlaceInFile(env, order, sample, *report.finding->failure);
-  if (order.config.column.empty()) return report;
+  if (order.config.reading.column.empty()) return report;
   for (wire::FailingInput& input : report.failing_inputs)
-    input.text = ValuesAsJsonLines(order.config, input.text);
+    input.text = ValuesAsJsonLines(order.config.reading, input.text);
   return report;
 }
 
@@ -299,7 +299,8 @@ Result<wire::LawReport> CheckLaws(Env& env, const mr_job_def& job, const wire::L
   MR_ASSIGN_OR_RETURN(const std::unique_ptr<ForkedProcess> process, ForkedProcess::Make());
   mr_job_def def{};
   std::memcpy(&def, &job, std::min<size_t>(job.size, sizeof def));
-  if (!order.config.column.empty() && order.config.input_format == wire::InputFormat::kLines)
+  if (!order.config.reading.column.empty() &&
+      order.config.reading.input_format == wire::InputFormat::kLines)
     def.input_format = kValueFormat;
   LawCheck check(def, order, place, *process);
   MR_ASSIGN_OR_RETURN(

@@ -122,9 +122,9 @@ int ReadTestSide(const LawJob& job, BlackBox& box, std::string_view name, uint32
 
 test::Options OptionsOf(const LawJob& job, BlackBox& box, ThrownAt& thrown_at) {
   test::Options options;
-  options.params = job.config.params;
-  options.side_files = job.config.side_files;
-  options.job_dir = job.config.job_dir;
+  options.params = job.config.code.params;
+  options.side_files = job.config.code.side_files;
+  options.job_dir = job.config.code.job_dir;
   options.scratch_dir = job.scratch_dir;
   options.worker_name = "test";
   options.row_text = {ParseTestRows, WriteTestRows, [](const test::RowsAsText& text) {
@@ -179,13 +179,14 @@ wire::Failure FailureIn(const LawJob& job, const test::Failure& failure,
     result.record_offset = failure.record_offset;
     result.record_bytes = failure.record.size();
     result.excerpt = failure.record.substr(0, kLawExcerptBytes);
-    if (IsText(job.config.input_format))
+    if (IsText(job.config.reading.input_format))
       result.line_no = LineAt(inputs, result.input_path, result.record_offset);
   } else if (failure.phase == MR_PHASE_REDUCE || failure.phase == MR_PHASE_COMBINE) {
     result.record_bytes = box.record_size;
     result.excerpt.assign(box.excerpt, box.excerpt_size);
   }
-  if (!job.program.empty()) ExplainThrow(thrown_at, job.program, job.config.plugin_name, result);
+  if (!job.program.empty())
+    ExplainThrow(thrown_at, job.program, job.config.code.plugin_name, result);
   return result;
 }
 

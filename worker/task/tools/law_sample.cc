@@ -18,8 +18,8 @@ namespace mr::worker {
 namespace {
 
 // What separates the records of a format.
-std::string EndOfRecord(const wire::JobConfig& config) {
-  return IsText(config.input_format) ? RecordEnds(config).front() : "";
+std::string EndOfRecord(const wire::ReadingConfig& reading) {
+  return IsText(reading.input_format) ? RecordEnds(reading).front() : "";
 }
 
 // Collects records with the bytes between them, which the reader leaves out: a byte order mark
@@ -27,7 +27,7 @@ std::string EndOfRecord(const wire::JobConfig& config) {
 class SampledText {
  public:
   explicit SampledText(const wire::JobConfig& config)
-      : end_(EndOfRecord(config)), has_header_(config.skip_header > 0) {}
+      : end_(EndOfRecord(config.reading)), has_header_(config.reading.skip_header > 0) {}
 
   void Add(std::string_view record, uint64_t offset) {
     if (is_first_ && has_header_) begin_ = offset;
@@ -63,13 +63,14 @@ class SampledText {
 Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
                                   const wire::InputFile& file, uint64_t bytes_max) {
   wire::JobConfig reading = config;
-  reading.input_format = wire::IsCsvTable(config, file.path)
-                             ? wire::InputFormat::kCsv
-                             : FormatRow(config.input_format).sampled_as;
-  if (reading.input_format == wire::InputFormat::kCsv) {
-    MR_ASSIGN_OR_RETURN(const char separator, FindCsvSeparator(env, file, config));
-    reading.csv_separator = std::string(1, separator);
-    reading.skip_header = 0;  // the test host skips these rows, because they may name the columns
+  reading.reading.input_format = wire::IsCsvTable(config.reading, file.path)
+                                     ? wire::InputFormat::kCsv
+                                     : FormatRow(config.reading.input_format).sampled_as;
+  if (reading.reading.input_format == wire::InputFormat::kCsv) {
+    MR_ASSIGN_OR_RETURN(const char separator, FindCsvSeparator(env, file, config.reading));
+    reading.reading.csv_separator = std::string(1, separator);
+    reading.reading.skip_header =
+        0;  // the test host skips these rows, because they may name the columns
   }
   MR_ASSIGN_OR_RETURN(const std::unique_ptr<RecordReader> reader,
                       RecordReader::Open(env, wire::Split{file, 0, file.size_bytes}, reading));
@@ -91,15 +92,15 @@ Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
 // Appends row `index` of the batch as the test host reads it. Returns false if there is no such
 // form, because the row is bad.
 bool AppendConvertedRow(const TableReader& reader, const RecordReader::Batch& batch, size_t index,
-                        const wire::JobConfig& config, bool keeps_rows, std::string& text) {
+                        const wire::ReadingConfig& reading, bool keeps_rows, std::string& text) {
   const bool is_bad = !batch.why_bad.empty();
   const auto row = static_cast<int64_t>(index);
-  if (!config.column.empty()) {
+  if (!reading.column.empty()) {
     if (is_bad) return false;
     const ArrowArray& values = *batch.rows.children[0];
     const int64_t position = batch.rows.offset + row + values.offset;
     if (!table::IsNullAt(values, position))
-      text.append(table::BytesAt(values, position)).append(EndOfValue(config));
+      text.append(table::BytesAt(values, position)).append(EndOfValue(reading));
     return true;
   }
   // A record of a stream may be unreadable, and the test host would accept its empty values.
@@ -119,13 +120,13 @@ Result<std::string> ConvertBeginning(Env& env, TableReader& reader, const wire::
                                      const mr_job_def* job, const wire::InputFile& file,
                                      uint64_t bytes_max, std::vector<RowPlace>& places) {
   table::Column declared =
-      table::Column::Of("", "+s", false, {table::Column::Of(config.column, "u", true)});
+      table::Column::Of("", "+s", false, {table::Column::Of(config.reading.column, "u", true)});
   TableReader::Selection selection{.declared = &declared, .needs_all = true};
-  if (config.column.empty()) {
+  if (config.reading.column.empty()) {
     selection = {.stores_all = job != nullptr && (job->flags & MR_JOB_KEEPS_ROWS) != 0};
     const ArrowSchema* schema = job != nullptr ? table::InputSchemaOf(*job, file.tag) : nullptr;
     if (schema != nullptr) {
-      MR_ASSIGN_OR_RETURN(declared, table::ChosenColumns(*job, *schema, config.params));
+      MR_ASSIGN_OR_RETURN(declared, table::ChosenColumns(*job, *schema, config.code.params));
       selection.declared = &declared;
     }
   }
@@ -136,7 +137,7 @@ Result<std::string> ConvertBeginning(Env& env, TableReader& reader, const wire::
     if (!more) return text;
     for (size_t i = 0; i < batch.records->size(); ++i) {
       const RowPlace place{text.size(), batch.OffsetOf(i), batch.RowOf(i)};
-      if (!AppendConvertedRow(reader, batch, i, config, selection.stores_all, text)) {
+      if (!AppendConvertedRow(reader, batch, i, config.reading, selection.stores_all, text)) {
         const uint64_t number =
             place.row > 0 ? place.row : LineNumberAt(env, file, place.file_offset);
         return Fail(ErrorCode::kInvalidArgument,
@@ -155,17 +156,18 @@ Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
                                  const std::vector<wire::InputFile>& files,
                                  const InputSampleLimits& limits, const mr_job_def* job) {
   InputSample sample;
-  MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config));
+  MR_ASSIGN_OR_RETURN(const char separator, CsvSeparatorOf(config.reading));
   const uint64_t share = limits.total_bytes / std::max<uint64_t>(files.size(), 1);
   const uint64_t bytes_max = std::min(limits.file_bytes, share);
   for (const wire::InputFile& file : files) {
     if (sample.bytes >= limits.total_bytes) break;
     std::unique_ptr<TableReader> reader;
-    if (wire::ReadsTables(config)) {
+    if (wire::ReadsTables(config.reading)) {
       MR_ASSIGN_OR_RETURN(reader, TableReader::Open(env, {file, 0, file.size_bytes}, config));
     }
     mr::test::Input input{file.path, "", file.tag, separator};
-    const bool is_own_text = config.column.empty() && wire::HasOwnRows(config, file);
+    const bool is_own_text =
+        config.reading.column.empty() && wire::HasOwnRows(config.reading, file);
     if (reader && !(is_own_text && table::HasTextRows(reader->format()))) {
       std::vector<RowPlace>& places = sample.converted[file.path];
       places.clear();
@@ -173,10 +175,10 @@ Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,
                           ConvertBeginning(env, *reader, config, job, file, bytes_max, places));
     } else {
       MR_ASSIGN_OR_RETURN(input.text, ReadBeginning(env, config, file, bytes_max));
-      input.is_csv = wire::IsCsvTable(config, file.path);
-      if (input.is_csv) table::CsvSpelling::Of(config).CopyTo(input);
-      if (input.is_csv || config.input_format == wire::InputFormat::kCsv)
-        input.skip_header = config.skip_header;
+      input.is_csv = wire::IsCsvTable(config.reading, file.path);
+      if (input.is_csv) table::CsvSpelling::Of(config.reading).CopyTo(input);
+      if (input.is_csv || config.reading.input_format == wire::InputFormat::kCsv)
+        input.skip_header = config.reading.skip_header;
     }
     sample.bytes += input.text.size();
     sample.inputs.push_back(std::move(input));

@@ -27,12 +27,12 @@ struct InputSample {
   std::map<std::string, std::vector<RowPlace>> converted;
 };
 
-// With JobConfig::column, a line-reading job gets a value as one record, with its line breaks. So
+// With ReadingConfig::column, a line-reading job gets a value as one record, with its line breaks. So
 // the test host must end its records at this delimiter, which no UTF-8 text contains.
 inline constexpr char kValueFormat[] = "delimited:\\xff\\xff";
-// What follows each value of JobConfig::column in the sample.
-inline std::string_view EndOfValue(const wire::JobConfig& config) {
-  return config.input_format == wire::InputFormat::kBlocks ? "\n" : "\xff\xff";
+// What follows each value of ReadingConfig::column in the sample.
+inline std::string_view EndOfValue(const wire::ReadingConfig& reading) {
+  return reading.input_format == wire::InputFormat::kBlocks ? "\n" : "\xff\xff";
 }
 
 struct InputSampleLimits {
@@ -44,7 +44,7 @@ struct InputSampleLimits {
 // each file. Each text is the decompressed beginning of its file, so offsets are the same in both.
 // Only the last line may have another end: always "\n".
 //
-// The test host knows only text. So a table is converted to the values of JobConfig::column, if
+// The test host knows only text. So a table is converted to the values of ReadingConfig::column, if
 // that is set, and otherwise Parquet to JSON lines with the columns that `job` needs. So is text,
 // unless wire::HasOwnRows(). Errors: those of RecordReader and TableReader.
 Result<InputSample> SampleInputs(Env& env, const wire::JobConfig& config,

@@ -111,7 +111,9 @@ RecordedColumns FindRecordedColumns(const TableFiles& tables, const table::Colum
 
 void DeclareRecordedCsv(const TableFiles& tables, const RecordedColumns& recorded,
                         table::ColumnRequest& request) {
-  const auto is_csv = [&](const auto& file) { return wire::IsCsvTable(tables.config, file.path); };
+  const auto is_csv = [&](const auto& file) {
+    return wire::IsCsvTable(tables.config.reading, file.path);
+  };
   if (!recorded.common || !std::ranges::all_of(tables.files, is_csv)) return;
   for (const table::Column& column : recorded.common->children) {
     if (!request.names.empty() && std::ranges::count(request.names, column.name) == 0) continue;

@@ -57,17 +57,17 @@ wire::Assignment AssignmentFor(const Capsule& capsule) {
   wire::Assignment assignment = capsule.order.assignment;
   assignment.earlier.reset();
   // A map whose output is for reduces needs no output directory, so it claims none.
-  const bool writes_output =
-      assignment.config.reducers == 0 || !std::holds_alternative<wire::MapWork>(assignment.work);
-  assignment.config.output_dir =
+  const bool writes_output = assignment.config.shuffle.reducers == 0 ||
+                             !std::holds_alternative<wire::MapWork>(assignment.work);
+  assignment.config.writing.output_dir =
       writes_output ? capsule.Path(wire::kCapsuleOutDirectory) : std::string();
-  assignment.config.output_real_dir.clear();
-  assignment.config.output_mark.clear();
-  assignment.config.overwrite = false;
+  assignment.config.plan.output_real_dir.clear();
+  assignment.config.plan.output_mark.clear();
+  assignment.config.writing.overwrite = false;
   // No finish task follows, so the attempt must publish its files itself.
   if (auto* map = std::get_if<wire::MapWork>(&assignment.work)) map->defers_output = false;
-  assignment.config.infers_output_schema = false;
-  assignment.config.kept_name.clear();
+  assignment.config.plan.infers_output_schema = false;
+  assignment.config.plan.kept_name.clear();
   if (auto* reduce = std::get_if<wire::ReduceWork>(&assignment.work)) {
     for (wire::MapOutput& source : reduce->sources.Edit()) source.endpoint = wire::kCapsuleEndpoint;
     reduce->complete = true;
@@ -200,7 +200,7 @@ Result<std::optional<wire::RecordDifference>> CompareReplays(Env& env, const std
   };
   const wire::JobConfig& config = capsule.order.assignment.config;
   return FindDifference(env, output_in(earlier), output_in(capsule.directory),
-                        {wire::KeyTypeOf(config), wire::ValueTypeOf(config)});
+                        {wire::KeyTypeOf(config.code), wire::ValueTypeOf(config.code)});
 }
 
 }  // namespace mr::worker

@@ -155,8 +155,9 @@ class KeySampler {
     const auto visits = PlanVisits(brief, order_);
     if (!visits) return tl::unexpected(FailureOf(visits.error()));
     visit_count_ = visits->size();
-    auto sampled = order_.config.input_format == wire::InputFormat::kFile ? MapFiles(*visits)
-                                                                          : MapAll(*visits);
+    auto sampled = order_.config.reading.input_format == wire::InputFormat::kFile
+                       ? MapFiles(*visits)
+                       : MapAll(*visits);
     if (!sampled) return tl::unexpected(std::move(sampled).error());
     KeySample last = SampleFor(wanted_records_);
     Aim(last, 1);
@@ -251,7 +252,7 @@ class KeySampler {
     }
     is_in_store_ = is_in_store;
     // A record that is a whole file may be large.
-    const bool has_files = order_.config.input_format == wire::InputFormat::kWhole;
+    const bool has_files = order_.config.reading.input_format == wire::InputFormat::kWhole;
     const size_t lanes = is_in_store && !has_files ? kSampleLanesInStore
                          : !is_in_store && is_plain && brief.size() <= kFewVisits ? 1
                                                                                   : kSampleLanes;
@@ -315,7 +316,7 @@ class KeySampler {
   const wire::SampleOrder& order_;
   const std::function<void(double)>& on_progress_;
   WindowSink sink_;
-  Random seeds_{order_.config.seed};
+  Random seeds_{order_.config.code.seed};
   KeySample* target_ = nullptr;
   uint64_t weight_ = 1;
   uint64_t wanted_records_ = 0;

@@ -95,7 +95,7 @@ Result<std::vector<SampleVisit>> VisitsOfFile(Env& env, const wire::JobConfig& c
                                               SampleProbes probes) {
   const wire::SampleProbe& front = probes.front();
   const wire::InputFile& file = front.split.file;
-  if (wire::ReadsTables(config) && !wire::IsCsvTable(config, file.path)) {
+  if (wire::ReadsTables(config.reading) && !wire::IsCsvTable(config.reading, file.path)) {
     MR_ASSIGN_OR_RETURN(const auto reader, TableReader::Open(env, front.split, config));
     if (reader->parquet() != nullptr) {
       MR_ASSIGN_OR_RETURN(const std::vector<table::RowGroup> groups, reader->SelectedRowGroups());
@@ -112,9 +112,9 @@ Result<std::vector<SampleVisit>> VisitsOfFile(Env& env, const wire::JobConfig& c
   return visits;
 }
 
-uint64_t RecordsPerStride(const wire::JobConfig& config, const SampleVisit& visit) {
+uint64_t RecordsPerStride(const wire::ReadingConfig& reading, const SampleVisit& visit) {
   constexpr uint64_t kFewestBlocks = 16, kRecordsPerBlock = 32;  // a block has many more lines
-  return config.input_format == wire::InputFormat::kBlocks
+  return reading.input_format == wire::InputFormat::kBlocks
              ? std::max(visit.records / kRecordsPerBlock, kFewestBlocks)
              : std::max<uint64_t>(visit.records, 1);
 }
@@ -151,8 +151,8 @@ VisitReader::VisitReader(Env& env, const wire::JobConfig& config, const mr_job_d
       config_(config),
       job_(job),
       visit_(visit),
-      random_(Random(config.seed + visit.probe).Next() + visit.first_row),
-      per_stride_(RecordsPerStride(config, visit)),
+      random_(Random(config.code.seed + visit.probe).Next() + visit.first_row),
+      per_stride_(RecordsPerStride(config.reading, visit)),
       left_(2 * per_stride_) {
   const wire::InputFile& file = visit.split.file;
   file_.size = sizeof file_;
@@ -169,7 +169,7 @@ Status VisitReader::Advance() {
     // In a CSV file, the reader has only guessed where a row begins, and may have torn one.
     const bool has_guessed =
         visit_.split.begin > 0 && read.error().code == ErrorCode::kInvalidArgument &&
-        FormatOfFile(config_, visit_.split.file.path) == wire::InputFormat::kCsv;
+        FormatOfFile(config_.reading, visit_.split.file.path) == wire::InputFormat::kCsv;
     if (!has_guessed) return read;
     is_done_ = true;
     covered_ = visit_.extent;

@@ -90,7 +90,7 @@ class ConditionCheck {
   // Statistics usually answer for a whole Parquet file. Of other files, it reads the beginning.
   bool MayHaveRow(size_t index, table::FileFormat format, const std::string& condition) const {
     TableFiles one{tables_.env, tables_.config, {tables_.files[index]}};
-    one.config.where = {condition};
+    one.config.reading.where = {condition};
     const bool is_parquet = format == table::FileFormat::kParquet;
     const auto reader = OpenOrNull(one, 0, is_parquet ? UINT64_MAX : kComparedTextBytes);
     if (reader == nullptr || !SelectNoColumns(*reader)) return true;
@@ -138,7 +138,7 @@ class ConditionCheck {
 }  // namespace
 
 Result<Json> CheckConditions(const TableFiles& tables) {
-  MR_ASSIGN_OR_RETURN(auto conditions, where::ParseConditions(tables.config.where));
+  MR_ASSIGN_OR_RETURN(auto conditions, where::ParseConditions(tables.config.reading.where));
   return ConditionCheck(tables, std::move(conditions)).Run();
 }
 

@@ -166,16 +166,18 @@ Result<CheckedTable> CheckTextFile(const TableFiles& tables, size_t index, Table
     missing = match(sample);
   }
   if (!is_csv && sample.bad_rows == sample.sizes.size()) {
-    if (sample.bad_rows <= tables.config.skip_bad_records) return CheckedTable();
+    if (sample.bad_rows <= tables.config.faults.skip_bad_records) return CheckedTable();
     return RefuseAsNoTable(file.path, sample);
   }
-  if (!missing && !is_csv && !tables.config.column.empty()) {
+  if (!missing && !is_csv && !tables.config.reading.column.empty()) {
     const Column found = table::InferColumns(sample.Rows(), nullptr);
-    if (const Status is_text = CheckColumnIsText(tables.config.column, found, file.path); !is_text)
+    if (const Status is_text = CheckColumnIsText(tables.config.reading.column, found, file.path);
+        !is_text)
       missing = Fail(is_text.error());
   }
   // As in a file that holds only the error message of a server.
-  if (!missing && !is_csv && sample.is_all && sample.sizes.size() <= tables.config.skip_bad_records)
+  if (!missing && !is_csv && sample.is_all &&
+      sample.sizes.size() <= tables.config.faults.skip_bad_records)
     return CheckedTable{.misfit = missing.error()};
   if (!missing) return Fail(missing.error());
   return CheckedTable{false, std::move(*missing)};
@@ -208,9 +210,9 @@ Result<CheckedTable> CheckTableFile(const TableFiles& tables, size_t index,
       has_text ? CheckTextFile(tables, index, *reader, own) : CheckStoredFile(path, *reader, own);
   if (checked) {
     checked->reads_partition = own.children.size() < given.size();
-  } else if (!has_text && !tables.config.column.empty()) {
-    MR_RETURN_IF_ERROR(
-        CheckColumnIsText(tables.config.column, reader->FindColumns().value_or(Column()), path));
+  } else if (!has_text && !tables.config.reading.column.empty()) {
+    MR_RETURN_IF_ERROR(CheckColumnIsText(tables.config.reading.column,
+                                         reader->FindColumns().value_or(Column()), path));
   }
   return checked;
 }
@@ -308,7 +310,7 @@ Result<table::DecidedSchema> DecideFromSample(const TableFiles& tables,
   }
   table::InputSample sample{.files = {}, .has_all_files = has_all_files, .place = {}};
   MR_ASSIGN_OR_RETURN(sample.partitions,
-                      table::PartitionTypesFromText(tables.config.partition_types));
+                      table::PartitionTypesFromText(tables.config.plan.partition_types));
   std::vector<size_t> indexes;  // of sample.files
   std::vector<std::vector<mr_bytes>> rows(all.size());
   parquet_bytes = 0;
@@ -332,7 +334,7 @@ Result<table::DecidedSchema> DecideFromSample(const TableFiles& tables,
 
 Result<Json> DecideColumns(const TableFiles& tables, const Json& sample) {
   MR_ASSIGN_OR_RETURN(auto request,
-                      table::ColumnRequest::Of(wire::ReadRequestOf(tables.config.params)));
+                      table::ColumnRequest::Of(wire::ReadRequestOf(tables.config.code.params)));
   const bool has_all_files = sample.value("has_all_files", true);
   const RecordedColumns recorded = FindRecordedColumns(tables, request);
   DeclareRecordedCsv(tables, recorded, request);
@@ -356,7 +358,8 @@ Result<Json> DecideColumns(const TableFiles& tables, const Json& sample) {
   for (const std::string& warning : recorded.warnings) report["warnings"].push_back(warning);
   Json schema = ParseJson(decided.schema.ToText());
   // For the receipt of a filter, whose parts have the columns of its input.
-  if (tables.config.per_file && recorded.common && sample.value("has_all_outputs", has_all_files))
+  if (tables.config.splits.per_file && recorded.common &&
+      sample.value("has_all_outputs", has_all_files))
     schema["file_columns"] = ParseJson(table::SchemaToText(*recorded.common));
   report["input_schema"] = DumpJson(schema);
   report["has_guesses"] = decided.has_guesses;
@@ -379,7 +382,7 @@ Result<MeasuredRows> MeasureFile(const TableFiles& tables, size_t index, uint64_
   MR_ASSIGN_OR_RETURN(const auto reader, tables.Open(index, bytes_max));
   if (const table::ParquetReader* parquet = reader->parquet()) {
     MeasuredRows measured{parquet->row_count(), file.size_bytes};
-    const RowDivision division(file.size_bytes, measured.rows, tables.config.row_step);
+    const RowDivision division(file.size_bytes, measured.rows, tables.config.plan.row_step);
     for (uint64_t row = cut_rows; row < measured.rows; row += cut_rows)
       measured.cuts.push_back(division.ByteOf(row));
     return measured;
@@ -526,9 +529,10 @@ Result<std::unique_ptr<TableReader>> TableFiles::Open(size_t index, uint64_t byt
 }
 
 Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared) {
-  if (!tables.config.column.empty()) {
+  if (!tables.config.reading.column.empty()) {
     return CheckDeclaredColumns(
-        tables, Column::Of("", "+s", false, {Column::Of(tables.config.column, "u", false)}));
+        tables,
+        Column::Of("", "+s", false, {Column::Of(tables.config.reading.column, "u", false)}));
   }
   const Json list = ParseJson(declared);
   if (!list.is_array()) return DecideColumns(tables, list.is_object() ? list : Json::object());
@@ -541,7 +545,7 @@ Result<Json> MeasureRows(const TableFiles& tables) {
     return InspectEach<MeasuredRows>(
         tables, [&](size_t index) { return MeasureFile(tables, index, bytes_max, cut_rows); });
   };
-  const uint64_t step = config.split_lines;
+  const uint64_t step = config.splits.split_lines;
   MR_ASSIGN_OR_RETURN(auto files, measure(step > 0 ? UINT64_MAX : kInferenceBytes, UINT64_MAX));
   uint64_t rows = 0, bytes = 0;
   for (const MeasuredRows& file : files) {
@@ -549,8 +553,8 @@ Result<Json> MeasureRows(const TableFiles& tables) {
     bytes += file.bytes;
   }
   if (step == 0) return Json{{"rows", rows}, {"bytes", bytes}};
-  CHECK_LT(files.size(), config.max_splits);
-  const uint64_t most = std::min<uint64_t>(kLineCutsMax, config.max_splits - files.size());
+  CHECK_LT(files.size(), config.splits.max_splits);
+  const uint64_t most = std::min<uint64_t>(kLineCutsMax, config.splits.max_splits - files.size());
   const uint64_t factor = std::max<uint64_t>((rows / step + most - 1) / most, 1);
   MR_ASSIGN_OR_RETURN(files, measure(UINT64_MAX, factor * step));
   Json cuts = Json::array();
@@ -560,10 +564,10 @@ Result<Json> MeasureRows(const TableFiles& tables) {
 
 Result<Json> DescribeTableFiles(const TableFiles& tables, std::string_view name) {
   TableFiles whole = tables;
-  whole.config.where.clear();
+  whole.config.reading.where.clear();
   const auto describe = [&](size_t index) -> Result<DescribedTable> {
     Result<DescribedTable> described = DescribeTableFile(whole, index);
-    if (described && !tables.config.where.empty()) {
+    if (described && !tables.config.reading.where.empty()) {
       MR_ASSIGN_OR_RETURN(described->rows, CountSelectedRows(tables, index));
     }
     const std::string& path = tables.files[index].path;

@@ -23,7 +23,7 @@ struct TableFiles {
   std::vector<wire::InputFile> files;
 };
 
-// Compares the files with config.column, or else with `declared`: "input_columns" of
+// Compares the files with config.reading.column, or else with `declared`: "input_columns" of
 // DescribeJson(). Returns {"warnings": [...], "parquet_bytes", "reads_partitions"}. Errors:
 // kInvalidArgument for the first file that does not fit; those of TableReader.
 //
@@ -34,7 +34,7 @@ struct TableFiles {
 // type.
 Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared);
 
-// With JobConfig::split_lines, returns {"cuts": [...]}: InputFile::cuts of each file. Otherwise,
+// With SplitConfig::split_lines, returns {"cuts": [...]}: InputFile::cuts of each file. Otherwise,
 // returns {"rows", "bytes"} of a sample: all of each Parquet file, and the beginning of each text.
 // Files that cannot be cut are left out of both.
 Result<Json> MeasureRows(const TableFiles& tables);
@@ -43,7 +43,7 @@ Result<Json> MeasureRows(const TableFiles& tables);
 //   {"path" (of the first one), "format": wire::TableFormat::name, "files", "size_bytes",
 //    "rows", "row_groups", "created_by" (null if unknown), "columns", "struct"}
 // Among several files, leaves out those that are not tables. `name`: of the struct. With
-// JobConfig::where, it counts the rows that pass.
+// ReadingConfig::where, it counts the rows that pass.
 Result<Json> DescribeTableFiles(const TableFiles& tables, std::string_view name);
 
 }  // namespace mr::worker

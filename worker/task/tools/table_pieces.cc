@@ -26,7 +26,7 @@ class PiecePrinter {
   // `schema` and `print` must outlive the printer.
   PiecePrinter(const ArrowSchema& schema, const wire::JobConfig& config,
                const std::function<bool(std::string_view)>& print)
-      : schema_(schema), memory_{config.task_memory_bytes, 4}, print_(print) {}
+      : schema_(schema), memory_{config.limits.task_memory_bytes, 4}, print_(print) {}
 
   Status Write(const ArrowArray& batch) {
     MR_RETURN_IF_ERROR(Begin());
@@ -96,7 +96,7 @@ Column ReadableFromText(const Column& column) {
   return readable;
 }
 
-// `holder`: a table of a receipt, or a JobConfig::input_schema.
+// `holder`: a table of a receipt, or a PlanResults::input_schema.
 Result<Column> ColumnsIn(const Json& holder) {
   return table::SchemaFromText(holder.contains("columns") ? DumpJson(holder["columns"]) : "[]");
 }
@@ -154,7 +154,7 @@ class TextSchema {
     for (const Column& column : read.children) {
       if (const Column* const own = all_.Find(Adopt(column))) declared.children.push_back(*own);
     }
-    json.config.params[wire::kTypesParam] = table::SchemaToText(declared);
+    json.config.code.params[wire::kTypesParam] = table::SchemaToText(declared);
     // Any row may have a further member. A job that reads all columns finds it, or fails.
     MR_ASSIGN_OR_RETURN(const Column members, ReadAsAJob(json, {}));
     add(members);
@@ -194,11 +194,12 @@ class TextSchema {
   static Result<Column> ReadAsAJob(const TableFiles& texts, std::span<const std::string> names) {
     constexpr size_t kSampledFilesMax = 300;
     TableFiles job = texts;
-    job.config.params[wire::kColumnsParam] = Join(std::vector(names.begin(), names.end()), ",");
+    job.config.code.params[wire::kColumnsParam] =
+        Join(std::vector(names.begin(), names.end()), ",");
     job.files.resize(std::min(job.files.size(), kSampledFilesMax));
     const Json request{{"has_all_files", job.files.size() == texts.files.size()}};
     MR_ASSIGN_OR_RETURN(const Json report, CheckTableFiles(job, DumpJson(request)));
-    job.config.input_schema = report.value("input_schema", "");
+    job.config.plan.input_schema = report.value("input_schema", "");
     job.files = texts.files;
     for (size_t index = 0; index < job.files.size(); ++index) {
       MR_ASSIGN_OR_RETURN(const auto reader, job.Open(index));
@@ -210,7 +211,7 @@ class TextSchema {
           return Fail(ErrorCode::kInvalidArgument, std::string(batch.why_bad));
       }
     }
-    return ColumnsIn(ParseJson(job.config.input_schema));
+    return ColumnsIn(ParseJson(job.config.plan.input_schema));
   }
 
   const TableFiles& tables_;
@@ -241,7 +242,7 @@ Status PrintParquetRows(TableReader& reader, const wire::InputFile& file,
   const std::vector<Column>& own = parquet.columns().children;
   const bool has_no_columns =
       parquet.is_placeholder() && own.size() == 1 && own[0].kind == table::Kind::kNull;
-  if (wire::HasOwnRows(config, file) || has_no_columns)
+  if (wire::HasOwnRows(config.reading, file) || has_no_columns)
     return PrintStoredRows(parquet, config, print);
   MR_ASSIGN_OR_RETURN(
       const Column columns,

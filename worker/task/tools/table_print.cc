@@ -245,7 +245,9 @@ using CsvKinds = std::map<std::string, table::Kind>;  // by the name of a column
 // Empty unless receipts have the columns of all files.
 CsvKinds RecordedCsvKinds(const TableFiles& tables) {
   CsvKinds kinds;
-  const auto is_csv = [&](const auto& file) { return wire::IsCsvTable(tables.config, file.path); };
+  const auto is_csv = [&](const auto& file) {
+    return wire::IsCsvTable(tables.config.reading, file.path);
+  };
   if (!std::ranges::all_of(tables.files, is_csv)) return kinds;
   const std::optional<table::Column> recorded = FindRecordedColumns(tables, {}).common;
   if (!recorded) return kinds;
@@ -333,7 +335,7 @@ Result<std::unique_ptr<JsonRows>> OpenAsJson(const TableFiles& tables, size_t in
   const std::string& path = tables.files[index].path;
   MR_ASSIGN_OR_RETURN(std::unique_ptr<TableReader> reader, tables.Open(index));
   if (reader->parquet() != nullptr) {
-    if (wire::HasOwnRows(tables.config, tables.files[index]))
+    if (wire::HasOwnRows(tables.config.reading, tables.files[index]))
       return ParquetAsJson::Open(std::move(reader), names, path);
     if (reader->parquet()->is_placeholder()) return nullptr;
   }

@@ -20,7 +20,7 @@ struct Rules<wire::JobSubmitted> {
     if (record.job.value != state.last_job + 1) {
       return Refuse(StrCat("job ", ToString(record.job), " is submitted out of order"));
     }
-    if (!state.plugins.contains(record.spec.config.plugin_sha256)) {
+    if (!state.plugins.contains(record.spec.config.code.plugin_sha256)) {
       return Refuse(StrCat("job ", ToString(record.job), " names a plugin that is not stored"));
     }
     MR_RETURN_IF_ERROR(CheckSpec(record.spec));
@@ -40,14 +40,15 @@ struct Rules<wire::JobSubmitted> {
     job.plan = PlanSplits(record.spec, state.FindPages(record.input_pages).value()).value();
     for (const std::string& page : record.input_pages) ++state.input_pages.at(page).uses;
     job.maps.resize(job.plan.size());
-    job.reduces.resize(job.spec.config.reducers);
+    job.reduces.resize(job.spec.config.shuffle.reducers);
     job.partitions = PartitionSums(job.reduces.size());
     state.last_job = record.job.value;
     state.by_request[{record.client, record.request_id}] = record.job;
     state.jobs.emplace(record.job, std::move(job));
   }
   static std::string Describe(const wire::JobSubmitted& record) {
-    return StrCat("JobSubmitted ", ToString(record.job), " to ", record.spec.config.output_dir);
+    return StrCat("JobSubmitted ", ToString(record.job), " to ",
+                  record.spec.config.writing.output_dir);
   }
   static void Save(const JobEntry& job, SnapshotWriter& snapshot) {
     snapshot.Add(wire::JobSubmitted{job.id,
@@ -66,7 +67,7 @@ template <>
 struct Rules<wire::JobPaused> {
   static Status Validate(const State& state, const wire::JobPaused& record) {
     MR_ASSIGN_OR_RETURN(const JobEntry* job, FindIn(state, record.job, JobStage::kActive));
-    if (job->spec.config.on_failure != wire::OnFailure::kPause)
+    if (job->spec.config.faults.on_failure != wire::OnFailure::kPause)
       return Refuse(StrCat(ToString(record.job), " is paused without --on-failure pause"));
     if (job->paused_by) return Refuse(StrCat(ToString(record.job), " is paused twice"));
     const TaskEntry* task = record.task.job == record.job ? job->Find(record.task) : nullptr;
@@ -101,13 +102,13 @@ struct Rules<wire::JobChanged> {
     JobEntry& job = state.At(record.job);
     wire::JobConfig& config = job.spec.config;
     RememberChange(state, record.request);
-    if (record.max_running) config.max_running = *record.max_running;
-    if (record.priority) config.priority = *record.priority;
+    if (record.max_running) config.limits.max_running = *record.max_running;
+    if (record.priority) config.limits.priority = *record.priority;
     if (!record.plugin_sha256) return;
     job.plugin_replaced = true;
-    config.plugin_sha256 = *record.plugin_sha256;
-    config.plugin_name = record.plugin_name;
-    config.plugin_build = record.plugin_build;
+    config.code.plugin_sha256 = *record.plugin_sha256;
+    config.code.plugin_name = record.plugin_name;
+    config.code.plugin_build = record.plugin_build;
     for (PackedList<TaskEntry>* tasks : {&job.maps, &job.reduces}) {
       for (TaskEntry& task : *tasks) {
         if (!task.completion && !task.given_up) task.failures.clear();
@@ -129,8 +130,8 @@ struct Rules<wire::JobChanged> {
   static void Save(const JobEntry& job, SnapshotWriter& snapshot) {
     const wire::JobConfig& config = job.spec.config;
     if (job.plugin_replaced)
-      snapshot.Add(wire::JobChanged{job.id, config.plugin_sha256, config.plugin_name, std::nullopt,
-                                    config.plugin_build});
+      snapshot.Add(wire::JobChanged{job.id, config.code.plugin_sha256, config.code.plugin_name,
+                                    std::nullopt, config.code.plugin_build});
   }
 };
 

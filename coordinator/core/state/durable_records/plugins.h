@@ -30,7 +30,7 @@ struct Rules<wire::PluginRemoved> {
   static Status Validate(const State& state, const wire::PluginRemoved& record) {
     if (!state.plugins.contains(record.sha256)) return Refuse("a removed plugin is not stored");
     for (const auto& [id, job] : state.jobs) {
-      if (job.spec.config.plugin_sha256 == record.sha256)
+      if (job.spec.config.code.plugin_sha256 == record.sha256)
         return Refuse(StrCat("a removed plugin is still used by ", ToString(id)));
     }
     return {};

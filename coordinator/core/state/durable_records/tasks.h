@@ -206,7 +206,7 @@ template <>
 struct Rules<wire::MapDiscarded> {
   static Status Validate(const State& state, const wire::MapDiscarded& record) {
     MR_ASSIGN_OR_RETURN(const JobEntry* job, FindIn(state, record.task.job, JobStage::kActive));
-    if (!job->spec.config.split_csv || record.task.phase != Phase::kMap ||
+    if (!job->spec.config.plan.split_csv || record.task.phase != Phase::kMap ||
         job->Find(record.task) == nullptr)
       return Refuse(StrCat(ToString(record.task), " is discarded, but guesses no row"));
     return {};

@@ -7,13 +7,13 @@ namespace {
 
 TEST(ToJson, Config_HasTheUnitsOfOtherObjects) {
   wire::JobConfig config;
-  config.plugin_name = "wordcount.so";
-  config.job_name = "WordCount";
-  config.input_format = wire::InputFormat::kFixed;
-  config.record_bytes = 100;
-  config.task_timeout_ms = 1500;
-  config.max_failed_permille = 5;
-  config.backup_factor_percent = 150;
+  config.code.plugin_name = "wordcount.so";
+  config.code.job_name = "WordCount";
+  config.reading.input_format = wire::InputFormat::kFixed;
+  config.reading.record_bytes = 100;
+  config.limits.task_timeout_ms = 1500;
+  config.faults.max_failed_permille = 5;
+  config.faults.backup_factor_percent = 150;
   const Json json = ToJson(config);
   EXPECT_EQ(json["plugin"], "wordcount.so");
   EXPECT_EQ(json["plugin_job"], "WordCount");

@@ -15,9 +15,9 @@ TEST(InputFormat, TextAndBack) {
        {"lines", "blocks", "whole", "csv", "stanzas", "fixed:100", "delimited:;", "delimited:||;",
         R"(delimited:\0)", R"(delimited:\r\n)", R"(delimited:\t\\\x20\xff:)"}) {
     wire::JobConfig config;
-    ASSERT_TRUE(ParseInputFormat(text, config).has_value()) << text;
-    EXPECT_EQ(InputFormatText(config), text);
-    EXPECT_TRUE(CheckInputFormat(config).has_value()) << text;
+    ASSERT_TRUE(ParseInputFormat(text, config.reading).has_value()) << text;
+    EXPECT_EQ(InputFormatText(config.reading), text);
+    EXPECT_TRUE(CheckInputFormat(config.reading).has_value()) << text;
   }
 }
 
@@ -25,19 +25,19 @@ TEST(InputFormat, EveryFormatHasARow) {
   for (unsigned number = 0; number < wire::kInputFormatCount; ++number)
     EXPECT_NE(FormatRow(static_cast<wire::InputFormat>(number)).syntax, "") << number;
   wire::JobConfig config;
-  config.input_format = static_cast<wire::InputFormat>(wire::kInputFormatCount);
-  EXPECT_EQ(InputFormatText(config), "");
-  EXPECT_THAT(CheckInputFormat(config).error().text, HasSubstr("does not know"));
+  config.reading.input_format = static_cast<wire::InputFormat>(wire::kInputFormatCount);
+  EXPECT_EQ(InputFormatText(config.reading), "");
+  EXPECT_THAT(CheckInputFormat(config.reading).error().text, HasSubstr("does not know"));
 }
 
 TEST(InputFormat, EscapesAreBytes) {
   wire::JobConfig config;
-  ASSERT_TRUE(ParseInputFormat(R"(delimited:\0\t\n\r\\\x41 )", config).has_value());
-  EXPECT_EQ(config.delimiter, std::string("\0\t\n\r\\A ", 7));
+  ASSERT_TRUE(ParseInputFormat(R"(delimited:\0\t\n\r\\\x41 )", config.reading).has_value());
+  EXPECT_EQ(config.reading.delimiter, std::string("\0\t\n\r\\A ", 7));
   // Another format has no delimiter.
-  ASSERT_TRUE(ParseInputFormat("fixed:1Ki", config).has_value());
-  EXPECT_EQ(config.delimiter, "");
-  EXPECT_EQ(config.record_bytes, 1024u);
+  ASSERT_TRUE(ParseInputFormat("fixed:1Ki", config.reading).has_value());
+  EXPECT_EQ(config.reading.delimiter, "");
+  EXPECT_EQ(config.reading.record_bytes, 1024u);
 }
 
 TEST(InputFormat, WhatIsRefused) {
@@ -46,7 +46,7 @@ TEST(InputFormat, WhatIsRefused) {
         "delimited:", R"(delimited:\)", R"(delimited:\x)", R"(delimited:\x4)", R"(delimited:\xg0)",
         R"(delimited:\q)", "delimited:12345678901234567"}) {
     wire::JobConfig config;
-    const Status parsed = ParseInputFormat(text, config);
+    const Status parsed = ParseInputFormat(text, config.reading);
     ASSERT_FALSE(parsed.has_value()) << text;
     EXPECT_THAT(parsed.error().text, HasSubstr("--input-format: "));
   }
@@ -55,20 +55,21 @@ TEST(InputFormat, WhatIsRefused) {
 TEST(InputFormat, DelimiterThatOverlapsItself_IsRefused) {
   wire::JobConfig config;
   for (const std::string_view text : {"delimited:--", "delimited:aba", "delimited:abcab"})
-    EXPECT_THAT(ParseInputFormat(text, config).error().text, HasSubstr("overlap")) << text;
-  EXPECT_THAT(ParseInputFormat(R"(delimited:\n\n)", config).error().text, HasSubstr("stanzas"));
-  EXPECT_TRUE(ParseInputFormat("delimited:aab", config).has_value());
+    EXPECT_THAT(ParseInputFormat(text, config.reading).error().text, HasSubstr("overlap")) << text;
+  EXPECT_THAT(ParseInputFormat(R"(delimited:\n\n)", config.reading).error().text,
+              HasSubstr("stanzas"));
+  EXPECT_TRUE(ParseInputFormat("delimited:aab", config.reading).has_value());
 }
 
 TEST(InputFormat, OptionsThatNeedRecords) {
   wire::JobConfig config;
-  config.skip_header = 1;
-  EXPECT_TRUE(CheckInputFormat(config).has_value());
-  config.input_format = wire::InputFormat::kWhole;
-  EXPECT_THAT(CheckInputFormat(config).error().text, HasSubstr("--skip-header"));
-  config.skip_header = 0;
-  config.growing_inputs = true;
-  EXPECT_THAT(CheckInputFormat(config).error().text, HasSubstr("--growing-inputs"));
+  config.reading.skip_header = 1;
+  EXPECT_TRUE(CheckInputFormat(config.reading).has_value());
+  config.reading.input_format = wire::InputFormat::kWhole;
+  EXPECT_THAT(CheckInputFormat(config.reading).error().text, HasSubstr("--skip-header"));
+  config.reading.skip_header = 0;
+  config.reading.growing_inputs = true;
+  EXPECT_THAT(CheckInputFormat(config.reading).error().text, HasSubstr("--growing-inputs"));
 }
 
 TEST(TableNames, RotationNumber_FollowsTheCompression) {

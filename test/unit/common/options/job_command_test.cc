@@ -34,12 +34,12 @@ TEST(OptionWords, EachKind) {
 TEST(SubmitCommand, NamesWhatIsNotTheDefault) {
   wire::JobSpec spec;
   wire::JobConfig& config = spec.config;
-  config.plugin_name = "words.so";
-  config.name = config.job_name = "Count";
-  config.output_dir = "/my out";
-  config.params = {{"min", "3"}};
-  config.environment = {{"TOKEN", "secret"}};
-  config.max_attempts = 7;
+  config.code.plugin_name = "words.so";
+  config.name = config.code.job_name = "Count";
+  config.writing.output_dir = "/my out";
+  config.code.params = {{"min", "3"}};
+  config.code.environment = {{"TOKEN", "secret"}};
+  config.faults.max_attempts = 7;
   spec.inputs.resize(2);
   spec.inputs[0].path = "/in/a";
   spec.inputs[1].path = "/in/b";
@@ -53,8 +53,8 @@ TEST(SubmitCommand, NamesWhatIsNotTheDefault) {
 
 TEST(SubmitCommand, TooManyInputs_AreTakenFromTheJob) {
   wire::JobSpec spec;
-  spec.config.output_dir = "/out";
-  spec.config.overwrite = true;
+  spec.config.writing.output_dir = "/out";
+  spec.config.writing.overwrite = true;
   spec.inputs.resize(101);
   EXPECT_EQ(SubmitCommand(JobId{42}, spec), "mrsubmit run --like j42 -o /out --overwrite");
   spec.inputs.resize(1);

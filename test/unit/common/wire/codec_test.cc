@@ -142,7 +142,7 @@ TEST(CodecLimits, JunkInPlaceOfABody_IsRefusedWhereItBegins) {
 // Each empty text takes 1 byte in the message, and 32 in memory.
 TEST(CodecLimits, MoreMemoryThanTheMessageMayTake_IsRefused) {
   SubmitJobRequest submit;
-  submit.spec.config.range_bounds.resize(1'000'000);
+  submit.spec.config.plan.range_bounds.resize(1'000'000);
   EXPECT_FALSE(Decode<Request>(Encode(RequestOf(submit))));
   GcRequest many;
   many.claims.assign(300'000, {7, ~uint64_t{0}});
@@ -157,7 +157,7 @@ TEST(CodecLimits, InputPage_HoldsManyInputs) {
 TEST(CodecLimits, Memory_IsFourTimesTheMessagePlus1MiB) {
   const auto is_taken = [](size_t empty_texts, size_t filler_bytes) {
     SubmitJobRequest submit;
-    submit.spec.config.range_bounds.resize(empty_texts);
+    submit.spec.config.plan.range_bounds.resize(empty_texts);
     submit.spec.config.name.resize(filler_bytes);
     return Decode<Request>(Encode(RequestOf(submit))).has_value();
   };
@@ -292,8 +292,8 @@ TEST(CodecGolden, RecordsOfEarlierVersions_StayReadable) {
     EXPECT_GT(job->event.count, 0u) << "the last field that it has";
     EXPECT_EQ(job->owner, "");
     EXPECT_TRUE(job->job_key.empty());
-    EXPECT_EQ(job->spec.config.audit, Audit::kFail) << "the same for the structs in it";
-    EXPECT_EQ(job->spec.config.umask, JobConfig().umask);
+    EXPECT_EQ(job->spec.config.faults.audit, Audit::kFail) << "the same for the structs in it";
+    EXPECT_EQ(job->spec.config.writing.umask, JobConfig().umask);
     EXPECT_EQ(job->spec.inputs.size(), 2u);
   }
   EXPECT_EQ(submitted, 1u);

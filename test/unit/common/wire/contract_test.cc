@@ -7,8 +7,8 @@ namespace {
 
 JobConfig Job(char plugin, std::map<std::string, std::string> changes = {}) {
   JobConfig config;
-  config.plugin_sha256 = std::string(64, plugin);
-  config.job_name = "Words";
+  config.code.plugin_sha256 = std::string(64, plugin);
+  config.code.job_name = "Words";
   changes.merge(std::map<std::string, std::string>{{term::kKeys, "string"},
                                                    {term::kValues, "uint64"},
                                                    {term::kGroups, "whole key"},
@@ -18,7 +18,7 @@ JobConfig Job(char plugin, std::map<std::string, std::string> changes = {}) {
                                                    {term::kInput, "lines"},
                                                    {term::kReduce, "one"},
                                                    {term::kOrder, "by part"}});
-  config.plugin_build.contract = std::move(changes);
+  config.code.plugin_build.contract = std::move(changes);
   return config;
 }
 
@@ -45,7 +45,7 @@ TEST(ContractDifference, BeforeAnyOutput_OnlyTheSubmissionBinds) {
 
 TEST(ContractDifference, Combiner_CountsOnlyWhereItRan) {
   JobConfig before = Job('a');
-  before.combine = false;
+  before.shuffle.combine = false;
   EXPECT_EQ(ContractDifference(before, Job('b', {{term::kCombiner, "mr::Max"}}), true), "");
 }
 
@@ -57,12 +57,12 @@ TEST(ContractDifference, OwnCode_EqualsOnlyItself) {
 
 TEST(ContractDifference, WithoutAContract_FitsOnlyTheSameBuild) {
   JobConfig silent = Job('b');
-  silent.plugin_build.contract.clear();
+  silent.code.plugin_build.contract.clear();
   EXPECT_NE(ContractDifference(Job('a'), silent, true), "");
   EXPECT_NE(ContractDifference(silent, Job('a'), true), "");
   JobConfig other = silent;
   EXPECT_EQ(ContractDifference(silent, other, true), "");
-  other.plugin_sha256 = std::string(64, 'c');
+  other.code.plugin_sha256 = std::string(64, 'c');
   EXPECT_NE(ContractDifference(silent, other, true), "");
   EXPECT_NE(ContractDifference(silent, other, false), "");
 }

@@ -78,10 +78,10 @@ class ChaosCluster {
       request.client = 1000;
       request.request_id = i + 1;
       wire::JobSpec spec = MakeSpec(kChaosMaps, reducers, StrCat("/out", i));
-      spec.config.max_attempts = 100;
-      spec.config.max_worker_deaths = 0;
-      if (splits_csv) spec.config.input_format = wire::InputFormat::kCsv;
-      spec.config.split_csv = splits_csv;
+      spec.config.faults.max_attempts = 100;
+      spec.config.faults.max_worker_deaths = 0;
+      if (splits_csv) spec.config.reading.input_format = wire::InputFormat::kCsv;
+      spec.config.plan.split_csv = splits_csv;
       request.body = wire::SubmitJobRequest{spec, false, 1};
       for (int copy = 0; copy < 2; ++copy)
         Feed(RequestReceived{"client", request, {"ada", {wire::Role::kSubmit}}});

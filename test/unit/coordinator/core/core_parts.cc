@@ -64,7 +64,7 @@ void CoreParts::Succeed(const AttemptId& attempt) {
   Worker& runner = worker(core.AttemptOf(attempt).worker.worker);
   if (job.publishes(attempt.task.phase))
     core.Commit(wire::CommitGrantedRecord{attempt, runner.ref()});
-  lifecycle.OnOutcome(runner, MakeSuccess(attempt, job.spec.config.reducers));
+  lifecycle.OnOutcome(runner, MakeSuccess(attempt, job.spec.config.shuffle.reducers));
 }
 
 void CoreParts::Fail(const AttemptId& attempt, wire::FailureCause cause,

@@ -151,7 +151,7 @@ TEST(CoordinatorCore, AutoCodec_IsNoneWhileAllWorkersShareAHost) {
     const Actions actions = script.core().Step(
         ManualClock().Read(), RequestReceived{"c", request, wire::Principal::Owner()});
     const auto& response = std::get<wire::WorkResponse>(actions.replies.at(0).response.body);
-    return response.assignments.at(0).config.shuffle_codec;
+    return response.assignments.at(0).config.shuffle.shuffle_codec;
   };
   Script script;
   RunAll(script,

@@ -27,7 +27,7 @@ class TableJobs : public testing::Test {
  protected:
   // Splits have 100 bytes.
   TableJobs() {
-    config_.input_format = wire::InputFormat::kRows;
+    config_.reading.input_format = wire::InputFormat::kRows;
     spec_.inputs.clear();
   }
   void Add(const std::string& path, uint64_t bytes,
@@ -72,11 +72,11 @@ TEST_F(TableJobs, Plan_CutsEachFileByItsOwnFormat) {
       "/a.parquet[0,100)",  "/a.parquet[100,200)",  "/b.CSV[0,200)",   "/c.jsonl.gz[0,200)",
       "/d.jsonl.gz[0,100)", "/d.jsonl.gz[100,200)", "/e.csv.gz[0,200)"};
   EXPECT_EQ(Tasks(), expected);
-  config_.input_format = wire::InputFormat::kLines;
-  config_.column = "text";
+  config_.reading.input_format = wire::InputFormat::kLines;
+  config_.reading.column = "text";
   EXPECT_EQ(Tasks(), expected);
 
-  config_.split_csv = true;
+  config_.plan.split_csv = true;
   expected[2] = "/b.CSV[0,100)";
   expected.insert(expected.begin() + 3, "/b.CSV[100,200)");
   EXPECT_EQ(Tasks(), expected);
@@ -86,7 +86,7 @@ TEST_F(TableJobs, Guesses_AreCheckedOnlyAtCutsInCsvFiles) {
   Add("/a.parquet", 200);
   Add("/b.tsv", 300);
   Add("/c.jsonl", 200);
-  config_.split_csv = true;
+  config_.plan.split_csv = true;
   const auto unconfirmed = [this] {
     const JobEntry job = Job();
     const RowStarts starts(job);
@@ -97,12 +97,12 @@ TEST_F(TableJobs, Guesses_AreCheckedOnlyAtCutsInCsvFiles) {
     return maps;
   };
   EXPECT_THAT(unconfirmed(), testing::ElementsAre(3, 4));
-  config_.all_csv = true;
+  config_.reading.all_csv = true;
   EXPECT_THAT(unconfirmed(), testing::ElementsAre(1, 3, 4, 6));
 }
 
 TEST_F(TableJobs, PerFile_NeitherCutsNorPacksNorSkipsNorSorts) {
-  config_.per_file = config_.split_csv = true;
+  config_.splits.per_file = config_.plan.split_csv = true;
   EXPECT_THAT(Tasks(), testing::ElementsAre("no input"));
   Add("/z", 1);
   Add("/empty", 0);
@@ -111,9 +111,9 @@ TEST_F(TableJobs, PerFile_NeitherCutsNorPacksNorSkipsNorSorts) {
   Add("/a", 2);
   EXPECT_THAT(Tasks(), testing::ElementsAre("/z[0,1)", "/empty[0,0)", "/large.csv[0,950)",
                                             "/a[0,2)", "/a[0,2)"));
-  config_.max_splits = 5;
+  config_.splits.max_splits = 5;
   EXPECT_EQ(CountMaps(config_, InputList(spec_.inputs, {})).value(), 5u);
-  config_.max_splits = 4;
+  config_.splits.max_splits = 4;
   EXPECT_THAT(PlanSplits(spec_).error().text,
               testing::HasSubstr("each of the 5 input files, but --max-splits is 4"));
 }
@@ -121,7 +121,7 @@ TEST_F(TableJobs, PerFile_NeitherCutsNorPacksNorSkipsNorSorts) {
 TEST_F(TableJobs, PerFile_ReceiptNamesTheInputOfEachFile) {
   Add("/in/z.parquet", 1);
   Add("/in/a.csv", 1);
-  config_.per_file = true;
+  config_.splits.per_file = true;
   JobEntry job = Job();
   const auto complete = [&job](uint32_t map, std::vector<wire::OutputFile> files) {
     wire::MapResult result;
@@ -141,14 +141,14 @@ TEST_F(TableJobs, PerFile_ReceiptNamesTheInputOfEachFile) {
                                    "part-m-00001.csv /in/a.csv"));
   EXPECT_EQ(ParseReceipt(text).value_or(Receipt()).files.size(), 3u);
 
-  job.spec.config.per_file = false;
+  job.spec.config.splits.per_file = false;
   EXPECT_FALSE(ParseJson(MakeManifest(job, {}, "1", 1)).at("files").at(0).contains("input"));
 }
 
 TEST_F(TableJobs, PerFile_TooLargeAReceiptIsRefusedBeforeAnyTaskRuns) {
   test::CoreParts parts;
   parts.core.Commit(wire::VersionRaised{1});
-  config_.per_file = true;
+  config_.splits.per_file = true;
   for (int i = 0; i < 8000; ++i) Add("/" + std::string(4000, 'x'), 1);
   EXPECT_THAT(parts.Refusal(wire::SubmitJobRequest{spec_, true, 1}),
               testing::HasSubstr("of these 8,000; divide the files"));
@@ -167,9 +167,9 @@ TEST_F(TableJobs, CheckSpec_RefusesFieldsThatDoNotFit) {
               HasSubstr("--compress-output"));
   EXPECT_THAT(refusal([](auto& job) { job.output_format = static_cast<wire::OutputFormat>(5); }),
               HasSubstr("--output-format"));
-  config_.per_file = true;
-  config_.output_format = wire::OutputFormat::kParquet;
-  config_.page_compression = wire::Compression::kSnappy;
+  config_.splits.per_file = true;
+  config_.writing.output_format = wire::OutputFormat::kParquet;
+  config_.writing.page_compression = wire::Compression::kSnappy;
   EXPECT_EQ(ErrorText(CheckSpec(spec_)), "");
   EXPECT_THAT(refusal([](auto& job) { job.reducers = 2; }), HasSubstr("--per-file"));
   EXPECT_THAT(refusal([](auto& job) { job.task_per_split = true; }), HasSubstr("--task-per-split"));
@@ -178,26 +178,26 @@ TEST_F(TableJobs, CheckSpec_RefusesFieldsThatDoNotFit) {
 }
 
 TEST_F(TableJobs, MainFile_HasTheSuffixOfItsFormat) {
-  config_.output_compression = wire::Compression::kGzip;
+  config_.writing.output_compression = wire::Compression::kGzip;
   for (const char* name :
        {"part-m-00003.gz", "part-m-00003.parquet", "part-m-00003.csv.gz", "part-m-00003.tsv.gz"})
     EXPECT_TRUE(Publishes({name, "x-m-00003.parquet"})) << name;
   EXPECT_FALSE(Publishes({"part-m-00003.gz", "part-m-00003.parquet"}));
   EXPECT_FALSE(Publishes({"part-m-00003.parquet.gz"}));
 
-  config_.output_format = wire::OutputFormat::kParquet;
+  config_.writing.output_format = wire::OutputFormat::kParquet;
   EXPECT_TRUE(Publishes({"part-m-00003.parquet"}));
   EXPECT_FALSE(Publishes({"part-m-00003.gz"}));
-  config_.output_format = wire::OutputFormat::kJsonLines;
+  config_.writing.output_format = wire::OutputFormat::kJsonLines;
   EXPECT_TRUE(Publishes({"part-m-00003.gz"}));
   EXPECT_FALSE(Publishes({"part-m-00003.parquet"}));
 }
 
 TEST_F(TableJobs, FinishTask_NeedsTheParquetModuleOnlyToRewriteParts) {
   Add("/a.jsonl", 200);
-  config_.output_format = wire::OutputFormat::kParquet;
-  config_.infers_output_schema = config_.needs_parquet = true;
-  config_.needs_minor = 2;
+  config_.writing.output_format = wire::OutputFormat::kParquet;
+  config_.plan.infers_output_schema = config_.plan.needs_parquet = true;
+  config_.plan.needs_minor = 2;
   JobEntry job = Job();
   job.success = true;
   const auto complete = [&job](uint32_t map, uint64_t schema_hash) {
@@ -228,8 +228,8 @@ TEST_F(TableJobs, ProtocolZero_NeitherStoresNorReadsThem) {
 
   parts.core.Commit(wire::VersionRaised{1});
   const JobId id = parts.Send<wire::SubmitJobResponse>(wire::SubmitJobRequest{spec_, false, 1}).job;
-  EXPECT_EQ(parts.Send<wire::GetSpecResponse>(wire::GetSpecRequest{id}).spec.config.needs_minor,
-            1u);
+  EXPECT_EQ(
+      parts.Send<wire::GetSpecResponse>(wire::GetSpecRequest{id}).spec.config.plan.needs_minor, 1u);
   Asker old{"old", 8, 1};
   old.minor = 0;
   parts.clients.Handle(old, wire::GetSpecRequest{id});
@@ -244,15 +244,15 @@ TEST_F(TableJobs, Resume_ComparesWhatMapsReadButNotWhatReducesWrite) {
   one.Record(wire::JobEnded{test::OneJob::kId, 1, ""});
   const auto note = [&] { return Takeovers().Find(spec, *PlanSplits(spec), one.state, {}).note; };
   spec.config.resume_from = test::OneJob::kId;
-  spec.config.output_format = wire::OutputFormat::kParquet;
-  spec.config.page_compression = wire::Compression::kSnappy;
-  spec.config.row_group_bytes = 5;
-  spec.config.needs_parquet = true;
-  spec.config.needs_minor = 1;
+  spec.config.writing.output_format = wire::OutputFormat::kParquet;
+  spec.config.writing.page_compression = wire::Compression::kSnappy;
+  spec.config.writing.row_group_bytes = 5;
+  spec.config.plan.needs_parquet = true;
+  spec.config.plan.needs_minor = 1;
   EXPECT_EQ(note(), "none of its map tasks had finished");
-  spec.config.all_csv = true;
+  spec.config.reading.all_csv = true;
   EXPECT_EQ(note(), "it differs in input-format");
-  spec.config.column = "text";
+  spec.config.reading.column = "text";
   EXPECT_EQ(note(), "it differs in columns");
 }
 
@@ -267,10 +267,11 @@ TEST_F(TableJobs, Row_IsInFailuresAndInTheListOfBadRecords) {
 
   TaskEntry task;
   task.failures.push_back({{}, "w1", failure, 0});
-  config_.skip_bad_records = 1;
+  config_.faults.skip_bad_records = 1;
   wire::MapResult result;
-  result.skipped = FindBadRecords(config_, task).skip;
-  const std::string line = BadRecordText(config_, {JobId{1}, Phase::kMap, 0}, {{}, result, {}, {}});
+  result.skipped = FindBadRecords(config_.faults, task).skip;
+  const std::string line =
+      BadRecordText(config_.code, {JobId{1}, Phase::kMap, 0}, {{}, result, {}, {}});
   EXPECT_EQ(ParseJson(line).at("row"), 1'402'117);
 }
 

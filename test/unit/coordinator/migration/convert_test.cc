@@ -87,9 +87,9 @@ const wire::PluginStored kPlugin{std::string(64, 'a'), 10};
 // One map for each of the four files, and one reduce.
 wire::JobSubmitted Submission(uint64_t number) {
   wire::JobSubmitted job{{number, 0x70 + number}, 12345, number, 1000, {}};
-  job.spec.config.plugin_sha256 = kPlugin.sha256;
-  job.spec.config.output_dir = "/out";
-  job.spec.config.split_bytes = 100;
+  job.spec.config.code.plugin_sha256 = kPlugin.sha256;
+  job.spec.config.writing.output_dir = "/out";
+  job.spec.config.splits.split_bytes = 100;
   job.spec.inputs.assign(4, {"/in", "", 100});
   return job;
 }
@@ -199,7 +199,7 @@ TEST(ConvertLog, EntriesOfLayout2AfterOldOnes_StayAsTheyAre) {
 
 TEST(ConvertLog, OtherKindsOfRecords_HaveTheirEffects) {
   wire::JobSubmitted job = Submission(2);
-  job.spec.config.max_failed_permille = 500;
+  job.spec.config.faults.max_failed_permille = 500;
   const wire::PluginStored other{std::string(64, 'b'), 20};
   const AttemptId lost = AttemptOf(2, Phase::kMap, 0);
   const AttemptId failed = AttemptOf(2, Phase::kMap, 1);
@@ -218,8 +218,8 @@ TEST(ConvertLog, OtherKindsOfRecords_HaveTheirEffects) {
   EXPECT_TRUE(found.maps[0].output_lost && !found.maps[0].completion);
   EXPECT_TRUE(found.maps[1].given_up);
   EXPECT_TRUE(found.reduces[0].granted == std::nullopt);
-  EXPECT_EQ(found.spec.config.plugin_name, "b.so");
-  EXPECT_EQ(found.spec.config.max_running, 3u);
+  EXPECT_EQ(found.spec.config.code.plugin_name, "b.so");
+  EXPECT_EQ(found.spec.config.limits.max_running, 3u);
   EXPECT_EQ(state.plugins.size(), 1u);
 }
 
@@ -236,8 +236,8 @@ TEST(ConvertLog, SnapshotWithForgottenJobs_KeepsTheirNumbersTaken) {
 TEST(ConvertLog, JobsThatTodaysRulesWouldChangeOrRefuse_StayTheSame) {
   wire::JobSubmitted job = Submission(1);
   job.job.nonce = 0;
-  job.spec.config.task_timeout_ms = INT64_MAX;
-  job.spec.config.tie_ms = 1;
+  job.spec.config.limits.task_timeout_ms = INT64_MAX;
+  job.spec.config.limits.tie_ms = 1;
   job.spec.inputs = {{"/large.gz", "", 500, 0, wire::Compression::kGzip},
                      {"/empty.gz", "", 0, 0, wire::Compression::kGzip}};
   raft::Recovered log;
@@ -246,7 +246,7 @@ TEST(ConvertLog, JobsThatTodaysRulesWouldChangeOrRefuse_StayTheSame) {
   ASSERT_NE(state.FindNumber(1), nullptr);
   EXPECT_NE(state.FindNumber(1)->id.nonce, 0u);
   EXPECT_EQ(state.FindNumber(1)->maps.size(), 1u) << "the empty file had no task";
-  EXPECT_EQ(state.FindNumber(1)->spec.config.task_timeout_ms, kMaxDurationMs);
+  EXPECT_EQ(state.FindNumber(1)->spec.config.limits.task_timeout_ms, kMaxDurationMs);
 }
 
 TEST(ConvertLog, EntryThatWouldBeSkipped_IsAnError) {

@@ -12,7 +12,7 @@ namespace {
 
 class OldAnnouncementTest : public testing::Test {
  protected:
-  OldAnnouncementTest() { config_.output_dir = "/out"; }
+  OldAnnouncementTest() { config_.writing.output_dir = "/out"; }
 
   void Announce() {
     env_.Write(job_ + "/j42-r0.0@1/announced", StrCat("5 1 ", Hash64("to be"), " part-r-00000\n"));

@@ -34,12 +34,12 @@ TEST(OldRecords, JobConfig_HasItsFieldsUnderTheirNames) {
   const wire::JobConfig& config = job.spec.config;
   EXPECT_EQ(job.job.value, 3u);
   EXPECT_NE(job.job.nonce, 0u);
-  EXPECT_TRUE(config.output_dir.starts_with("text "));
-  EXPECT_EQ(config.output_real_dir, "");
-  EXPECT_TRUE(config.overwrite);
-  EXPECT_EQ(config.on_failure, wire::OnFailure::kPause);
-  EXPECT_FALSE(config.backup);
-  EXPECT_EQ(config.umask, wire::JobConfig().umask);
+  EXPECT_TRUE(config.writing.output_dir.starts_with("text "));
+  EXPECT_EQ(config.plan.output_real_dir, "");
+  EXPECT_TRUE(config.writing.overwrite);
+  EXPECT_EQ(config.faults.on_failure, wire::OnFailure::kPause);
+  EXPECT_FALSE(config.faults.backup);
+  EXPECT_EQ(config.writing.umask, wire::JobConfig().umask);
 }
 
 TEST(OldRecords, RecordsOfLayout2_AreNotTakenForOldOnes) {

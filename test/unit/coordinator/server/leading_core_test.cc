@@ -192,7 +192,7 @@ TEST_F(LeadingCoreTest, LargestRequests_CanBeReadBackFromTheLog) {
     auto request = wire::Decode<wire::Request>(encoded);
     ASSERT_TRUE(request.has_value()) << request.error().text;
     request->request_id = bytes;
-    std::get<wire::SubmitJobRequest>(request->body).spec.config.output_dir =
+    std::get<wire::SubmitJobRequest>(request->body).spec.config.writing.output_dir =
         StrCat("/out", bytes % 10);
     lead_.OnRequest({"submit", std::move(*request), wire::Principal::Owner()});
     const JobId job = Answer<wire::SubmitJobResponse>("submit").job;

@@ -115,10 +115,10 @@ void Invariants::OnRecord(const wire::Record& record) {
     for (const std::string& name : submitted->input_pages) pages.push_back(pages_.at(name));
     job.plan = *PlanSplits(submitted->spec, pages);
     job.maps = static_cast<uint32_t>(job.plan.size());
-    job.reduces = submitted->spec.config.reducers;
-    job.max_failed_permille = submitted->spec.config.max_failed_permille;
-    job.backup = submitted->spec.config.backup;
-    job.max_worker_deaths = submitted->spec.config.max_worker_deaths;
+    job.reduces = submitted->spec.config.shuffle.reducers;
+    job.max_failed_permille = submitted->spec.config.faults.max_failed_permille;
+    job.backup = submitted->spec.config.faults.backup;
+    job.max_worker_deaths = submitted->spec.config.faults.max_worker_deaths;
   } else if (const auto* map = std::get_if<wire::MapCompleted>(&record.body)) {
     const TaskId task = map->attempt.task;
     JobModel& job = jobs_[task.job];
@@ -365,8 +365,8 @@ void Invariants::CheckQueues(const CoordinatorCore& core) {
     const std::string what = StrCat(ToString(attempt), " is queued");
     const JobEntry& job = core.state().At(attempt.task.job);
     REQUIRE(attempt.task.phase == Phase::kMap, StrCat(what, ", but is not a map"));
-    REQUIRE(job.spec.config.max_running == 0, StrCat(what, " in spite of --max-running"));
-    REQUIRE(job.spec.config.gpu_milli == 0, StrCat(what, " in spite of --gpus"));
+    REQUIRE(job.spec.config.limits.max_running == 0, StrCat(what, " in spite of --max-running"));
+    REQUIRE(job.spec.config.limits.gpu_milli == 0, StrCat(what, " in spite of --gpus"));
     for (const WorkerDeath& death : core.state().deaths) {
       for (const TaskId& task : death.tasks)
         REQUIRE(task.job != job.id, StrCat(what, " while ", ToString(task), " is accused"));
@@ -420,7 +420,8 @@ void Invariants::CheckShares(const CoordinatorCore& core) {
     const JobEntry& job = core.state().At(attempt.task.job);
     const std::string& user = user_of(job.id);
     const double before = (slots[user] - added[user]) / weight(user);
-    if (job.spec.config.priority == wire::Priority::kUrgent || job.spec.config.gpu_milli > 0)
+    if (job.spec.config.limits.priority == wire::Priority::kUrgent ||
+        job.spec.config.limits.gpu_milli > 0)
       continue;
     for (const auto& [id, run] : core.runs()) {
       const JobEntry& other = core.state().At(id);
@@ -430,7 +431,7 @@ void Invariants::CheckShares(const CoordinatorCore& core) {
       };
       const bool simple = std::ranges::none_of(core.workers().workers(), is_excluded) &&
                           other.stage == JobStage::kActive && !other.paused() &&
-                          config.max_running == 0 && config.gpu_milli == 0 &&
+                          config.limits.max_running == 0 && config.limits.gpu_milli == 0 &&
                           run.pool.has_pending() && run.failure_groups.List(other).empty() &&
                           core.state().deaths.empty() && options.max_slots_per_user == 0 &&
                           other.SlotsOf(Phase::kMap) <= job.SlotsOf(attempt.task.phase);
@@ -494,7 +495,7 @@ void Invariants::CheckViews(const CoordinatorCore& core) {
   for (const wire::WorkerView& worker : core.ClusterView().workers) busy += worker.busy;
   uint32_t running = 0;
   for (const auto& [id, run] : core.runs()) {
-    const uint32_t slots = core.state().jobs.at(id).spec.config.slots_per_task;
+    const uint32_t slots = core.state().jobs.at(id).spec.config.limits.slots_per_task;
     const uint32_t finishing = run.pool.attempt_count(Phase::kFinish);
     running += (run.pool.attempt_count() - run.pool.queued_count() - finishing) * slots + finishing;
   }

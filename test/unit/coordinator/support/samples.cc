@@ -14,12 +14,12 @@ wire::JobSpec MakeSpec(uint32_t maps, uint32_t reducers, const std::string& outp
   wire::JobSpec spec;
   spec.config.name = "count";
   spec.config.user = "ada";
-  spec.config.plugin_sha256 = PluginHash();
-  spec.config.plugin_name = "count.so";
-  spec.config.plugin_build.contract = {{wire::term::kKeys, "string"}};
-  spec.config.output_dir = output_dir;
-  spec.config.reducers = reducers;
-  spec.config.split_bytes = 100;
+  spec.config.code.plugin_sha256 = PluginHash();
+  spec.config.code.plugin_name = "count.so";
+  spec.config.code.plugin_build.contract = {{wire::term::kKeys, "string"}};
+  spec.config.writing.output_dir = output_dir;
+  spec.config.shuffle.reducers = reducers;
+  spec.config.splits.split_bytes = 100;
   spec.inputs.push_back({"/in", "", 100ull * maps, 1, wire::Compression::kNone});
   return spec;
 }

@@ -281,7 +281,7 @@ std::string Script::SendLate(const std::string& who, const std::string& command)
 
 uint32_t Script::ReducersOf(JobId job) {
   const JobEntry* entry = core().state().Find(job);
-  return entry == nullptr ? 1 : entry->spec.config.reducers;
+  return entry == nullptr ? 1 : entry->spec.config.shuffle.reducers;
 }
 
 AttemptId Script::Attempt(const std::string& text) {
@@ -328,44 +328,45 @@ wire::RequestBody Script::MakeClientRequest(const Arguments& arguments) {
     wire::SubmitJobRequest request{
         MakeSpec(Number(named, "maps", 1), Number(named, "reducers", 1), Get(named, "out", "/out")),
         arguments.flags.contains("dry"), Number(named, "nonce", 1)};
-    request.spec.config.output_real_dir = Get(named, "real_out", "");
+    request.spec.config.plan.output_real_dir = Get(named, "real_out", "");
     request.spec.config.stage = Number(named, "stage", 0);
     request.spec.config.stages = Number(named, "stages", 0);
-    request.spec.config.max_attempts = Number(named, "max_attempts", 4);
-    request.spec.config.max_running = Number(named, "max_running", 0);
-    request.spec.config.max_worker_deaths = Number(named, "max_worker_deaths", 3);
-    request.spec.config.max_failed_permille = Number(named, "max_failed", 0);
-    request.spec.config.skip_bad_records = Number(named, "skip", 0);
-    request.spec.config.backup = Get(named, "backup", "auto") != "off";
-    request.spec.config.backup_factor_percent = Number(named, "backup_factor", 150);
+    request.spec.config.faults.max_attempts = Number(named, "max_attempts", 4);
+    request.spec.config.limits.max_running = Number(named, "max_running", 0);
+    request.spec.config.faults.max_worker_deaths = Number(named, "max_worker_deaths", 3);
+    request.spec.config.faults.max_failed_permille = Number(named, "max_failed", 0);
+    request.spec.config.faults.skip_bad_records = Number(named, "skip", 0);
+    request.spec.config.faults.backup = Get(named, "backup", "auto") != "off";
+    request.spec.config.faults.backup_factor_percent = Number(named, "backup_factor", 150);
     request.spec.config.user = Get(named, "user", "ada");
-    request.spec.config.priority = ToPriority(Get(named, "priority", "normal"));
-    request.spec.config.slots_per_task = Number(named, "slots", 1);
-    request.spec.config.gpu_milli = Number(named, "gpus", 0);
-    request.spec.config.tie_ms = ParseDurationMs(Get(named, "tie", "0ms")).value_or(0);
+    request.spec.config.limits.priority = ToPriority(Get(named, "priority", "normal"));
+    request.spec.config.limits.slots_per_task = Number(named, "slots", 1);
+    request.spec.config.limits.gpu_milli = Number(named, "gpus", 0);
+    request.spec.config.limits.tie_ms = ParseDurationMs(Get(named, "tie", "0ms")).value_or(0);
     if (Get(named, "on_failure", "fail") == "pause")
-      request.spec.config.on_failure = wire::OnFailure::kPause;
+      request.spec.config.faults.on_failure = wire::OnFailure::kPause;
     const std::string audit = Get(named, "audit", "warn");
-    request.spec.config.audit = audit == "fail"  ? wire::Audit::kFail
-                                : audit == "off" ? wire::Audit::kOff
-                                                 : wire::Audit::kWarn;
+    request.spec.config.faults.audit = audit == "fail"  ? wire::Audit::kFail
+                                       : audit == "off" ? wire::Audit::kOff
+                                                        : wire::Audit::kWarn;
     const std::string copy = Get(named, "copy_maps", "auto");
     if (copy != "auto")
-      request.spec.config.copy_maps = copy == "on" ? wire::CopyPolicy::kOn : wire::CopyPolicy::kOff;
+      request.spec.config.shuffle.copy_maps =
+          copy == "on" ? wire::CopyPolicy::kOn : wire::CopyPolicy::kOff;
     request.spec.config.resume_from = JobNamed(Get(named, "resume", ""));
-    request.spec.config.column = Get(named, "column", "");
-    request.spec.config.per_file = arguments.flags.contains("per_file");
+    request.spec.config.reading.column = Get(named, "column", "");
+    request.spec.config.splits.per_file = arguments.flags.contains("per_file");
     if (arguments.flags.contains("parquet"))
-      request.spec.config.output_format = wire::OutputFormat::kParquet;
-    request.spec.config.seed = Number(named, "seed", 1);
+      request.spec.config.writing.output_format = wire::OutputFormat::kParquet;
+    request.spec.config.code.seed = Number(named, "seed", 1);
     request.spec.inputs[0].mtime_ns = Number(named, "mtime", 1);
     std::vector<wire::FileBlock>& blocks = request.spec.inputs[0].blocks;
     const std::string hosts = Get(named, "hosts", "-");
     for (const std::string_view host : Split(hosts, ','))
       if (host != "-") blocks.push_back({100 * blocks.size(), {std::string(host)}});
     if (named.contains("plugin"))
-      request.spec.config.plugin_sha256 = std::string(64, named.at("plugin")[0]);
-    request.spec.config.plugin_build = Build(arguments);
+      request.spec.config.code.plugin_sha256 = std::string(64, named.at("plugin")[0]);
+    request.spec.config.code.plugin_build = Build(arguments);
     return request;
   }
   if (command == "kill") {

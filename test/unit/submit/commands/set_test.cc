@@ -8,7 +8,7 @@ class SetCommandTest : public CommandTest {
   SetCommandTest() {
     Answer<wire::WatchJobRequest>({Job(wire::JobState::kPaused)});
     wire::GetSpecResponse spec;
-    spec.spec.config.job_name = "totals";
+    spec.spec.config.code.job_name = "totals";
     Answer<wire::GetSpecRequest>({spec});
   }
 };

@@ -103,8 +103,8 @@ TEST(StoresOf, WrongValue_IsNamedWithItsPlace) {
 
 TEST(StoresFor, CopyDir_NeedsTheSettingsOfItsBucket) {
   wire::JobSpec spec;
-  spec.config.output_dir = "/out";
-  spec.config.copy_dir = "s3://a/copies";
+  spec.config.writing.output_dir = "/out";
+  spec.config.shuffle.copy_dir = "s3://a/copies";
   const wire::StoreSettings needed = StoresFor(spec, Stores("[s3.a]\nregion = \"a\"\n").value());
   ASSERT_EQ(needed.s3.size(), 1u);
   EXPECT_EQ(needed.s3[0].region, "a");
@@ -114,11 +114,11 @@ TEST(StoresFor, Job_TakesOnlyTheSettingsOfItsBuckets) {
   const wire::StoreSettings stores =
       Stores("[s3.a]\nregion = \"a\"\n[s3.b]\nregion = \"b\"\n[hdfs]\nuser = \"u\"\n").value();
   wire::JobSpec spec;
-  spec.config.output_dir = "/out";
+  spec.config.writing.output_dir = "/out";
   spec.inputs = {{"/in", "", 1, 1}};
   EXPECT_EQ(StoresFor(spec, stores), wire::StoreSettings());
   spec.inputs.push_back({"s3://a/x", "", 1, 1});
-  spec.config.output_dir = "s3://other/out";
+  spec.config.writing.output_dir = "s3://other/out";
   const wire::StoreSettings needed = StoresFor(spec, stores);
   ASSERT_EQ(needed.s3.size(), 2u);
   EXPECT_EQ(needed.s3[0].bucket, "");

@@ -76,7 +76,7 @@ class HistoryAnswersTest : public ::testing::Test {
                              Task(reduce, TaskState::kFailed, {AttemptState::kFailed})}})
             .has_value());
     wire::ListReplaysResponse replays;
-    replays.config.seed = 77;
+    replays.config.code.seed = 77;
     const auto add = [&](const TaskId& task, uint32_t number, wire::Work work) {
       wire::GetTaskResponse& one = replays.attempts.emplace_back();
       one.assignment.attempt = {task, number, 9};
@@ -180,7 +180,7 @@ TEST_F(HistoryAnswersTest, GetTask_HasEverythingToRunItAgain) {
             0u);
   const auto second = Ask<wire::GetTaskResponse>(wire::GetTaskRequest{map, 1});
   EXPECT_EQ(second->assignment.attempt.number, 1u);
-  EXPECT_EQ(second->assignment.config.seed, 77u);
+  EXPECT_EQ(second->assignment.config.code.seed, 77u);
   EXPECT_EQ(ErrorOf(wire::GetTaskRequest{map, 5}).code, ErrorCode::kNotFound);
 
   auto sources = Ask<wire::GetTaskResponse>(wire::GetTaskRequest{reduce, {}})->sources;

@@ -28,7 +28,7 @@ inline wire::JobView JobOf(JobId id, wire::JobState state) {
 inline wire::JobSpec SpecWith(const std::string& plugin) {
   wire::JobSpec spec;
   spec.config.name = "totals";
-  spec.config.plugin_sha256 = Sha256Hex(plugin);
+  spec.config.code.plugin_sha256 = Sha256Hex(plugin);
   return spec;
 }
 

@@ -114,7 +114,7 @@ TEST_P(Outputs, Reason_NamesWhatHasChanged) {
 
 TEST_P(Outputs, JobDirectory_AlwaysRuns) {
   RunOptions options;
-  options.config.job_dir = "/shared";
+  options.config.code.job_dir = "/shared";
   Finish("out", RecipeFor({}, options));
   EXPECT_EQ(Verdict(RecipeFor({}, options)), "stale, a job with --job-dir always runs");
   EXPECT_EQ(Verdict(RecipeFor({})), "stale, --job-dir changed");

@@ -119,7 +119,7 @@ class PipelineFileTest : public ::testing::Test {
     std::vector<std::string> words;
     for (const wire::InputFile& input : InputFilesOf(job->inputs))
       words.push_back(StrCat(input.tag, input.tag.empty() ? "" : ":", input.path));
-    for (const auto& [name, path] : job->options.config.side_files)
+    for (const auto& [name, path] : job->options.config.code.side_files)
       words.push_back(StrCat("-f ", name, "=", path));
     for (const std::string& param : job->options.params) words.push_back(StrCat("-P ", param));
     return Short(Join(words, " "));
@@ -195,8 +195,8 @@ TEST_F(PipelineFileTest, LoopOverTheInput_SkipsTheHeaderOnlyOnce) {
   const std::string text = first_ + "skip-header = 1\nrepeat = { replaces = 'input', at-most = 3 }";
   EXPECT_EQ(Resolved(text, 0, 1), "in");
   EXPECT_EQ(Resolved(text, 0, 2), "a/part-r-00000");
-  EXPECT_EQ(OptionsOf(text, 0, 1).config.skip_header, 1u);
-  EXPECT_EQ(OptionsOf(text, 0, 2).config.skip_header, 0u);
+  EXPECT_EQ(OptionsOf(text, 0, 1).config.reading.skip_header, 1u);
+  EXPECT_EQ(OptionsOf(text, 0, 2).config.reading.skip_header, 0u);
 }
 
 TEST_F(PipelineFileTest, Stages_FollowThoseTheyReferToAndOtherwiseTheFile) {
@@ -255,13 +255,13 @@ TEST_F(PipelineFileTest, Options_OfTheStageAreStrongerThanThoseOfTheCommand) {
   Give("compress-output", {"gzip"});
   Give("skip-header", {"1"});
   const RunOptions a = OptionsOf(text, 0), b = OptionsOf(text, 1);
-  EXPECT_EQ(a.config.seed, 5u);
-  EXPECT_EQ(b.config.seed, 9u);
-  EXPECT_EQ(a.config.environment.at("A") + a.config.environment.at("B"), "own@given");
+  EXPECT_EQ(a.config.code.seed, 5u);
+  EXPECT_EQ(b.config.code.seed, 9u);
+  EXPECT_EQ(a.config.code.environment.at("A") + a.config.code.environment.at("B"), "own@given");
   EXPECT_TRUE(!a.reducers && a.output_format.empty() && !a.compression_given);
   EXPECT_TRUE(b.reducers == 3u && b.output_format == "jsonl" && b.compression_given);
-  EXPECT_EQ(a.config.skip_header, 1u);
-  EXPECT_EQ(b.config.skip_header, 0u);
+  EXPECT_EQ(a.config.reading.skip_header, 1u);
+  EXPECT_EQ(b.config.reading.skip_header, 0u);
   EXPECT_TRUE(!a.input_compression && b.input_compression == wire::Compression::kNone);
   EXPECT_FALSE(OptionsOf(first_ + "compress-output = 'zstd'\n" + StageToml("b", "Lines", "'@a'"), 1)
                    .input_compression);

@@ -11,6 +11,7 @@
 #include "common/base/shown_name.h"
 #include "common/options/job_options.h"
 #include "common/output/side_stamp.h"
+#include "common/wire/protocol.h"
 #include "test/unit/submit/pipeline/output_testing.h"
 #include "test/unit/submit/temporary_tree.h"
 
@@ -64,7 +65,7 @@ class Recipes : public testing::Test {
   }
   Recipe WithSide(const std::string& name, const std::string& path) const {
     RunOptions options;
-    options.config.side_files[name] = tree_.Path(path);
+    options.config.code.side_files[name] = tree_.Path(path);
     return RecipeFor({}, options);
   }
 
@@ -127,7 +128,7 @@ TEST_F(Recipes, EveryFieldOfAJob_HasAnOptionOrAnAnswerHere) {
   }
   const std::vector<const void*> fields =
       MrVisit(config, [](const auto&... each) { return std::vector<const void*>{&each...}; });
-  const std::vector<std::string_view> names = Split(MrFieldNames(config), ',');
+  const std::vector<std::string_view> names = wire::SplitFieldNames(MrFieldNames(config));
   ASSERT_EQ(names.size(), fields.size());
   for (size_t i = 0; i < names.size(); ++i) {
     const std::string_view name = Trim(names[i]);
@@ -217,7 +218,7 @@ TEST_F(Recipes, SideFileFromAStage_CountsByChecksums) {
 
 TEST_F(Recipes, SideFileThatChangesAfterSubmission_FailsTheStamp) {
   wire::JobConfig config;
-  config.side_files["f"] = tree_.Write("side", "1");
+  config.code.side_files["f"] = tree_.Write("side", "1");
   EXPECT_TRUE(CheckSideStamp(PosixEnv(), config));
   AttachRecipe(WithSide("f", "side"), config);
   EXPECT_TRUE(CheckSideStamp(PosixEnv(), config));

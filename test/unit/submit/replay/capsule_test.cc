@@ -67,7 +67,7 @@ TEST_F(AdoptInputsTest, Missing_IsNamed) {
   EXPECT_EQ(adopted.error().code, ErrorCode::kNotFound);
   EXPECT_THAT(adopted.error().text, HasSubstr("/no/such/file"));
   assignment = {};
-  assignment.config.side_files["stop"] = "/no/such/list";
+  assignment.config.code.side_files["stop"] = "/no/such/list";
   EXPECT_THAT(AdoptInputs(PosixEnv(), assignment).error().text, HasSubstr("the side file stop: "));
 }
 

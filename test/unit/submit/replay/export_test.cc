@@ -24,7 +24,7 @@ class ExportCapsuleTest : public ::testing::Test {
     wire::CapsuleOrder order = MapOrder();
     const std::string path = tree_.Write("in/a.txt", "aaa\nbbb\nccc\nddd\neee\n");
     order.assignment.work = wire::MapWork{{{{path, "", 20, 1}, 6, 13}}};
-    order.assignment.config.side_files["stop"] = tree_.Write("stop.txt", "the");
+    order.assignment.config.code.side_files["stop"] = tree_.Write("stop.txt", "the");
     return MakeCapsule(PosixEnv(), order, "plugin").value();
   }
   // Exports it, moves the directory, removes the originals, and opens it again.
@@ -49,7 +49,7 @@ TEST_F(ExportCapsuleTest, Moved_HasTheBytesOfTheSplitAndWholeRecords) {
   EXPECT_EQ(split.begin, 1u);
   EXPECT_EQ(split.end, 8u);
   EXPECT_EQ(split.file.mtime_ns, 0) << "copies may have any time";
-  EXPECT_EQ(Read(opened.order.assignment.config.side_files.at("stop")), "the");
+  EXPECT_EQ(Read(opened.order.assignment.config.code.side_files.at("stop")), "the");
   EXPECT_EQ(Read(JoinPath(opened.directory, wire::kCapsulePluginFile)), "plugin");
 }
 
@@ -140,7 +140,7 @@ TEST_F(ExportCapsuleTest, FilesOutside_AreRefused) {
   }
   order.assignment.work = wire::MapWork();
   EXPECT_EQ(refusal(order), "none");
-  order.assignment.config.side_files["stop"] = secret;
+  order.assignment.config.code.side_files["stop"] = secret;
   EXPECT_THAT(refusal(order), HasSubstr("secret, which is outside of it"));
   order = ReduceOrder();
   ASSERT_EQ(::symlink(tree_.root().c_str(), tree_.Path("e/maps").c_str()), 0);
@@ -153,7 +153,7 @@ TEST_F(ExportCapsuleTest, FilesOutside_AreRefused) {
 TEST_F(ExportCapsuleTest, Tables_AreCutOnlyIfTheyAreJsonLines) {
   const std::string text = "aaa\nbbb\nccc\nddd\neee\n";
   wire::CapsuleOrder order = MapOrder();
-  order.assignment.config.input_format = wire::InputFormat::kRows;
+  order.assignment.config.reading.input_format = wire::InputFormat::kRows;
   wire::MapWork work;
   for (const char* name : {"in/a.parquet", "in/a.csv", "in/a.jsonl"})
     work.splits.push_back({{tree_.Write(name, text), "", 20, 1}, 6, 13});

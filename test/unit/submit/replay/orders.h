@@ -9,9 +9,9 @@ namespace mr::submit {
 inline wire::CapsuleOrder MapOrder() {
   wire::CapsuleOrder order;
   order.assignment.attempt = {{JobId{43, 1}, Phase::kMap, 7}, 2, 1};
-  order.assignment.config.job_name = "Totals";
-  order.assignment.config.plugin_name = "totals.so";
-  order.assignment.config.plugin_build.build_id = "3f9c1b7e55aa00ff";
+  order.assignment.config.code.job_name = "Totals";
+  order.assignment.config.code.plugin_name = "totals.so";
+  order.assignment.config.code.plugin_build.build_id = "3f9c1b7e55aa00ff";
   order.assignment.work =
       wire::MapWork{{{{"/in/a.txt", "", 300, 5}, 100, 200}, {{"/in/b.txt", "", 50, 5}, 0, 50}}};
   return order;

@@ -82,9 +82,9 @@ TEST(StageRunOptions, EachStage_HasItsOwnDirectoryAndCode) {
   const RunOptions second = StageRunOptions(*whole, 2);
   const RunOptions last = StageRunOptions(*whole, 3);
 
-  EXPECT_EQ(first.config.output_dir, "/out/_stage1");
-  EXPECT_EQ(second.config.output_dir, "/out/_stage2");
-  EXPECT_EQ(last.config.output_dir, "/out");
+  EXPECT_EQ(first.config.writing.output_dir, "/out/_stage1");
+  EXPECT_EQ(second.config.writing.output_dir, "/out/_stage2");
+  EXPECT_EQ(last.config.writing.output_dir, "/out");
   EXPECT_EQ(first.plugin, "a.so:one");
   EXPECT_EQ(second.plugin, "a.so:two");
   EXPECT_EQ(last.plugin, "c.so");
@@ -93,12 +93,12 @@ TEST(StageRunOptions, EachStage_HasItsOwnDirectoryAndCode) {
   EXPECT_EQ(second.inputs.size(), 0u);
   // The next stage reads the output at once, so it is not compressed. The format of the first input
   // does not apply to the second stage.
-  EXPECT_EQ(first.config.output_compression, wire::Compression::kNone);
-  EXPECT_EQ(last.config.output_compression, wire::Compression::kGzip);
-  EXPECT_EQ(first.config.input_format, wire::InputFormat::kWhole);
-  EXPECT_EQ(second.config.input_format, wire::InputFormat::kLines);
+  EXPECT_EQ(first.config.writing.output_compression, wire::Compression::kNone);
+  EXPECT_EQ(last.config.writing.output_compression, wire::Compression::kGzip);
+  EXPECT_EQ(first.config.reading.input_format, wire::InputFormat::kWhole);
+  EXPECT_EQ(second.config.reading.input_format, wire::InputFormat::kLines);
   EXPECT_FALSE(second.input_format_given);
-  EXPECT_EQ(last.config.max_attempts, 7u);
+  EXPECT_EQ(last.config.faults.max_attempts, 7u);
   EXPECT_EQ(second.config.stage, 2u);
   EXPECT_EQ(second.config.stages, 3u);
 }

@@ -77,8 +77,8 @@ class HotKeySearch : public testing::Test {
  protected:
   HotKeySearch() {
     job_.params = {{"find_hot", "enum:auto|on|off", "auto", ""}, {"mr_hot_keys", "string", "", ""}};
-    spec_.config.params = {{"find_hot", "auto"}, {"mr_hot_keys", ""}};
-    spec_.config.reducers = 2;
+    spec_.config.code.params = {{"find_hot", "auto"}, {"mr_hot_keys", ""}};
+    spec_.config.shuffle.reducers = 2;
     spec_.inputs = {{"/l.csv", "left", 1u << 30}, {"/r.csv", "right", 32u << 20}};
   }
   bool Wanted() const { return WantsHotKeySearch(job_, spec_); }
@@ -91,31 +91,31 @@ TEST_F(HotKeySearch, NeedsALargeRightSide_OrTheParameter) {
   EXPECT_TRUE(Wanted());
   --spec_.inputs[1].size_bytes;
   EXPECT_FALSE(Wanted());
-  spec_.config.params["find_hot"] = "on";
+  spec_.config.code.params["find_hot"] = "on";
   EXPECT_TRUE(Wanted());
-  spec_.config.reducers = 1;
+  spec_.config.shuffle.reducers = 1;
   EXPECT_FALSE(Wanted());
 }
 
 TEST_F(HotKeySearch, CanBeTurnedOff_AndIsNotForOlderPlugins) {
-  spec_.config.params["find_hot"] = "off";
+  spec_.config.code.params["find_hot"] = "off";
   EXPECT_FALSE(Wanted());
-  spec_.config.params = {{"hot", ""}};
+  spec_.config.code.params = {{"hot", ""}};
   EXPECT_FALSE(Wanted());
 }
 
 TEST_F(HotKeySearch, IsNotAutomatic_WhereItCouldChangeRows) {
-  spec_.config.skip_bad_records = 1;
+  spec_.config.faults.skip_bad_records = 1;
   EXPECT_FALSE(Wanted());
-  spec_.config.skip_bad_records = 0;
+  spec_.config.faults.skip_bad_records = 0;
   job_.params[0].default_value = "off";
   EXPECT_FALSE(Wanted());
 }
 
 TEST_F(HotKeySearch, ReadsASmallShareOfTheInput) {
-  spec_.config.input_format = wire::InputFormat::kRows;
-  spec_.config.split_csv = true;
-  spec_.config.reducers = 1000;
+  spec_.config.reading.input_format = wire::InputFormat::kRows;
+  spec_.config.plan.split_csv = true;
+  spec_.config.shuffle.reducers = 1000;
   spec_.inputs = {{"/l.csv", "left", 1u << 20}, {"/r.csv", "right", 32u << 20}};
   uint64_t bytes = 0;
   for (const wire::SampleProbe& probe : PlanSample(spec_, HotKeySampleSize(spec_)).probes)
@@ -129,7 +129,7 @@ TEST_F(HotKeySearch, ReadsASmallShareOfTheInput) {
 }
 
 TEST_F(HotKeySearch, ReadsALargeGzipFileToItsEnd_OnlyIfAskedToSearch) {
-  spec_.config.input_format = wire::InputFormat::kRows;
+  spec_.config.reading.input_format = wire::InputFormat::kRows;
   const auto scans = [&] {
     return std::ranges::count(PlanSample(spec_, HotKeySampleSize(spec_)).probes, true,
                               &wire::SampleProbe::is_scan);
@@ -137,10 +137,10 @@ TEST_F(HotKeySearch, ReadsALargeGzipFileToItsEnd_OnlyIfAskedToSearch) {
   spec_.inputs = {{"/r.csv.gz", "right", 1u << 30}};
   spec_.inputs[0].compression = wire::Compression::kGzip;
   EXPECT_EQ(scans(), 0);
-  spec_.config.params["find_hot"] = "on";
+  spec_.config.code.params["find_hot"] = "on";
   EXPECT_EQ(scans(), 1);
   // One of many files is affordable.
-  spec_.config.params["find_hot"] = "auto";
+  spec_.config.code.params["find_hot"] = "auto";
   spec_.inputs[0].size_bytes = 16u << 20;
   spec_.inputs = std::vector(100, spec_.inputs[0]);
   EXPECT_EQ(scans(), 1);
@@ -148,12 +148,12 @@ TEST_F(HotKeySearch, ReadsALargeGzipFileToItsEnd_OnlyIfAskedToSearch) {
 
 TEST_F(HotKeySearch, ResumingJob_KeepsTheKeys_UnlessItSearchesInAnotherWay) {
   wire::JobConfig resumed = spec_.config;
-  resumed.params["mr_hot_keys"] = "61:2";
-  EXPECT_TRUE(InheritHotKeys(resumed, spec_.config));
-  EXPECT_EQ(spec_.config.params, resumed.params);
-  spec_.config.params["find_hot"] = "off";
-  EXPECT_FALSE(InheritHotKeys(resumed, spec_.config));
-  EXPECT_FALSE(InheritHotKeys(wire::JobConfig(), spec_.config));
+  resumed.code.params["mr_hot_keys"] = "61:2";
+  EXPECT_TRUE(InheritHotKeys(resumed, spec_.config.code));
+  EXPECT_EQ(spec_.config.code.params, resumed.code.params);
+  spec_.config.code.params["find_hot"] = "off";
+  EXPECT_FALSE(InheritHotKeys(resumed, spec_.config.code));
+  EXPECT_FALSE(InheritHotKeys(wire::JobConfig(), spec_.config.code));
 }
 
 }  // namespace

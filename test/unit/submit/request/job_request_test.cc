@@ -44,13 +44,13 @@ TEST(ReadRunOptions, Values_AreConvertedAndBounded) {
 
   ASSERT_TRUE(options.has_value()) << options.error().text;
   EXPECT_EQ(options->reducers, 5u);
-  EXPECT_EQ(options->config.split_bytes, 1u << 20);
-  EXPECT_EQ(options->config.task_timeout_ms, 90'000);
-  EXPECT_EQ(options->config.record_bytes, 100u);
-  EXPECT_EQ(options->config.shuffle_codec, wire::Compression::kZstd);
-  EXPECT_EQ(options->config.output_compression, wire::Compression::kGzip);
+  EXPECT_EQ(options->config.splits.split_bytes, 1u << 20);
+  EXPECT_EQ(options->config.limits.task_timeout_ms, 90'000);
+  EXPECT_EQ(options->config.reading.record_bytes, 100u);
+  EXPECT_EQ(options->config.shuffle.shuffle_codec, wire::Compression::kZstd);
+  EXPECT_EQ(options->config.writing.output_compression, wire::Compression::kGzip);
   EXPECT_EQ(options->local_slots, 3u);
-  EXPECT_FALSE(options->config.combine);
+  EXPECT_FALSE(options->config.shuffle.combine);
 }
 
 TEST(ReadRunOptions, SchedulingAndSurroundings) {
@@ -63,19 +63,20 @@ TEST(ReadRunOptions, SchedulingAndSurroundings) {
                                             {"tie", "5s"}}),
                                       {"p", "in"});
   ASSERT_TRUE(options.has_value()) << options.error().text;
-  EXPECT_EQ(options->config.priority, wire::Priority::kHigh);
-  EXPECT_EQ(options->config.slots_per_task, 3u);
-  EXPECT_EQ(options->config.max_splits, 7u);
-  EXPECT_EQ(options->config.workdir, wire::Workdir::kShared);
-  EXPECT_EQ(options->config.tie_ms, 5000);
+  EXPECT_EQ(options->config.limits.priority, wire::Priority::kHigh);
+  EXPECT_EQ(options->config.limits.slots_per_task, 3u);
+  EXPECT_EQ(options->config.splits.max_splits, 7u);
+  EXPECT_EQ(options->config.code.workdir, wire::Workdir::kShared);
+  EXPECT_EQ(options->config.limits.tie_ms, 5000);
   EXPECT_EQ(ReadRunOptions(PosixEnv(), Make({{"output", "o"}, {"tie", "auto"}}), {"p", "in"})
-                ->config.tie_ms,
+                ->config.limits.tie_ms,
             30'000);
-  EXPECT_EQ(ReadRunOptions(PosixEnv(), Make({{"output", "o"}}), {"p", "in"})->config.tie_ms, 0);
+  EXPECT_EQ(ReadRunOptions(PosixEnv(), Make({{"output", "o"}}), {"p", "in"})->config.limits.tie_ms,
+            0);
 
   wire::JobSpec spec;
   spec.config = options->config;
-  spec.config.output_format = wire::OutputFormat::kJsonLines;
+  spec.config.writing.output_format = wire::OutputFormat::kJsonLines;
   const auto settings = SettingsOf(spec, "j1");
   EXPECT_THAT(settings.at("priority").values, ElementsAre("high"));
   EXPECT_THAT(settings.at("slots-per-task").values, ElementsAre("3"));
@@ -120,7 +121,7 @@ TEST(BuildSpec, OutputFormat_MustFitTheJob) {
   const auto build = [&] { return BuildSpec(options, job, "/p.so", "", {}, {1, true}); };
   job.output_format = "tsv";
   options.output_format = "jsonl";
-  EXPECT_EQ(build()->config.output_format, wire::OutputFormat::kJsonLines);
+  EXPECT_EQ(build()->config.writing.output_format, wire::OutputFormat::kJsonLines);
   options.output_format = "raw";
   EXPECT_THAT(build().error().text, HasSubstr("writes keys and values"));
   job.output_format = "raw";
@@ -164,16 +165,16 @@ TEST(ReadRunOptions, Wrong_NamesTheOptionAndTheForm) {
 
 TEST(SettingsOf, RoundTrip_ThroughOptions) {
   wire::JobSpec spec;
-  spec.config.reducers = 9;
-  spec.config.split_bytes = 12345;
-  spec.config.params = {{"a", "1"}};
-  spec.config.max_attempts = 2;
-  spec.config.max_failed_permille = 25;
-  spec.config.skip_bad_records = 7;
-  spec.config.backup = false;
-  spec.config.backup_factor_percent = 205;
-  spec.config.input_format = wire::InputFormat::kFixed;
-  spec.config.record_bytes = 10;
+  spec.config.shuffle.reducers = 9;
+  spec.config.splits.split_bytes = 12345;
+  spec.config.code.params = {{"a", "1"}};
+  spec.config.faults.max_attempts = 2;
+  spec.config.faults.max_failed_permille = 25;
+  spec.config.faults.skip_bad_records = 7;
+  spec.config.faults.backup = false;
+  spec.config.faults.backup_factor_percent = 205;
+  spec.config.reading.input_format = wire::InputFormat::kFixed;
+  spec.config.reading.record_bytes = 10;
   spec.inputs.push_back({"/in/file", "left", 1, 1, wire::Compression::kNone});
   Settings settings = Make({{"output", "/o"}});
   for (auto& [name, setting] : SettingsOf(spec, "j1")) settings.AddWeaker(name, setting);
@@ -182,13 +183,13 @@ TEST(SettingsOf, RoundTrip_ThroughOptions) {
 
   ASSERT_TRUE(options.has_value()) << options.error().text;
   EXPECT_EQ(options->reducers, 9u);
-  EXPECT_EQ(options->config.split_bytes, 12345u);
-  EXPECT_EQ(options->config.max_attempts, 2u);
-  EXPECT_EQ(options->config.max_failed_permille, 25u);
-  EXPECT_EQ(options->config.skip_bad_records, 7u);
-  EXPECT_FALSE(options->config.backup);
-  EXPECT_EQ(options->config.backup_factor_percent, 205u);
-  EXPECT_EQ(options->config.record_bytes, 10u);
+  EXPECT_EQ(options->config.splits.split_bytes, 12345u);
+  EXPECT_EQ(options->config.faults.max_attempts, 2u);
+  EXPECT_EQ(options->config.faults.max_failed_permille, 25u);
+  EXPECT_EQ(options->config.faults.skip_bad_records, 7u);
+  EXPECT_FALSE(options->config.faults.backup);
+  EXPECT_EQ(options->config.faults.backup_factor_percent, 205u);
+  EXPECT_EQ(options->config.reading.record_bytes, 10u);
   EXPECT_THAT(options->params, ElementsAre("a=1"));
   ASSERT_EQ(options->inputs.size(), 1u);
   EXPECT_EQ(options->inputs[0].tag, "left");
@@ -234,12 +235,12 @@ TEST(BuildSpec, Defaults_ComeFromThePlugin) {
 
   ASSERT_TRUE(spec.has_value()) << spec.error().text;
   EXPECT_EQ(spec->config.name, "wc");
-  EXPECT_EQ(spec->config.plugin_name, "wc.so");
-  EXPECT_EQ(spec->config.input_format, wire::InputFormat::kBlocks);
-  EXPECT_EQ(spec->config.params.at("n"), "3");
-  EXPECT_EQ(spec->config.reducers, 2u);
-  EXPECT_EQ(spec->config.split_bytes, 5u);
-  EXPECT_FALSE(spec->config.combine);
+  EXPECT_EQ(spec->config.code.plugin_name, "wc.so");
+  EXPECT_EQ(spec->config.reading.input_format, wire::InputFormat::kBlocks);
+  EXPECT_EQ(spec->config.code.params.at("n"), "3");
+  EXPECT_EQ(spec->config.shuffle.reducers, 2u);
+  EXPECT_EQ(spec->config.splits.split_bytes, 5u);
+  EXPECT_FALSE(spec->config.shuffle.combine);
 }
 
 TEST(BuildSpec, RowsOfCsv) {
@@ -251,7 +252,7 @@ TEST(BuildSpec, RowsOfCsv) {
     return BuildSpec(options, job, "/p.so", "",
                      {{"/in.csv", "", bytes, 1, wire::Compression::kNone}}, {1, false});
   };
-  EXPECT_EQ(build(1)->config.input_format, wire::InputFormat::kCsv);
+  EXPECT_EQ(build(1)->config.reading.input_format, wire::InputFormat::kCsv);
   const auto note = [&](uint64_t bytes) {
     wire::JobSpec spec = *build(bytes);
     return DecideCsvSplits(PosixEnv(), /*reads_header=*/true, /*has_own_size=*/false, spec)
@@ -259,13 +260,13 @@ TEST(BuildSpec, RowsOfCsv) {
         .note;
   };
   EXPECT_EQ(note(5ull << 30), "");
-  options.config.max_failed_permille = 10;
+  options.config.faults.max_failed_permille = 10;
   EXPECT_EQ(note(1), "");
   EXPECT_THAT(note(5ull << 30), HasSubstr("a single map task reads all 5.0 GiB of /in.csv"));
   options.input_format_given = true;
-  ASSERT_TRUE(ParseInputFormat("lines", options.config).has_value());
+  ASSERT_TRUE(ParseInputFormat("lines", options.config.reading).has_value());
   EXPECT_EQ(note(5ull << 30), "");
-  ASSERT_TRUE(ParseInputFormat("blocks", options.config).has_value());
+  ASSERT_TRUE(ParseInputFormat("blocks", options.config.reading).has_value());
   EXPECT_THAT(build(1).error().text, HasSubstr("job J reads CSV rows"));
 }
 

@@ -192,10 +192,10 @@ TEST(ProtectWorkDirectory, KeepsOldWorkersFromPipelinesAndTheirOutputs) {
   tree.Write("made/_work/a/part-r-00000", "x");
   const auto minor = [&tree](const char* output, std::map<std::string, std::string> labels) {
     wire::JobConfig config;
-    config.output_dir = tree.Path(output);
+    config.writing.output_dir = tree.Path(output);
     config.labels = std::move(labels);
     ProtectWorkDirectory(PosixEnv(), config);
-    return config.needs_minor;
+    return config.plan.needs_minor;
   };
   EXPECT_EQ(minor("new", {}), 0u);
   EXPECT_EQ(minor("made", {}), 1u);

@@ -41,7 +41,7 @@ using SimulatedKeys = std::function<double(double file, double place, double cha
 // Plays `mrtask sample`, and returns the size of the largest part beside the mean.
 double LargestSimulatedPart(const wire::JobSpec& spec, uint32_t reducers,
                             const SimulatedKeys& key_at) {
-  Random random(spec.config.seed);
+  Random random(spec.config.code.seed);
   const auto chance = [&] { return static_cast<double>(random.Next() >> 11) * 0x1p-53; };
   const wire::SampleOrder order = PlanSample(spec, SampleSizeFor(reducers));
   wire::SampleReport report;
@@ -84,8 +84,8 @@ TEST(TotalOrder, CompressedFiles_GiveEvenPartsWhetherOrNotAllAreScanned) {
   const auto each_sorted = [](double, double place, double) { return place; };
   for (const uint64_t bytes : {uint64_t{400} << 10, uint64_t{20} << 20, uint64_t{4} << 30}) {
     wire::JobSpec spec = SpecOfEqualFiles(300, bytes, wire::Compression::kGzip);
-    for (spec.config.seed = 1; spec.config.seed <= 3; ++spec.config.seed) {
-      SCOPED_TRACE(StrCat(bytes, " bytes, seed ", spec.config.seed));
+    for (spec.config.code.seed = 1; spec.config.code.seed <= 3; ++spec.config.code.seed) {
+      SCOPED_TRACE(StrCat(bytes, " bytes, seed ", spec.config.code.seed));
       EXPECT_LE(LargestSimulatedPart(spec, 20, ShuffledKey), 1.2);
       EXPECT_LE(LargestSimulatedPart(spec, 20, daily), 1.2);
       EXPECT_LE(LargestSimulatedPart(spec, 20, each_sorted), 1.2);
@@ -131,7 +131,7 @@ TEST(PlanSample, Places_DependOnlyOnTheSeed) {
   wire::JobSpec spec = SpecOfEqualFiles(1, 1u << 30, wire::Compression::kNone);
   const wire::SampleOrder first = PlanSample(spec, {});
   EXPECT_TRUE(PlanSample(spec, {}).probes == first.probes);
-  ++spec.config.seed;
+  ++spec.config.code.seed;
   EXPECT_FALSE(PlanSample(spec, {}).probes == first.probes);
 }
 

@@ -167,7 +167,7 @@ TEST_F(SizeJobTest, Slots_AreTheExpectedOnes_InTasksOfTheJob) {
   options_.expected_slots = 200;
   EXPECT_EQ(Sized("/in", 10 * kGi, 0).reducers, 190u);
   EXPECT_EQ(Sized("/in", 10 * kGi, 4).reducers, 190u);
-  options_.config.slots_per_task = 10;
+  options_.config.limits.slots_per_task = 10;
   EXPECT_EQ(Sized("/in", 10 * kGi, 4).reducers, 19u);
   options_.expected_slots.reset();
   EXPECT_EQ(Sized("/in", 10 * kGi, 4).reducers, 10u) << "a larger worker may come";
@@ -188,8 +188,9 @@ TEST_F(SizeJobTest, SmallObjects_CountByTheTimeToOpenThem) {
     return BuildSpec(options_, job, "/p.so", "", files, {32, false}).value().config;
   };
   const wire::JobConfig config = sized("s3://bucket/in");
-  EXPECT_EQ(config.open_bytes, 256u << 10);
-  EXPECT_EQ(config.split_bytes / (config.open_bytes + 1000), 105u) << "three tasks for each slot";
+  EXPECT_EQ(config.plan.open_bytes, 256u << 10);
+  EXPECT_EQ(config.splits.split_bytes / (config.plan.open_bytes + 1000), 105u)
+      << "three tasks for each slot";
   EXPECT_EQ(sized("/in").open_bytes, 0u);
   options_.split_given = true;
   EXPECT_EQ(sized("s3://bucket/in").open_bytes, 0u);
@@ -198,8 +199,8 @@ TEST_F(SizeJobTest, SmallObjects_CountByTheTimeToOpenThem) {
 class OutputFactorTest : public testing::Test {
  protected:
   OutputFactorTest() {
-    config_.plugin_sha256 = "abc";
-    config_.job_name = "Sales";
+    config_.code.plugin_sha256 = "abc";
+    config_.code.job_name = "Sales";
   }
   // -1: there is none.
   double FactorAfter(const wire::JobConfig& earlier) const {
@@ -228,14 +229,14 @@ TEST_F(OutputFactorTest, OtherCode_IsIgnored) {
     change(earlier);
     return FactorAfter(earlier);
   };
-  EXPECT_EQ(after([](auto& earlier) { earlier.plugin_sha256 = "abd"; }), -1);
-  EXPECT_EQ(after([](auto& earlier) { earlier.job_name = "Stock"; }), -1);
-  EXPECT_EQ(after([](auto& earlier) { earlier.combine = false; }), -1);
-  EXPECT_EQ(after([](auto& earlier) { earlier.reducers = 0; }), -1);
-  EXPECT_EQ(after([](auto& earlier) { earlier.params["map"] = "europe"; }), 2);
-  config_.job_name = "stream";
-  EXPECT_EQ(after([](auto& earlier) { earlier.params["map"] = "cat"; }), -1);
-  EXPECT_EQ(after([](auto& earlier) { earlier.params["reduce"] = "cat"; }), 2);
+  EXPECT_EQ(after([](auto& earlier) { earlier.code.plugin_sha256 = "abd"; }), -1);
+  EXPECT_EQ(after([](auto& earlier) { earlier.code.job_name = "Stock"; }), -1);
+  EXPECT_EQ(after([](auto& earlier) { earlier.shuffle.combine = false; }), -1);
+  EXPECT_EQ(after([](auto& earlier) { earlier.shuffle.reducers = 0; }), -1);
+  EXPECT_EQ(after([](auto& earlier) { earlier.code.params["map"] = "europe"; }), 2);
+  config_.code.job_name = "stream";
+  EXPECT_EQ(after([](auto& earlier) { earlier.code.params["map"] = "cat"; }), -1);
+  EXPECT_EQ(after([](auto& earlier) { earlier.code.params["reduce"] = "cat"; }), 2);
 }
 
 }  // namespace sizing_test

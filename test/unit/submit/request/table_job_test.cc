@@ -93,12 +93,12 @@ class TableJobs : public testing::Test {
 
 TEST_F(TableJobs, Rows_AreWrittenAsParquetUnlessJsonLinesAreWanted) {
   const wire::JobConfig config = Config(rows_, "--row-group-size 1Mi");
-  EXPECT_EQ(config.output_format, wire::OutputFormat::kParquet);
-  EXPECT_EQ(config.row_group_bytes, 1u << 20);
-  EXPECT_TRUE(config.needs_parquet);
+  EXPECT_EQ(config.writing.output_format, wire::OutputFormat::kParquet);
+  EXPECT_EQ(config.writing.row_group_bytes, 1u << 20);
+  EXPECT_TRUE(config.plan.needs_parquet);
   EXPECT_EQ(Config(rows_, "--output-format jsonl").output_format, wire::OutputFormat::kJsonLines);
   EXPECT_FALSE(Config(rows_, "--output-format jsonl").needs_parquet);
-  EXPECT_EQ(SpecFrom(rows_, OptionsOf("run p.so /a --local -o -"))->config.output_format,
+  EXPECT_EQ(SpecFrom(rows_, OptionsOf("run p.so /a --local -o -"))->config.writing.output_format,
             wire::OutputFormat::kJsonLines);
   EXPECT_THAT(Refusal(rows_, "--output-format tsv"), HasSubstr("use parquet, jsonl or csv"));
   EXPECT_THAT(Refusal(lines_, "--output-format parquet"), HasSubstr("mr::Rows"));
@@ -112,7 +112,7 @@ TEST_F(TableJobs, CompressOutput_IsForPagesOrTextOrBoth) {
   using enum Compression;
   const auto codecs = [](const PluginJob& job, const std::string& codec) {
     const wire::JobConfig config = Config(job, codec.empty() ? "" : "--compress-output " + codec);
-    return std::pair(config.output_compression, config.page_compression);
+    return std::pair(config.writing.output_compression, config.writing.page_compression);
   };
   EXPECT_EQ(codecs(rows_, ""), std::pair(kNone, kZstd));
   EXPECT_EQ(codecs(rows_, "none"), std::pair(kNone, kNone));
@@ -131,11 +131,11 @@ TEST_F(TableJobs, CompressOutput_IsForPagesOrTextOrBoth) {
 
 TEST_F(TableJobs, InputFormatCsv_DescribesTheFilesOfTables) {
   const wire::JobConfig rows = Config(rows_, "--input-format csv --csv-separator ;");
-  EXPECT_TRUE(rows.all_csv);
-  EXPECT_EQ(rows.input_format, wire::InputFormat::kRows);
+  EXPECT_TRUE(rows.reading.all_csv);
+  EXPECT_EQ(rows.reading.input_format, wire::InputFormat::kRows);
   const wire::JobConfig column = Config(Job("blocks", "tsv"), "--columns a --input-format csv");
-  EXPECT_TRUE(column.all_csv);
-  EXPECT_EQ(column.input_format, wire::InputFormat::kBlocks);
+  EXPECT_TRUE(column.reading.all_csv);
+  EXPECT_EQ(column.reading.input_format, wire::InputFormat::kBlocks);
   EXPECT_FALSE(WithoutFirstStageOptions(column).all_csv);
   EXPECT_FALSE(Config(lines_, "--input-format csv").all_csv);
   EXPECT_EQ(Config(lines_, "--columns a --csv-separator tab --skip-header 2").column, "a");
@@ -207,7 +207,7 @@ TEST_F(TableJobs, Inputs_MayBeParquetOfAnyName) {
     EXPECT_THAT(warnings, ElementsAre());
     if (!judged) return ShownText(judged.error());
     EXPECT_EQ(spec.inputs.front().compression, Compression::kNone);
-    return std::string(spec.config.needs_parquet ? "Parquet" : "text");
+    return std::string(spec.config.plan.needs_parquet ? "Parquet" : "text");
   };
   const std::string whole = ParquetBytes();
   for (const char* name : {"a.parquet", "000000_0", "a.parquet.gzip", "a.snappy"})
@@ -228,10 +228,10 @@ TEST_F(TableJobs, FilesThatAreNotInspected_NeedTheModuleByTheirName) {
   wire::JobSpec spec{Config(filter_, ""), {}};
   spec.inputs.assign(300, File("a.jsonl", "{}\n"));
   ASSERT_TRUE(JudgeInputs(PosixEnv(), std::nullopt, spec).has_value());
-  EXPECT_FALSE(spec.config.needs_parquet);
+  EXPECT_FALSE(spec.config.plan.needs_parquet);
   spec.inputs.push_back({"/elsewhere/b.parquet", "", 100, 0, Compression::kAuto});
   ASSERT_TRUE(JudgeInputs(PosixEnv(), std::nullopt, spec).has_value());
-  EXPECT_TRUE(spec.config.needs_parquet);
+  EXPECT_TRUE(spec.config.plan.needs_parquet);
 }
 
 TEST_F(TableJobs, Markers_BesideParquetFilesAreSkipped) {
@@ -255,17 +255,17 @@ TEST_F(TableJobs, EachFormat_IsCutInItsOwnWay) {
     ASSERT_TRUE(DecideCsvSplits(PosixEnv(), false, true, spec).has_value());
   };
   prepare();
-  EXPECT_FALSE(spec.config.split_csv);
+  EXPECT_FALSE(spec.config.plan.split_csv);
   spec.inputs.push_back(File("c.csv", "name,city\nada,oslo\n"));
   EXPECT_FALSE(CanBeCut(spec.config, {"c.csv", "", 99, 0, Compression::kNone, "", 5}));
   prepare();
-  EXPECT_TRUE(spec.config.split_csv);
+  EXPECT_TRUE(spec.config.plan.split_csv);
   EXPECT_EQ(spec.inputs[0].data_begin, 4u);
   EXPECT_EQ(spec.inputs[1].data_begin, 6u);
   EXPECT_EQ(spec.inputs[2].data_begin, 0u);
   for (const wire::InputFile& file : spec.inputs) EXPECT_TRUE(CanBeCut(spec.config, file));
   EXPECT_FALSE(CanBeCut(spec.config, {"d.csv.gz", "", 99, 0, Compression::kBgzf}));
-  spec.config.per_file = true;
+  spec.config.splits.per_file = true;
   for (const wire::InputFile& file : spec.inputs) EXPECT_FALSE(CanBeCut(spec.config, file));
 }
 

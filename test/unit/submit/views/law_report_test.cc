@@ -8,8 +8,8 @@ namespace {
 class LawReportTest : public testing::Test {
  protected:
   LawReportTest() {
-    order_.config.job_name = "Mean";
-    order_.config.plugin_name = "mean.so";
+    order_.config.code.job_name = "Mean";
+    order_.config.code.plugin_name = "mean.so";
     report_.records = 31'102;
     report_.bytes = 4'400'000;
     report_.files = 66;

@@ -44,7 +44,7 @@ SavedJob Job(uint32_t tasks, uint32_t failed = 0) {
                        fails ? wire::AttemptState::kFailed : wire::AttemptState::kCompleted));
   }
   saved.tasks.Update(std::move(all));
-  saved.spec.config.params["token"] = "secret";
+  saved.spec.config.code.params["token"] = "secret";
   saved.events.resize(1000);
   for (uint64_t i = 0; i < saved.events.size(); ++i) saved.events[i].seq = {1, i + 1};
   return saved;

@@ -102,7 +102,7 @@ TEST(CompressedSplits, Read_Header_IsLeftOutOnce) {
   MemoryEnv env;
   const wire::InputFile file = AddInput(env, "a.bgz", Bgzf("name\none\ntwo\nthree\n", 3));
   wire::JobConfig config = Reading(InputFormat::kLines);
-  config.skip_header = 1;
+  config.reading.skip_header = 1;
   EXPECT_TRUE(CanBeCut(config, file));
   for (const uint64_t step : {uint64_t{1}, uint64_t{40}, file.size_bytes}) {
     std::vector<std::string> found;
@@ -113,7 +113,7 @@ TEST(CompressedSplits, Read_Header_IsLeftOutOnce) {
     }
     EXPECT_THAT(found, testing::ElementsAre("one", "two", "three")) << step;
   }
-  config.skip_header = 2;
+  config.reading.skip_header = 2;
   EXPECT_FALSE(CanBeCut(config, file));
 }
 

@@ -101,8 +101,8 @@ struct SplitRows {
 // Reads a file as a job does: each split guesses, and is read again if the one before refutes that.
 Result<SplitRows> ReadGuessing(Env& env, const wire::InputFile& file, uint64_t split_bytes,
                                wire::JobConfig config = {}) {
-  config.input_format = InputFormat::kCsv;
-  config.split_csv = true;
+  config.reading.input_format = InputFormat::kCsv;
+  config.plan.split_csv = true;
   SplitRows all;
   wire::RowBounds before;
   for (uint64_t begin = 0; begin < file.size_bytes; begin += split_bytes) {
@@ -159,8 +159,8 @@ TEST(CsvReader, EverySplitSize_GivesEveryRowOnce) {
     const wire::InputFile file = AddInput(env, "table", text);
     std::vector<ReadRecord> rows = ScalarRows(text).value_or(std::vector<ReadRecord>());
     wire::JobConfig config;
-    config.skip_header = std::min<uint32_t>(round / 5, rows.size());
-    rows.erase(rows.begin(), rows.begin() + config.skip_header);
+    config.reading.skip_header = std::min<uint32_t>(round / 5, rows.size());
+    rows.erase(rows.begin(), rows.begin() + config.reading.skip_header);
     for (uint64_t size = 1; size <= text.size(); ++size) {
       const auto read = ReadGuessing(env, file, size, config);
       ASSERT_TRUE(read.has_value()) << read.error().text;
@@ -220,7 +220,7 @@ TEST(CsvReader, GrownFile_LosesItsHalfWrittenRow_AtEverySplitSize) {
   file.sample_hash = SampleHash(**env.OpenForRead(file.path), file.size_bytes).value();
   env.Write(file.path, whole + half + "\nh\"\n");
   wire::JobConfig config;
-  config.growing_inputs = true;
+  config.reading.growing_inputs = true;
   for (uint64_t size = 1; size <= file.size_bytes; ++size) {
     const auto read = ReadGuessing(env, file, size, config);
     ASSERT_TRUE(read.has_value()) << read.error().text;

@@ -67,7 +67,7 @@ TEST(FormatTable, EachRecordFormat_OpensItsOwnReader) {
   mr::test::MemoryEnv env;
   for (const auto& [name, records] : expected) {
     wire::JobConfig config;
-    ASSERT_TRUE(ParseInputFormat(name, config)) << name;
+    ASSERT_TRUE(ParseInputFormat(name, config.reading)) << name;
     const auto reader = RecordReader::Open(env, {Store(env, "", text), 0, text.size()}, config);
     ASSERT_EQ(reader.has_value(), !records.empty()) << name;
     Texts found;
@@ -107,8 +107,8 @@ TEST(FormatTable, EachTableFormat_GivesItsRowsOnceWhereverItIsCut) {
     SCOPED_TRACE(row.name);
     const bool is_single = row.layout == wire::RowLayout::kSingle;
     wire::JobConfig config;
-    ASSERT_TRUE(ParseInputFormat(is_single ? "files" : "rows", config));
-    config.split_csv = true;
+    ASSERT_TRUE(ParseInputFormat(is_single ? "files" : "rows", config.reading));
+    config.plan.split_csv = true;
     const wire::InputFile file = Store(env, row.suffixes[0], samples.at(row.name));
     EXPECT_EQ(CanBeCut(config, file), !is_single && !wire::IsStream(row.format));
     for (uint64_t cut = 1; cut < file.size_bytes; ++cut) {
@@ -142,13 +142,13 @@ TEST(ReadRequest, TranslatesTheReservedParameters) {
 
 TEST(PythonJobs, AreRecognisedByTheirParametersOrElseByThePluginName) {
   wire::JobConfig config;
-  config.params = {{"python", "python3"}};
-  EXPECT_FALSE(wire::IsPythonJob(config));
-  config.params["mr_columns"] = "";
-  EXPECT_TRUE(wire::IsPythonJob(config));
-  config.params.clear();
-  config.plugin_name = "python.so";
-  EXPECT_TRUE(wire::IsPythonJob(config));
+  config.code.params = {{"python", "python3"}};
+  EXPECT_FALSE(wire::IsPythonJob(config.code));
+  config.code.params["mr_columns"] = "";
+  EXPECT_TRUE(wire::IsPythonJob(config.code));
+  config.code.params.clear();
+  config.code.plugin_name = "python.so";
+  EXPECT_TRUE(wire::IsPythonJob(config.code));
 }
 
 }  // namespace

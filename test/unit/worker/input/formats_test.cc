@@ -25,7 +25,7 @@ using Strings = std::vector<std::string>;
 
 wire::JobConfig Format(std::string_view text) {
   wire::JobConfig config;
-  const Status parsed = ParseInputFormat(text, config);
+  const Status parsed = ParseInputFormat(text, config.reading);
   EXPECT_TRUE(parsed.has_value()) << parsed.error().text;
   return config;
 }
@@ -68,17 +68,17 @@ Strings RowsOf(std::string_view text) {
 }
 
 Strings Expected(std::string_view text, const wire::JobConfig& config) {
-  switch (config.input_format) {
+  switch (config.reading.input_format) {
     case InputFormat::kDelimited:
-      return SplitAt(text, config.delimiter);
+      return SplitAt(text, config.reading.delimiter);
     case InputFormat::kStanzas:
       return StanzasOf(text);
     case InputFormat::kCsv:
       return RowsOf(text);
     case InputFormat::kFixed: {
       Strings records;
-      for (size_t at = 0; at < text.size(); at += config.record_bytes)
-        records.emplace_back(text.substr(at, config.record_bytes));
+      for (size_t at = 0; at < text.size(); at += config.reading.record_bytes)
+        records.emplace_back(text.substr(at, config.reading.record_bytes));
       return records;
     }
     default:
@@ -128,14 +128,15 @@ std::string RandomText(Random& random, const wire::JobConfig& config) {
   const Strings plain = {"\n", "\n\n", "\r\n", "\r",  "a",  "bc",          std::string(1, '\0'),
                          ";",  "|;",   "|",    "x\n", "y;", "long record", "z\n\r\n"};
   const Strings rows = {"a,b\n", "\n", "\r\n", "\"x\ny\",2\r\n", "\"\"\"\n\"\n", "c", ",d"};
-  const Strings& pieces = config.input_format == InputFormat::kCsv ? rows : plain;
+  const Strings& pieces = config.reading.input_format == InputFormat::kCsv ? rows : plain;
   std::string text;
   for (uint64_t left = random.Below(14); left > 0; --left) {
     const std::string& piece = pieces[random.Below(pieces.size())];
     const bool begins_field = text.empty() || text.back() == '\n';
     if (begins_field || piece.front() != '"') text += piece;
   }
-  if (config.record_bytes > 0) text.resize(text.size() / config.record_bytes * config.record_bytes);
+  if (config.reading.record_bytes > 0)
+    text.resize(text.size() / config.reading.record_bytes * config.reading.record_bytes);
   return text;
 }
 
@@ -150,18 +151,19 @@ TEST(Formats, AnySplitSizeAndHeader_GiveTheRecordsOfASimpleProgram) {
     wire::JobConfig config = Format(format);
     for (int round = 0; round < 150; ++round) {
       const std::string text = RandomText(random, config);
-      config.skip_header = static_cast<uint32_t>(random.Below(4));
+      config.reading.skip_header = static_cast<uint32_t>(random.Below(4));
       Strings wanted = Expected(text, config);
-      const size_t header = std::min<size_t>(wanted.size(), config.skip_header);
+      const size_t header = std::min<size_t>(wanted.size(), config.reading.skip_header);
       wanted.erase(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(header));
-      for (config.split_bytes = 1; config.split_bytes <= text.size() + 1; ++config.split_bytes) {
+      for (config.splits.split_bytes = 1; config.splits.split_bytes <= text.size() + 1;
+           ++config.splits.split_bytes) {
         const auto read = ReadAsJob(env, SpecFor(env, config, text));
         ASSERT_TRUE(read.has_value()) << read.error().text;
         ASSERT_EQ(read->records, wanted)
-            << format << ", header " << config.skip_header << ", splits of " << config.split_bytes
-            << ": " << testing::PrintToString(text);
+            << format << ", header " << config.reading.skip_header << ", splits of "
+            << config.splits.split_bytes << ": " << testing::PrintToString(text);
         ASSERT_EQ(read->dropped.header_records, header)
-            << format << ", splits of " << config.split_bytes << ": "
+            << format << ", splits of " << config.splits.split_bytes << ": "
             << testing::PrintToString(text);
       }
     }
@@ -171,14 +173,15 @@ TEST(Formats, AnySplitSizeAndHeader_GiveTheRecordsOfASimpleProgram) {
 TEST(Formats, BlocksWithAHeader_LackItsLines) {
   MemoryEnv env;
   wire::JobConfig config = Format("blocks");
-  config.skip_header = 2;
+  config.reading.skip_header = 2;
   const std::string text = "names\nunits\r\nfirst\n\nlast";
-  for (config.split_bytes = 1; config.split_bytes <= text.size(); ++config.split_bytes) {
+  for (config.splits.split_bytes = 1; config.splits.split_bytes <= text.size();
+       ++config.splits.split_bytes) {
     const auto read = ReadAsJob(env, SpecFor(env, config, text));
     ASSERT_TRUE(read.has_value());
     std::string joined;
     for (const std::string& block : read->records) joined += block;
-    EXPECT_EQ(joined, "first\n\nlast") << config.split_bytes;
+    EXPECT_EQ(joined, "first\n\nlast") << config.splits.split_bytes;
   }
 }
 
@@ -187,7 +190,7 @@ TEST(Formats, CompressedFile_HasAHeaderToo) {
   for (const std::string_view format : {"lines", "stanzas", "csv", "delimited:\\n"}) {
     wire::JobSpec spec;
     spec.config = Format(format);
-    spec.config.skip_header = 1;
+    spec.config.reading.skip_header = 1;
     spec.inputs = {AddInput(env, "t.gz", Gzip("name\n\nada\n\n")),
                    AddInput(env, "empty.gz", Gzip(""))};
     const auto read = ReadAsJob(env, spec);
@@ -205,10 +208,11 @@ TEST(Formats, LongRecordsAcrossAllBuffers) {
     text += std::string(static_cast<size_t>(i) * 7919, 'x') + (i % 3 == 0 ? "\r\n|;" : "\n\n|;");
   for (const std::string_view format : {"delimited:|;", "stanzas", "lines"}) {
     wire::JobConfig config = Format(format);
-    for (config.split_bytes = 300'007; config.split_bytes < text.size(); config.split_bytes *= 3) {
+    for (config.splits.split_bytes = 300'007; config.splits.split_bytes < text.size();
+         config.splits.split_bytes *= 3) {
       const auto read = ReadAsJob(env, SpecFor(env, config, text));
       ASSERT_TRUE(read.has_value());
-      ASSERT_TRUE(read->records == Expected(text, config)) << format << config.split_bytes;
+      ASSERT_TRUE(read->records == Expected(text, config)) << format << config.splits.split_bytes;
     }
   }
 }
@@ -216,8 +220,8 @@ TEST(Formats, LongRecordsAcrossAllBuffers) {
 TEST(Formats, HeaderLongerThan1MiB_IsRefusedAtSubmission) {
   MemoryEnv env;
   wire::JobSpec spec;
-  spec.config.skip_header = 1;
-  spec.config.split_bytes = 1000;
+  spec.config.reading.skip_header = 1;
+  spec.config.splits.split_bytes = 1000;
   spec.inputs = {AddInput(env, "file", std::string(2u << 20, 'x'))};
   const Status marked = submit::MarkInputs(env, spec);
   ASSERT_FALSE(marked.has_value());
@@ -230,11 +234,12 @@ TEST(GrowingInputs, FileThatGrew_IsReadUpToItsLastCompleteRecord) {
   MemoryEnv env;
   for (const std::string_view format : kFormats) {
     wire::JobConfig config = Format(format);
-    if (!IsText(config.input_format)) continue;
-    config.growing_inputs = true;
+    if (!IsText(config.reading.input_format)) continue;
+    config.reading.growing_inputs = true;
     const std::string text = "one\r\n\r\ntwo|;\n\nthr";
     const Strings all = Expected(text + "ee\n\n", config);
-    for (config.split_bytes = 1; config.split_bytes <= text.size(); ++config.split_bytes) {
+    for (config.splits.split_bytes = 1; config.splits.split_bytes <= text.size();
+         ++config.splits.split_bytes) {
       const wire::JobSpec spec = SpecFor(env, config, text);
       EXPECT_EQ(ReadAsJob(env, spec)->records, Expected(text, config)) << "it has not grown";
       env.Write("/in/file", text + "ee\n\nmore");
@@ -242,7 +247,7 @@ TEST(GrowingInputs, FileThatGrew_IsReadUpToItsLastCompleteRecord) {
       ASSERT_TRUE(read.has_value()) << read.error().text;
       Strings wanted = Expected(text, config);
       if (read->dropped.unfinished_lines > 0) wanted.pop_back();
-      EXPECT_EQ(read->records, wanted) << format << ", splits of " << config.split_bytes;
+      EXPECT_EQ(read->records, wanted) << format << ", splits of " << config.splits.split_bytes;
       EXPECT_EQ(read->dropped.unfinished_lines, 1u) << format;
     }
   }
@@ -251,7 +256,7 @@ TEST(GrowingInputs, FileThatGrew_IsReadUpToItsLastCompleteRecord) {
 TEST(GrowingInputs, RotatedOrTruncatedFile_IsRefused) {
   MemoryEnv env;
   wire::JobConfig config;
-  config.growing_inputs = true;
+  config.reading.growing_inputs = true;
   const wire::JobSpec spec = SpecFor(env, config, "old log\nold line\n");
   for (const std::string_view now : {"old log\n", "new log\nnew line\nmore\n"}) {
     env.Write("/in/file", std::string(now));
@@ -262,7 +267,7 @@ TEST(GrowingInputs, RotatedOrTruncatedFile_IsRefused) {
 TEST(GrowingInputs, LastLineCompletedWhileItWasRead_MustBeReadAgain) {
   MemoryEnv env;
   wire::JobConfig config;
-  config.growing_inputs = true;
+  config.reading.growing_inputs = true;
   const wire::JobSpec spec = SpecFor(env, config, "one\ntw");
   const wire::Split split = WholeSplit(spec.inputs.front());
   const auto reader = RecordReader::Open(env, split, config);

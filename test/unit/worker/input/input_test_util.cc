@@ -31,8 +31,8 @@ wire::Split WholeSplit(const wire::InputFile& file) { return {file, 0, file.size
 
 wire::JobConfig Reading(wire::InputFormat format, uint64_t record_bytes) {
   wire::JobConfig config;
-  config.input_format = format;
-  config.record_bytes = record_bytes;
+  config.reading.input_format = format;
+  config.reading.record_bytes = record_bytes;
   return config;
 }
 

@@ -180,7 +180,7 @@ class PrefetchTest : public testing::Test {
   static constexpr uint64_t kSmallTaskBytes = 8u << 20;  // pieces of 128 KiB
 
   void ReadRows() {
-    config_.input_format = wire::InputFormat::kRows;
+    config_.reading.input_format = wire::InputFormat::kRows;
     job_.input_format = "rows";
   }
   void Begin(uint64_t task_bytes = kTaskBytes) {
@@ -236,7 +236,7 @@ TEST_F(PrefetchTest, SmallTables_TakeOneRequestEach) {
              store_.Put("s3://b/a.parquet", NumbersAsParquet(1))};
   for (wire::Split& split : splits_) split.file.compression = wire::Compression::kAuto;
   Begin();
-  EXPECT_TRUE(HasParquetInput(*inputs_, splits_, config_));
+  EXPECT_TRUE(HasParquetInput(*inputs_, splits_, config_.reading));
   for (size_t i = 0; i < splits_.size(); ++i) EXPECT_EQ(Count(i), 3u) << splits_[i].file.path;
   for (const wire::Split& split : splits_)
     EXPECT_EQ(store_.Get(split).requests, 1) << split.file.path;
@@ -244,7 +244,7 @@ TEST_F(PrefetchTest, SmallTables_TakeOneRequestEach) {
 
 TEST_F(PrefetchTest, ManyObjects_TakeOneRequestEach_EvenTheOneThatIsLookedAtFirst) {
   for (const auto format : {wire::InputFormat::kLines, wire::InputFormat::kWhole}) {
-    config_.input_format = format;
+    config_.reading.input_format = format;
     PutLines(300, 2);
     splits_.push_back(store_.Put("s3://b/largest", TenByteLines(2) + "more"));
     for (wire::Split& split : splits_) split.file.compression = wire::Compression::kAuto;

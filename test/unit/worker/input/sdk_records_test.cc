@@ -77,7 +77,7 @@ Records JoinBlocks(const Records& blocks) {
 
 void ExpectSameRecords(std::string_view format) {
   wire::JobConfig config;
-  ASSERT_TRUE(ParseInputFormat(format, config).has_value()) << format;
+  ASSERT_TRUE(ParseInputFormat(format, config.reading).has_value()) << format;
   const bool can_be_cut = CanBeCut(config, wire::Compression::kNone, false);
   const auto comparable = [format](const Records& records) {
     return format == "blocks" ? JoinBlocks(records) : records;

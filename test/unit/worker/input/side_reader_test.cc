@@ -47,7 +47,7 @@ class SideReaderTest : public testing::Test {
 
   // Returns the ids that map() has got, or the message of its failure.
   std::string Read(const std::string& path, uint32_t part = MR_ALL_PARTS) {
-    fixture_.assignment.config.side_files["table"] = scratch_ / path;
+    fixture_.assignment.config.code.side_files["table"] = scratch_ / path;
     part_ = part;
     ids_.clear();
     places_.clear();
@@ -159,9 +159,9 @@ TEST_F(SideReaderTest, Callback_GetsBatchesAndMayEndTheReading) {
 
 TEST_F(SideReaderTest, BadRow_IsNotBlamedOnTheRecordThatIsMapped) {
   wire::JobConfig& config = fixture_.assignment.config;
-  config.skip_bad_records = 5;
-  config.skip_header = 1;
-  config.all_csv = true;
+  config.faults.skip_bad_records = 5;
+  config.reading.skip_header = 1;
+  config.reading.all_csv = true;
   Write("t.jsonl", "{\"id\":1}\n\n{\"id\":null}\n");
   EXPECT_THAT(Read("t.jsonl"), HasSubstr("t.jsonl line 3, column id: null"));
   EXPECT_THAT(ids_, ElementsAre("1")) << "options for inputs do not apply";

@@ -33,9 +33,9 @@ FoldResult RunFoldJob(const std::string& name, const std::string& text, const Fo
   std::vector<Segment> segments;
   for (const wire::Split& split : WriteInput(scratch / "in", text, run.split)) {
     AttemptFixture map(scratch / StrCat("map", segments.size()));
-    map.assignment.config.reducers = 1;
-    map.assignment.config.combine = run.combine;
-    map.assignment.config.task_memory_bytes = run.memory;
+    map.assignment.config.shuffle.reducers = 1;
+    map.assignment.config.shuffle.combine = run.combine;
+    map.assignment.config.limits.task_memory_bytes = run.memory;
     const auto mapped = RunMapAttempt(map.context, job, wire::MapWork{{split}});
     CHECK(mapped.has_value()) << mapped.error().message;
     const std::string& path = map.context.map_output_path;
@@ -46,8 +46,8 @@ FoldResult RunFoldJob(const std::string& name, const std::string& text, const Fo
   AttemptFixture reduce(scratch / "reduce");
   reduce.assignment.attempt.task.phase = Phase::kReduce;
   reduce.assignment.attempt.task.index = 0;
-  reduce.assignment.config.reducers = 1;
-  reduce.assignment.config.output_dir = scratch / "out";
+  reduce.assignment.config.shuffle.reducers = 1;
+  reduce.assignment.config.writing.output_dir = scratch / "out";
   const auto reduced = ReduceSegments(reduce.context, job, segments);
   CHECK(reduced.has_value()) << reduced.error().message;
   result.output = *ReadWholeFile(PosixEnv(), scratch / "out/part-r-00000");

@@ -78,8 +78,8 @@ TEST(Fold, SumsThatDoNotFit_AreKeptInSeveralRecords) {
   for (const uint64_t memory : {uint64_t{1} << 20, uint64_t{64} << 20}) {
     ScratchDirectory scratch;
     AttemptFixture fixture(scratch.path());
-    fixture.assignment.config.reducers = 1;
-    fixture.assignment.config.task_memory_bytes = memory;
+    fixture.assignment.config.shuffle.reducers = 1;
+    fixture.assignment.config.limits.task_memory_bytes = memory;
     const auto splits = WriteInput(scratch / "in", text, 1u << 30);
 
     const auto result = RunMapAttempt(fixture.context, job, wire::MapWork{splits});
@@ -104,7 +104,7 @@ TEST(Fold, SumsThatDoNotFit_AreKeptInSeveralRecords) {
 TEST(Fold, KeysInTheInput_AreForMapsOfFolds) {
   ScratchDirectory scratch;
   AttemptFixture fixture(scratch.path());
-  fixture.assignment.config.reducers = 1;
+  fixture.assignment.config.shuffle.reducers = 1;
   const wire::MapWork work{WriteInput(scratch / "in", "some words\n", 100)};
   mr_job_def job = WordCountJob(true, true);
   job.finish = [](void*, mr_sink* sink) {
@@ -130,7 +130,7 @@ TEST(Fold, KeysInTheInput_AreForMapsOfFolds) {
 TEST(Fold, KeysInTheInput_AreNotOfferedForDistinctKeys) {
   ScratchDirectory scratch;
   AttemptFixture fixture(scratch.path());
-  fixture.assignment.config.reducers = 1;
+  fixture.assignment.config.shuffle.reducers = 1;
   std::string text;
   for (int i = 0; i < 90'000; ++i) {
     for (int n = i + 26 * 26; n > 0; n /= 26) text += static_cast<char>('a' + n % 26);

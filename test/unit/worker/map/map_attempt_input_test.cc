@@ -26,7 +26,7 @@ Attempted<wire::MapResult> RunWithInputFault(
       },
       code);
   AttemptFixture fixture(scratch.path(), env);
-  fixture.assignment.config.reducers = 1;
+  fixture.assignment.config.shuffle.reducers = 1;
   auto result = RunMapAttempt(fixture.context, WordCountJob(true, true), wire::MapWork{splits});
   if (!result) {
     EXPECT_EQ(result.error().input_path, path);
@@ -67,7 +67,7 @@ TEST(MapAttemptInput, FileRemovedAfterItWasRead_DoesNotMatter) {
 TEST(MapAttemptInput, MissingFile_IsBadInput) {
   const ScratchDirectory scratch;
   AttemptFixture fixture(scratch.path());
-  fixture.assignment.config.reducers = 1;
+  fixture.assignment.config.shuffle.reducers = 1;
   wire::Split split;
   split.file.path = scratch / "gone.txt";
   split.file.size_bytes = split.end = 10;

@@ -79,7 +79,7 @@ std::string Name(const Case& c) {
 
 class MapAttemptTest : public ::testing::Test {
  protected:
-  MapAttemptTest() : fixture_(scratch_.path()) { fixture_.assignment.config.reducers = 1; }
+  MapAttemptTest() : fixture_(scratch_.path()) { fixture_.assignment.config.shuffle.reducers = 1; }
 
   Attempted<wire::MapResult> Run(const mr_job_def& job, const std::vector<wire::Split>& splits) {
     return RunMapAttempt(fixture_.context, job, wire::MapWork{splits});
@@ -94,10 +94,10 @@ void CheckWordCount(const Case& c, const std::string& text) {
   SCOPED_TRACE(Name(c));
   ScratchDirectory scratch;
   AttemptFixture fixture(scratch.path());
-  fixture.assignment.config.reducers = c.reducers;
-  fixture.assignment.config.combine = c.config_combine;
-  fixture.assignment.config.task_memory_bytes = c.memory;
-  fixture.assignment.config.shuffle_codec = c.codec;
+  fixture.assignment.config.shuffle.reducers = c.reducers;
+  fixture.assignment.config.shuffle.combine = c.config_combine;
+  fixture.assignment.config.limits.task_memory_bytes = c.memory;
+  fixture.assignment.config.shuffle.shuffle_codec = c.codec;
   auto splits = WriteInput(scratch / "input.txt", text, c.split);
 
   auto result =
@@ -144,8 +144,8 @@ uint8_t StoredAs(const std::string& path) {
 TEST_F(MapAttemptTest, AutoCodec_CompressesTheMapOutputOnly) {
   std::string text;
   for (int i = 0; i < 4000; ++i) text += StrCat("word", i % 26, "\tthe same over and over again\n");
-  fixture_.assignment.config.task_memory_bytes = 100'000;
-  fixture_.assignment.config.shuffle_codec = wire::Compression::kAuto;
+  fixture_.assignment.config.limits.task_memory_bytes = 100'000;
+  fixture_.assignment.config.shuffle.shuffle_codec = wire::Compression::kAuto;
   std::vector<uint8_t> spills;
   mr_job_def job = GroupingJob();
   static std::vector<uint8_t>* seen;
@@ -162,7 +162,7 @@ TEST_F(MapAttemptTest, AutoCodec_CompressesTheMapOutputOnly) {
 }
 
 TEST_F(MapAttemptTest, AutoCodec_ThatTheCoordinatorMadeNone_CompressesNothing) {
-  fixture_.assignment.config.shuffle_codec = wire::Compression::kNone;
+  fixture_.assignment.config.shuffle.shuffle_codec = wire::Compression::kNone;
   ASSERT_TRUE(Run(GroupingJob(),
                   WriteInput(scratch_ / "in", "a\t" + std::string(5000, 'x') + "\n", 1u << 30))
                   .has_value());
@@ -173,7 +173,7 @@ TEST_F(MapAttemptTest, AutoCodec_ThatTheCoordinatorMadeNone_CompressesNothing) {
 TEST_F(MapAttemptTest, KeptMemory_IsUsedAgain) {
   Arena kept(0);
   fixture_.context.kept_memory = &kept;
-  fixture_.assignment.config.task_memory_bytes = 16u << 20;
+  fixture_.assignment.config.limits.task_memory_bytes = 16u << 20;
   const char* first = nullptr;
   for (const mr_job_def& job :
        {WordCountJob(true, true), WordCountJob(true, true), WordCountJob(true, true)}) {
@@ -206,8 +206,8 @@ TEST(MapAttempt, CombinerThatDoesNotPay_IsSwitchedOffAndTheResultIsTheSame) {
       SCOPED_TRACE(StrCat("fold ", fold, " memory ", memory));
       ScratchDirectory scratch;
       AttemptFixture fixture(scratch.path());
-      fixture.assignment.config.reducers = 3;
-      fixture.assignment.config.task_memory_bytes = memory;
+      fixture.assignment.config.shuffle.reducers = 3;
+      fixture.assignment.config.limits.task_memory_bytes = memory;
       auto splits = WriteInput(scratch / "input.txt", text, 1u << 30);
       auto result = RunMapAttempt(fixture.context, WordCountJob(fold, true), wire::MapWork{splits});
       ASSERT_TRUE(result.has_value()) << result.error().message;
@@ -253,7 +253,7 @@ TEST(MapAttempt, WordCount_HundredsOfSpills) {
 }
 
 TEST_F(MapAttemptTest, Combiner_RunsAtSpillAndAtMerge) {
-  fixture_.assignment.config.task_memory_bytes = 64u << 10;
+  fixture_.assignment.config.limits.task_memory_bytes = 64u << 10;
   std::string text = RandomText(3, 30'000, 50);
   ASSERT_TRUE(
       Run(WordCountJob(false, true), WriteInput(scratch_ / "in", text, 1u << 30)).has_value());
@@ -265,8 +265,8 @@ TEST_F(MapAttemptTest, Combiner_RunsAtSpillAndAtMerge) {
 
 TEST_F(MapAttemptTest, Output_IsTheSameInEveryAttempt) {
   std::string text = RandomText(4, 20'000, 5'000);
-  fixture_.assignment.config.task_memory_bytes = 64u << 10;
-  fixture_.assignment.config.reducers = 3;
+  fixture_.assignment.config.limits.task_memory_bytes = 64u << 10;
+  fixture_.assignment.config.shuffle.reducers = 3;
   auto splits = WriteInput(scratch_ / "in", text, 10'000);
   for (bool fold : {true, false}) {
     ASSERT_TRUE(Run(WordCountJob(fold, false), splits).has_value());
@@ -283,7 +283,7 @@ TEST_F(MapAttemptTest, Output_IsTheSameInEveryAttempt) {
 // Handles records of 1 MB with a budget of 64 KiB, and keeps the values of equal keys in the order
 // of emission.
 TEST_F(MapAttemptTest, Output_BigRecordsAndOrderOfEqualKeys) {
-  fixture_.assignment.config.task_memory_bytes = 64u << 10;
+  fixture_.assignment.config.limits.task_memory_bytes = 64u << 10;
   std::string text;
   Records expected;
   for (int i = 0; i < 12; ++i) {
@@ -303,7 +303,7 @@ TEST_F(MapAttemptTest, Output_BigRecordsAndOrderOfEqualKeys) {
 }
 
 TEST_F(MapAttemptTest, Output_EmptyInputGivesAnEmptyRun) {
-  fixture_.assignment.config.reducers = 4;
+  fixture_.assignment.config.shuffle.reducers = 4;
   for (bool fold : {true, false}) {
     auto result = Run(WordCountJob(fold, true), {});
     ASSERT_TRUE(result.has_value());
@@ -417,10 +417,10 @@ TEST(MapAttempt, Combiner_OfALocalRunTakesTurns) {
   const auto combined_records = [](uint64_t job, uint32_t maps = 1, uint64_t file_bytes = 20) {
     const ScratchDirectory scratch;
     AttemptFixture fixture(scratch.path());
-    fixture.assignment.config.reducers = 1;
+    fixture.assignment.config.shuffle.reducers = 1;
     fixture.assignment.attempt.task.job.value = job;
     fixture.assignment.map_count = maps;
-    fixture.assignment.config.split_bytes = 1u << 20;
+    fixture.assignment.config.splits.split_bytes = 1u << 20;
     fixture.assignment.work = wire::MapWork{{{{"/in", "", file_bytes}, 0, 20}}};
     const auto splits = WriteInput(scratch / "in", "word word word word\n", 100);
     const auto result =
@@ -453,7 +453,7 @@ TEST_F(MapAttemptTest, Partition_OutOfRangeIsBadOutput) {
   for (bool fold : {true, false}) {
     mr_job_def job = WordCountJob(fold, false);
     job.partition = [](void*, mr_bytes, uint32_t count) { return count; };
-    fixture_.assignment.config.reducers = 2;
+    fixture_.assignment.config.shuffle.reducers = 2;
     auto result = Run(job, WriteInput(scratch_ / "in", "some words\n", 100));
     ASSERT_FALSE(result.has_value());
     EXPECT_EQ(result.error().cause, wire::FailureCause::kBadOutput);
@@ -464,8 +464,8 @@ TEST_F(MapAttemptTest, Partition_OutOfRangeIsBadOutput) {
 TEST_F(MapAttemptTest, Partition_RangesGiveATotalOrder) {
   mr_job_def job = WordCountJob(false, false);
   job.partition_kind = MR_PARTITION_RANGE;
-  fixture_.assignment.config.reducers = 3;
-  fixture_.assignment.config.range_bounds = {"g", "p"};
+  fixture_.assignment.config.shuffle.reducers = 3;
+  fixture_.assignment.config.plan.range_bounds = {"g", "p"};
   const std::string text = RandomText(5, 3000, 1000);
   auto result = Run(job, WriteInput(scratch_ / "in", text, 1u << 30));
   ASSERT_TRUE(result.has_value());
@@ -481,7 +481,7 @@ TEST_F(MapAttemptTest, Partition_RangesGiveATotalOrder) {
     }
   }
   EXPECT_EQ(counts, CountWords(text));
-  fixture_.assignment.config.range_bounds = {"g"};
+  fixture_.assignment.config.plan.range_bounds = {"g"};
   auto refused = Run(job, {});
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().cause, wire::FailureCause::kBadParameter);
@@ -511,22 +511,22 @@ TEST_F(MapAttemptTest, Failure_OfUserCodeNamesTheRecord) {
 }
 
 TEST_F(MapAttemptTest, Config_ThatDoesNotFitTheJobIsRefused) {
-  fixture_.assignment.config.reducers = kMaxPartitions + 1;
+  fixture_.assignment.config.shuffle.reducers = kMaxPartitions + 1;
   auto result = Run(WordCountJob(true, true), {});
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().cause, wire::FailureCause::kBadParameter);
-  fixture_.assignment.config.reducers = 2;
+  fixture_.assignment.config.shuffle.reducers = 2;
   mr_job_def map_only = WordCountJob(false, false);
   map_only.flags = MR_JOB_MAP_ONLY;
   EXPECT_FALSE(Run(map_only, {}).has_value());
-  fixture_.assignment.config.shuffle_codec = wire::Compression::kGzip;
+  fixture_.assignment.config.shuffle.shuffle_codec = wire::Compression::kGzip;
   auto gzip = Run(WordCountJob(true, true), {});
   ASSERT_FALSE(gzip.has_value());
   EXPECT_EQ(gzip.error().cause, wire::FailureCause::kBadParameter);
 }
 
 TEST_F(MapAttemptTest, MapOnly_WritesAndPublishesText) {
-  fixture_.assignment.config.reducers = 0;
+  fixture_.assignment.config.shuffle.reducers = 0;
   mr_job_def job = WordCountJob(false, false);
   job.flags = MR_JOB_MAP_ONLY;
   job.reduce = nullptr;
@@ -542,7 +542,7 @@ TEST_F(MapAttemptTest, MapOnly_WritesAndPublishesText) {
   ASSERT_TRUE(result.has_value()) << result.error().message;
   EXPECT_EQ(fixture_.commits, 1);
   ASSERT_EQ(result->files.size(), 2u);
-  std::string out = fixture_.assignment.config.output_dir;
+  std::string out = fixture_.assignment.config.writing.output_dir;
   EXPECT_EQ(*ReadWholeFile(PosixEnv(), JoinPath(out, "part-m-00000")), "keep 1\nkeep 3\n");
   EXPECT_EQ(*ReadWholeFile(PosixEnv(), JoinPath(out, "odd-m-00000")), "odd\n");
   EXPECT_EQ(Counter("mr.output_records"), 3);
@@ -551,7 +551,7 @@ TEST_F(MapAttemptTest, MapOnly_WritesAndPublishesText) {
 
 // With -r 0, the plugin of a job that could reduce writes text instead of frames.
 TEST_F(MapAttemptTest, MapOnly_OfAJobWithAReducer) {
-  fixture_.assignment.config.reducers = 0;
+  fixture_.assignment.config.shuffle.reducers = 0;
   mr_job_def job = WordCountJob(false, false);
   job.map = [](void*, const mr_records* records, mr_sink* sink) {
     for (uint32_t i = 0; i < records->count; ++i)
@@ -560,7 +560,7 @@ TEST_F(MapAttemptTest, MapOnly_OfAJobWithAReducer) {
   };
   auto result = Run(job, WriteInput(scratch_ / "in", "a\nb\n", 64));
   ASSERT_TRUE(result.has_value()) << result.error().message;
-  std::string out = fixture_.assignment.config.output_dir;
+  std::string out = fixture_.assignment.config.writing.output_dir;
   EXPECT_EQ(*ReadWholeFile(PosixEnv(), JoinPath(out, "part-m-00000")), "a\nb\n");
 }
 
@@ -573,8 +573,8 @@ TEST(MapAttempt, Lesson05_TwoAttemptsAtOnceLeaveBothFilesIntact) {
   auto run = [&](uint32_t number, std::string& bytes) {
     AttemptFixture fixture(scratch / StrCat("attempt", number));
     fixture.assignment.attempt.number = number;
-    fixture.assignment.config.reducers = 3;
-    fixture.assignment.config.task_memory_bytes = 64u << 10;
+    fixture.assignment.config.shuffle.reducers = 3;
+    fixture.assignment.config.limits.task_memory_bytes = 64u << 10;
     fixture.context.map_output_path = scratch / StrCat("j42-m0.", number, ".run");
     auto result = RunMapAttempt(fixture.context, WordCountJob(false, true), wire::MapWork{splits});
     ASSERT_TRUE(result.has_value()) << result.error().message;

@@ -18,8 +18,8 @@ struct Mapped {
 Mapped RunOver(const std::string& text, const mr_job_def& job, uint64_t memory = 64u << 20) {
   ScratchDirectory scratch;
   AttemptFixture fixture(scratch.path());
-  fixture.assignment.config.reducers = 1;
-  fixture.assignment.config.task_memory_bytes = memory;
+  fixture.assignment.config.shuffle.reducers = 1;
+  fixture.assignment.config.limits.task_memory_bytes = memory;
   const auto splits = WriteInput(scratch / "input.txt", text, 1u << 30);
   const auto result = RunMapAttempt(fixture.context, job, wire::MapWork{splits});
   EXPECT_TRUE(result.has_value()) << result.error().message;

@@ -92,8 +92,8 @@ TEST_P(MapMemoryTest, Attempt_StaysWithinTheBudgetWithTenTimesTheInput) {
   ScratchDirectory scratch;
   const auto splits = WriteInput(scratch / "text", Lines(10 * c.budget), 64u << 20);
   AttemptFixture map(scratch / "map");
-  map.assignment.config.reducers = c.reducers;
-  map.assignment.config.task_memory_bytes = c.budget;
+  map.assignment.config.shuffle.reducers = c.reducers;
+  map.assignment.config.limits.task_memory_bytes = c.budget;
 
   ForgetPeak();
   const uint64_t before = MemoryOfThisProcess("VmRSS");
@@ -126,12 +126,12 @@ TEST(PackedShuffle, MapAndReduce_StayWithinTheBudgetWithTenTimesTheInput) {
     AttemptFixture map(scratch / "map"), reduce(scratch / "reduce");
     map.assignment.attempt.task = {JobId{1}, Phase::kMap, 0};
     map.context.map_output_path = RunFilePath(scratch.path(), map.assignment.attempt);
-    map.assignment.config.reducers = 1;
-    map.assignment.config.task_memory_bytes = kBudget;
-    map.assignment.config.pack_shuffle = true;
+    map.assignment.config.shuffle.reducers = 1;
+    map.assignment.config.limits.task_memory_bytes = kBudget;
+    map.assignment.config.plan.pack_shuffle = true;
     reduce.assignment.config = map.assignment.config;
     reduce.assignment.attempt.task = {JobId{1}, Phase::kReduce, 0};
-    reduce.assignment.config.output_dir = scratch / "out";
+    reduce.assignment.config.writing.output_dir = scratch / "out";
     wire::ReduceWork work;
     work.sources.Edit().push_back({map.assignment.attempt, {}, "ipc:///own"});
     FetchOptions fetch;
@@ -223,7 +223,7 @@ TEST(Collectors, AnAttemptsAllocationsDoNotGrowWithItsRecords) {
     ScratchDirectory scratch;
     const auto splits = WriteInput(scratch / "text", Lines(big ? 8u << 20 : 1u << 20), 64u << 20);
     AttemptFixture map(scratch / "map");
-    map.assignment.config.task_memory_bytes = 256u << 20;
+    map.assignment.config.limits.task_memory_bytes = 256u << 20;
     const uint64_t before = Allocations();
     ASSERT_TRUE(
         RunMapAttempt(map.context, WordCountJob(true, true), wire::MapWork{splits}).has_value());
@@ -271,7 +271,7 @@ TEST(Collectors, ACombinersAllocationsDoNotGrowWithItsGroups) {
     ScratchDirectory scratch;
     const auto splits = WriteInput(scratch / "text", Lines(big ? 8u << 20 : 1u << 20), 64u << 20);
     AttemptFixture map(scratch / "map");
-    map.assignment.config.task_memory_bytes = 256u << 20;
+    map.assignment.config.limits.task_memory_bytes = 256u << 20;
     const uint64_t before = Allocations();
     ASSERT_TRUE(RunMapAttempt(map.context, job, wire::MapWork{splits}).has_value());
     counts[big] = Allocations() - before;
@@ -305,7 +305,7 @@ TEST(Reduces, AnAttemptsAllocationsDoNotGrowWithItsRecords) {
       }
       AttemptFixture reduce(scratch / "reduce");
       reduce.assignment.attempt.task = {JobId{1}, Phase::kReduce, 0};
-      reduce.assignment.config.output_dir = scratch / "out";
+      reduce.assignment.config.writing.output_dir = scratch / "out";
       FetchOptions fetch;
       fetch.own_endpoint = "ipc:///own";
       fetch.own_output_dirs = {scratch.path()};

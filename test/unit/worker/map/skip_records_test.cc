@@ -47,7 +47,7 @@ mr_job_def ShowJob() {
 
 class SkipRecordsTest : public testing::Test {
  protected:
-  SkipRecordsTest() : fixture_(scratch_.path()) { fixture_.assignment.config.reducers = 0; }
+  SkipRecordsTest() : fixture_(scratch_.path()) { fixture_.assignment.config.shuffle.reducers = 0; }
 
   Attempted<wire::MapResult> Run(const std::vector<wire::Split>& splits,
                                  const mr_job_def& job = ShowJob()) {
@@ -60,7 +60,8 @@ class SkipRecordsTest : public testing::Test {
   std::string Output() {
     char name[20];
     std::snprintf(name, sizeof name, "part-m-%05u", fixture_.assignment.attempt.task.index);
-    return *ReadWholeFile(PosixEnv(), JoinPath(fixture_.assignment.config.output_dir, name));
+    return *ReadWholeFile(PosixEnv(),
+                          JoinPath(fixture_.assignment.config.writing.output_dir, name));
   }
   // Like the coordinator, makes the next attempt skip the record that the failure names.
   void LeaveOut(const wire::Failure& failure) {
@@ -147,7 +148,7 @@ TEST_F(SkipRecordsTest, RandomRecordsOfALargeFile_AreLeftOutOnce) {
 
 // Fields of a row may contain line ends. Bad rows are skipped completely, and all others remain.
 TEST_F(SkipRecordsTest, RowsOfCsv_LeaveNoPiecesBehind) {
-  fixture_.assignment.config.input_format = wire::InputFormat::kCsv;
+  fixture_.assignment.config.reading.input_format = wire::InputFormat::kCsv;
   Random random(7);
   for (int round = 0; round < 60; ++round) {
     std::string text, expected;
@@ -185,8 +186,8 @@ TEST_F(SkipRecordsTest, RowsOfCsv_LeaveNoPiecesBehind) {
 }
 
 TEST_F(SkipRecordsTest, MalformedRows_AreLeftOutInPlaceUpToTheLimit) {
-  fixture_.assignment.config.input_format = wire::InputFormat::kCsv;
-  fixture_.assignment.config.skip_bad_records = 2;
+  fixture_.assignment.config.reading.input_format = wire::InputFormat::kCsv;
+  fixture_.assignment.config.faults.skip_bad_records = 2;
   const auto splits = WriteInput(scratch_ / "in", "a\n\"b\"x\nc\n\"d\"y\n", 99);
   const auto result = Run(splits, CsvJob());
   ASSERT_TRUE(result.has_value()) << result.error().message;
@@ -196,7 +197,7 @@ TEST_F(SkipRecordsTest, MalformedRows_AreLeftOutInPlaceUpToTheLimit) {
   EXPECT_EQ(result->skipped[1].number, 3u);
   EXPECT_EQ(result->skipped[1].data, "\"d\"y");
   EXPECT_EQ(fixture_.context.counters["mr.map_input_records"], 2);
-  fixture_.assignment.config.skip_bad_records = 1;
+  fixture_.assignment.config.faults.skip_bad_records = 1;
   const auto over = Run(splits, CsvJob());
   ASSERT_FALSE(over.has_value());
   EXPECT_EQ(over.error().record_offset, 9u);
@@ -206,11 +207,11 @@ TEST_F(SkipRecordsTest, MalformedRows_AreLeftOutInPlaceUpToTheLimit) {
 TEST_F(SkipRecordsTest, PluginThatKnowsOnlyCommas_GetsAllRowsOrRefusesTheSeparator) {
   mr_job_def old = CsvJob();
   old.flags &= ~MR_JOB_CSV_ROWS;
-  fixture_.assignment.config.input_format = wire::InputFormat::kCsv;
+  fixture_.assignment.config.reading.input_format = wire::InputFormat::kCsv;
   const auto splits = WriteInput(scratch_ / "in", "a;b\n\n", 99);
   ASSERT_TRUE(Run(splits, old).has_value());
   EXPECT_EQ(Output(), "<a;b>\n<>\n");
-  fixture_.assignment.config.csv_separator = ";";
+  fixture_.assignment.config.reading.csv_separator = ";";
   const auto refused = Run(splits, old);
   ASSERT_FALSE(refused.has_value());
   EXPECT_THAT(refused.error().message, testing::HasSubstr("Build it again"));

@@ -157,8 +157,8 @@ class TableInputTest : public testing::Test {
   void SetUp() override {
     if (const auto module = FindParquetModule(); !module) GTEST_SKIP() << module.error().text;
     seen.poison.clear();
-    config_.task_memory_bytes = 64u << 20;
-    config_.split_csv = true;
+    config_.limits.task_memory_bytes = 64u << 20;
+    config_.plan.split_csv = true;
     Declare(IdAndText());
   }
 
@@ -167,13 +167,13 @@ class TableInputTest : public testing::Test {
     job_.map = RememberRecords;
     job_.input_format = "rows";
     job_.input_schema = &declared_.get();
-    config_.input_format = wire::InputFormat::kRows;
-    config_.column.clear();
+    config_.reading.input_format = wire::InputFormat::kRows;
+    config_.reading.column.clear();
   }
   void ReadColumn(wire::InputFormat format, const std::string& name = "text") {
     job_.input_format = "lines";
-    config_.input_format = format;
-    config_.column = name;
+    config_.reading.input_format = format;
+    config_.reading.column = name;
   }
 
   // As the coordinator sees a file that mrsubmit has not looked into.
@@ -309,10 +309,10 @@ TEST_F(TableInputTest, Conditions_LeaveOutRows_ButKeepThePlacesOfOthers) {
   for (wire::Split file : InAllFormats(sample, 4)) {
     SCOPED_TRACE(file.file.path);
     file.file.partition = "lang=en/id=0";
-    config_.where.clear();
+    config_.reading.where.clear();
     seen.poison = "w23";
     const wire::Failure unfiltered = FailureFor(file);
-    config_.where = {"id=0,2,21,23", "lang=en"};
+    config_.reading.where = {"id=0,2,21,23", "lang=en"};
     const wire::Failure failure = FailureFor(file);
     EXPECT_EQ(failure.row, unfiltered.row);
     EXPECT_EQ(failure.record_offset, unfiltered.record_offset);
@@ -337,9 +337,9 @@ TEST_F(TableInputTest, Csv_HasItsUsualLayouts) {
            {"a.tsv", "id\ttext\n1\ta,b\n"}}) {
     EXPECT_EQ(RunInSplits(Input(name, text), 5).records, rows) << name;
   }
-  config_.all_csv = true;
-  config_.skip_header = 1;
-  config_.csv_separator = ":";
+  config_.reading.all_csv = true;
+  config_.reading.skip_header = 1;
+  config_.reading.csv_separator = ":";
   EXPECT_EQ(RunInSplits(Input("any", "A title\nid:text\n1:a,b\n"), 3).records, rows);
 }
 
@@ -377,14 +377,14 @@ TEST_F(TableInputTest, BadRow_FailsWithItsPlace_OrIsLeftOutInPlace) {
   for (const auto& [split, unit] : {std::pair(Input("a.parquet", ParquetOf(rows, 2000)), "row"),
                                     std::pair(Input("a.jsonl", JsonOf(rows)), "line")}) {
     const bool is_parquet = split.file.path.ends_with(".parquet");
-    config_.skip_bad_records = 1;
+    config_.faults.skip_bad_records = 1;
     const wire::Failure failure = FailureFor(split);
     EXPECT_EQ(failure.cause, wire::FailureCause::kBadRecord);
     EXPECT_EQ(failure.message, StrCat(split.file.path, " ", unit, " 4,501, column id: null"));
     EXPECT_EQ(failure.row, is_parquet ? 4501u : 0u);
     EXPECT_EQ(failure.excerpt, rows[0]);
     EXPECT_TRUE(failure.at_record && failure.skips_used_up);
-    config_.skip_bad_records = 4;
+    config_.faults.skip_bad_records = 4;
     const auto result = Run({split});
     ASSERT_TRUE(result.has_value()) << result.error().message;
     EXPECT_TRUE(seen.records == good);
@@ -400,7 +400,7 @@ TEST_F(TableInputTest, MalformedLine_IsABadRecordForAColumnToo) {
   const wire::Split split = Input("a", "{\"text\":\"a\"}\n{\"text\":\n{\"text\":\"b\"}");
   ReadColumn(wire::InputFormat::kBlocks);
   EXPECT_THAT(FailureFor(split).message, HasSubstr("/a line 2, "));
-  config_.skip_bad_records = 1;
+  config_.faults.skip_bad_records = 1;
   const auto result = Run({split});
   ASSERT_TRUE(result.has_value());
   EXPECT_THAT(seen.records, ElementsAre("a\n", "b\n"));
@@ -449,7 +449,7 @@ TEST_F(TableInputTest, Replay_OfOneRecord_GetsOnlyThatRow) {
 }
 
 TEST_F(TableInputTest, UnusableFile_FailsTheJob_AndIsNeverSkipped) {
-  config_.skip_bad_records = 100;
+  config_.faults.skip_bad_records = 100;
   const Sample sample(10);
   const std::string parquet = ParquetOf(sample.rows, 100);
   const auto refuses = [&](const wire::Split& split, const std::string& message) {
@@ -491,7 +491,7 @@ TEST_F(TableInputTest, ChangedParquetFile_IsBadInput) {
 
 TEST_F(TableInputTest, PageAboveTheBudget_IsNotRetried) {
   const Lines rows = {StrCat(R"({"id":1,"text":")", std::string(6u << 20, 'x'), "\"}")};
-  config_.task_memory_bytes = 8u << 20;
+  config_.limits.task_memory_bytes = 8u << 20;
   const wire::Failure failure = FailureFor(Input("a.parquet", ParquetOf(rows, 1)));
   EXPECT_EQ(failure.cause, wire::FailureCause::kBadParameter);
   EXPECT_THAT(failure.message, HasSubstr("--task-memory"));
@@ -518,9 +518,9 @@ TEST_F(TableInputTest, FooterInAStore_IsReadOnceForManySplits) {
 
 TEST_F(TableInputTest, Collector_LeavesHalfOfTheMemoryOnlyToParquet) {
   const std::vector<wire::Split> files = InAllFormats(Sample(3), 100);
-  EXPECT_TRUE(HasParquetInput(env_, files, config_));
-  EXPECT_FALSE(HasParquetInput(env_, {files[1], files[2], Input("b", "{}")}, config_));
-  EXPECT_FALSE(HasParquetInput(env_, files, wire::JobConfig()));
+  EXPECT_TRUE(HasParquetInput(env_, files, config_.reading));
+  EXPECT_FALSE(HasParquetInput(env_, {files[1], files[2], Input("b", "{}")}, config_.reading));
+  EXPECT_FALSE(HasParquetInput(env_, files, wire::JobConfig().reading));
   EXPECT_EQ(MapMemory::Of(64u << 20, 0, true).collector_bytes,
             MapMemory::Of(64u << 20).collector_bytes - (32u << 20));
 }

@@ -35,8 +35,8 @@ class DifferingJob {
  public:
   DifferingJob(Env& env, const std::string& out, bool overwrite, int64_t integer = 3)
       : env_(env), config_(MakeConfig(out, overwrite)) {
-    config_.output_format = wire::OutputFormat::kParquet;
-    config_.infers_output_schema = true;
+    config_.writing.output_format = wire::OutputFormat::kParquet;
+    config_.plan.infers_output_schema = true;
     if (overwrite) WriteOldOutput();
     RunTask(0, 0,
             [](auto& writer, auto target) { return WritePlaceholder(target(writer.Main())); });
@@ -53,11 +53,11 @@ class DifferingJob {
 
   // Each file of the receipt with its types and rows, if it has the listed size and checksum.
   std::string Content() const {
-    const auto receipt = ReadReceipt(env_, JoinPath(config_.output_dir, "_SUCCESS"));
+    const auto receipt = ReadReceipt(env_, JoinPath(config_.writing.output_dir, "_SUCCESS"));
     if (!receipt || !*receipt || (*receipt)->changed) return "no receipt";
     std::string content;
     for (const wire::OutputFile& file : (*receipt)->files) {
-      const std::string path = JoinPath(config_.output_dir, file.name);
+      const std::string path = JoinPath(config_.writing.output_dir, file.name);
       const auto sum = SumOf(env_, path);
       const bool is_listed =
           sum && sum->size_bytes == file.size_bytes && sum->checksum == file.checksum;
@@ -119,7 +119,7 @@ class DifferingJob {
   }
 
   void WriteOldOutput() {
-    const wire::JobConfig old = MakeConfig(config_.output_dir);
+    const wire::JobConfig old = MakeConfig(config_.writing.output_dir);
     const auto files = RunAttempt(env_, old, OfAnotherJob(MakeAttempt(0)), {{"", "old\n"}});
     ASSERT_TRUE(FinishJob(env_, kOtherJob, old, Work(kOtherJob, files.value())));
   }

@@ -17,8 +17,8 @@ using Tree = std::map<std::string, std::string>;
 
 inline wire::JobConfig MakeConfig(const std::string& out, bool overwrite = false) {
   wire::JobConfig config;
-  config.output_dir = out;
-  config.overwrite = overwrite;
+  config.writing.output_dir = out;
+  config.writing.overwrite = overwrite;
   return config;
 }
 

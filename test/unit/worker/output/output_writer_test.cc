@@ -46,16 +46,16 @@ TEST(OutputWriter, Publish_OnARealFileSystem_GivesFilesTheirNames) {
   const auto writer =
       WriteAttempt(env, config, MakeAttempt(1, 3), {{"", text}, {"errors", "bad\n"}});
   ASSERT_TRUE(writer.has_value()) << writer.error().text;
-  EXPECT_EQ(*env.ListDirectory(config.output_dir), std::vector<std::string>{".millrace"});
+  EXPECT_EQ(*env.ListDirectory(config.writing.output_dir), std::vector<std::string>{".millrace"});
 
   const auto files = (*writer)->Publish();
   ASSERT_TRUE(files.has_value()) << files.error().text;
   ASSERT_EQ(files->size(), 2u);
   EXPECT_EQ((*files)[0], (wire::OutputFile{"part-r-00003", text.size(), 1, Hash64(text)}));
   EXPECT_EQ((*files)[1], (wire::OutputFile{"errors-r-00003", 4, 1, Hash64("bad\n")}));
-  EXPECT_TRUE(*ReadWholeFile(env, config.output_dir + "/part-r-00003") == text);
+  EXPECT_TRUE(*ReadWholeFile(env, config.writing.output_dir + "/part-r-00003") == text);
   ASSERT_TRUE(FinishJob(env, kJob, config, Success(*files)).has_value());
-  EXPECT_EQ(*env.ListDirectory(config.output_dir),
+  EXPECT_EQ(*env.ListDirectory(config.writing.output_dir),
             (std::vector<std::string>{"_SUCCESS", "errors-r-00003", "part-r-00003"}));
 }
 
@@ -75,7 +75,7 @@ TEST(OutputWriter, Append_InAnyPieces_MakesTheSameFile) {
        {wire::Compression::kNone, wire::Compression::kGzip, wire::Compression::kZstd}) {
     MemoryEnv env;
     wire::JobConfig config = MakeConfig("/out");
-    config.output_compression = compression;
+    config.writing.output_compression = compression;
     const auto whole = RunAttempt(env, config, MakeAttempt(0, 0), {{"", text}});
     Outputs pieces;
     for (size_t at = 0; at < text.size(); at += 777) pieces.emplace_back("", text.substr(at, 777));
@@ -92,7 +92,7 @@ TEST(OutputWriter, Publish_Compressed_CanBeReadAgain) {
                                           {wire::Compression::kZstd, "part-r-00000.zst"}}) {
     MemoryEnv env;
     wire::JobConfig config = MakeConfig("/out");
-    config.output_compression = compression;
+    config.writing.output_compression = compression;
     const auto files = RunAttempt(env, config, MakeAttempt(0), {{"", text}});
     ASSERT_TRUE(files.has_value());
     EXPECT_EQ(files->front().name, name);
@@ -115,7 +115,7 @@ TEST(OutputWriter, Publish_Compressed_CanBeReadAgain) {
 TEST(OutputWriter, Create_RefusesWhatItCannotDo) {
   MemoryEnv env;
   wire::JobConfig lz4 = MakeConfig("/out");
-  lz4.output_compression = wire::Compression::kLz4;
+  lz4.writing.output_compression = wire::Compression::kLz4;
   EXPECT_EQ(OutputWriter::Create(env, lz4, MakeAttempt(0)).error().code, ErrorCode::kUnsupported);
   EXPECT_EQ(OutputWriter::Create(env, MakeConfig(""), MakeAttempt(0)).error().code,
             ErrorCode::kInvalidArgument);

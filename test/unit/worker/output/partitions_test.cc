@@ -25,7 +25,7 @@ constexpr char kOldPartitionsReceipt[] = R"({"v": 3, "job": "j7", "nonce": "77",
 class PartitionedJob {
  public:
   explicit PartitionedJob(bool overwrite) : config_(MakeConfig("/out", overwrite)) {
-    config_.partition_by = "a,b";
+    config_.writing.partition_by = "a,b";
     EXPECT_TRUE(env.CreateDirectories("/out").has_value());
     if (overwrite) {
       env.Write("/out/a=1/b=1/part-r-00000", "old");

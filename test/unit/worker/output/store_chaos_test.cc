@@ -116,8 +116,8 @@ class StoreWorld {
     SimJob& job = jobs_.emplace_back();
     job.id = {jobs_.size(), 0xabc0 + jobs_.size()};
     job.name = StrCat(JobFileName(job.id), "/");
-    job.config.output_dir = kOut;
-    job.config.overwrite = random_.Chance(0.5);
+    job.config.writing.output_dir = kOut;
+    job.config.writing.overwrite = random_.Chance(0.5);
     job.tasks = 1 + static_cast<uint32_t>(random_.Below(3));
     for (const SimJob& other : jobs_) {
       if (&other != &job) job.earlier.push_back(other.id.nonce);
@@ -355,7 +355,7 @@ class StoreWorld {
     if (job.outcome == Outcome::kFailed && (own > 0 || complete))
       return Blame(StrCat(ToString(job.id), " has failed, and something of it is visible"));
     const bool replaced = std::any_of(jobs_.begin(), jobs_.end(), [&](const SimJob& other) {
-      return other.id.value > job.id.value && other.config.overwrite && other.publishes;
+      return other.id.value > job.id.value && other.config.writing.overwrite && other.publishes;
     });
     if (job.outcome == Outcome::kSucceeded && !complete && !replaced)
       Blame(StrCat("the output of ", ToString(job.id), " has changed"));

@@ -193,7 +193,7 @@ TEST_F(StoreOutputs, Overwrite_LeavesNoOldPart) {
 
   const AttemptId attempt = OfAnotherJob(MakeAttempt(0));
   EXPECT_EQ(OutputWriter::Create(*env_, config, attempt).error().code, ErrorCode::kAlreadyExists);
-  config.overwrite = true;
+  config.writing.overwrite = true;
   const auto files = RunAttempt(*env_, config, attempt, {{"", "new\n"}});
   ASSERT_TRUE(files.has_value()) << files.error().text;
   EXPECT_EQ(Visible()["part-r-00000"], "old\n");

@@ -49,10 +49,10 @@ class PackedShuffleTest : public ::testing::Test {
   };
 
   PackedShuffleTest() {
-    config_.reducers = 1;
-    config_.pack_shuffle = true;
-    config_.shuffle_codec = wire::Compression::kNone;
-    config_.output_dir = scratch_ / "out";
+    config_.shuffle.reducers = 1;
+    config_.plan.pack_shuffle = true;
+    config_.shuffle.shuffle_codec = wire::Compression::kNone;
+    config_.writing.output_dir = scratch_ / "out";
   }
 
   Mapped Map(const mr_job_def& job, const std::string& text, uint64_t split_bytes = 1u << 30) {
@@ -101,15 +101,15 @@ TEST_F(PackedShuffleTest, WithoutACombiner_SmallRecordsArePacked_AndLargeOnesOnl
   EXPECT_FALSE(Map(job, wide).is_packed());
   job.flags |= MR_JOB_ANY_ORDER;
   EXPECT_TRUE(Map(job, wide).is_packed());
-  config_.reducers = 257;
+  config_.shuffle.reducers = 257;
   EXPECT_FALSE(Map(job, "a\t1\n").is_packed());
-  config_.reducers = 1;
-  config_.pack_shuffle = false;
+  config_.shuffle.reducers = 1;
+  config_.plan.pack_shuffle = false;
   EXPECT_FALSE(Map(job, "a\t1\n").is_packed());
 }
 
 TEST_F(PackedShuffleTest, WithoutACombiner_APartitionFarAboveTheBudgetIsSorted) {
-  config_.task_memory_bytes = 4000;
+  config_.limits.task_memory_bytes = 4000;
   const auto packs = [this](uint32_t maps) {
     map_count_ = maps;
     return Map(GroupingJob(), "a\t1\n").is_packed();
@@ -176,7 +176,7 @@ TEST_F(PackedShuffleTest, LongKeysThatRepeat_AreGatheredInLists_WithTheSameResul
       return StrCat(name, "\t",
                     std::string(size(random.Below(4)), static_cast<char>('a' + i % 26)));
     });
-    config_.task_memory_bytes = seed % 2 == 0 ? 64u << 20 : 2u << 20;
+    config_.limits.task_memory_bytes = seed % 2 == 0 ? 64u << 20 : 2u << 20;
     job_id_ = kOnACluster;
     const Mapped plain = Map(GroupingJob(), text);
     job_id_ = kLocalRun;
@@ -209,7 +209,7 @@ TEST_F(PackedShuffleTest, Difference_NamesTheRecord_AlsoBetweenAPackedAndASorted
   const std::string text = LinesFrom(500, [](uint64_t i) { return StrCat(i % 70, "\t", i); });
   const std::string packed = Map(GroupingJob(), text + "k\tone\n").segment.path;
   for (const bool packs : {true, false}) {
-    config_.pack_shuffle = packs;
+    config_.plan.pack_shuffle = packs;
     const std::string same = Map(GroupingJob(), "k\tone\n" + text).segment.path;
     EXPECT_EQ(FindDifference(PosixEnv(), packed, same).value(), std::nullopt);
     const std::string other = Map(GroupingJob(), text + "k\ttwo\n").segment.path;
@@ -235,10 +235,10 @@ TEST_F(PackedShuffleTest, Summary_NamesTheHotKey_AndCountsTheGroups) {
 TEST_F(PackedShuffleTest, AnyOrder_NeedsMemoryForOnlyOneBucket) {
   const std::string text = RandomWords(200'000, 1'000'000);
   mr_job_def job = WordCountJob(false, false);
-  config_.task_memory_bytes = 4u << 20;
+  config_.limits.task_memory_bytes = 4u << 20;
   const std::string sorted = Reduce(job, Map(job, text).segment).value();
   EXPECT_GT(reduce_spills_, 0);
-  ASSERT_TRUE(PosixEnv().RemoveTree(config_.output_dir).has_value());
+  ASSERT_TRUE(PosixEnv().RemoveTree(config_.writing.output_dir).has_value());
   job.flags |= MR_JOB_ANY_ORDER;
   const std::string unsorted = Reduce(job, Map(job, text).segment).value();
   EXPECT_EQ(reduce_spills_, 0);
@@ -263,7 +263,7 @@ TEST_F(PackedShuffleTest, Damage_IsBlamedOnItsMap) {
 
 TEST_F(PackedShuffleTest, ReduceThatExpectsNoPacks_RefusesThem) {
   Mapped mapped = Map(GroupingJob(), "a\t1\n");
-  config_.pack_shuffle = false;
+  config_.plan.pack_shuffle = false;
   EXPECT_FALSE(Reduce(GroupingJob(), std::move(mapped.segment)).has_value());
 }
 

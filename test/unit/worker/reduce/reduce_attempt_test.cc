@@ -65,10 +65,10 @@ class JobTest : public ::testing::Test {
   }
 
   void Configure(AttemptFixture& fixture, const Setting& setting) {
-    fixture.assignment.config.reducers = setting.reducers;
-    fixture.assignment.config.task_memory_bytes = setting.memory;
-    fixture.assignment.config.shuffle_codec = setting.codec;
-    fixture.assignment.config.output_dir = scratch_ / "out";
+    fixture.assignment.config.shuffle.reducers = setting.reducers;
+    fixture.assignment.config.limits.task_memory_bytes = setting.memory;
+    fixture.assignment.config.shuffle.shuffle_codec = setting.codec;
+    fixture.assignment.config.writing.output_dir = scratch_ / "out";
   }
 
   std::string Part(uint32_t partition) const {
@@ -375,8 +375,8 @@ TEST_F(JobTest, Reduce_RunsAgainAfterAnAttemptThatFetchedOnlyAPart) {
   const auto run = [&](uint32_t number) {
     reduce_ = std::make_unique<AttemptFixture>(scratch_ / StrCat("attempt", number));
     Configure(*reduce_, kPlain);
-    reduce_->assignment.config.task_memory_bytes = 1 << 20;  // most of it goes to disk
-    reduce_->assignment.config.shuffle_codec = wire::Compression::kNone;
+    reduce_->assignment.config.limits.task_memory_bytes = 1 << 20;  // most of it goes to disk
+    reduce_->assignment.config.shuffle.shuffle_codec = wire::Compression::kNone;
     reduce_->assignment.attempt.task.phase = Phase::kReduce;
     reduce_->assignment.attempt.number = number;
     FetchOptions fetch;

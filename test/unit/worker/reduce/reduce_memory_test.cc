@@ -129,8 +129,8 @@ TEST_P(ReduceMemoryTest, Attempt_StaysWithinTheBudgetWithTenTimesTheInput) {
   }
   AttemptFixture reduce(scratch / "reduce");
   reduce.assignment.attempt.task.phase = Phase::kReduce;
-  reduce.assignment.config.task_memory_bytes = budget;
-  reduce.assignment.config.shuffle_codec = codec;
+  reduce.assignment.config.limits.task_memory_bytes = budget;
+  reduce.assignment.config.shuffle.shuffle_codec = codec;
   mr_job_def job = GroupingJob();
   job.reduce = CountRecords;
   FetchOptions fetch;
@@ -172,10 +172,10 @@ TEST(ReduceMemory, Of_DividesAnyBudget) {
 
 TEST(ReduceMemory, Of_LeavesAQuarterToWritersOfParquet) {
   wire::JobConfig config;
-  config.task_memory_bytes = 64u << 20;
-  config.output_format = wire::OutputFormat::kJsonLines;
+  config.limits.task_memory_bytes = 64u << 20;
+  config.writing.output_format = wire::OutputFormat::kJsonLines;
   EXPECT_EQ(ReduceMemory::Of(config).usable, ReduceMemory::Of(64u << 20).usable);
-  config.output_format = wire::OutputFormat::kParquet;
+  config.writing.output_format = wire::OutputFormat::kParquet;
   EXPECT_EQ(ReduceMemory::Of(config).usable, ReduceMemory::Of(48u << 20).usable);
 }
 

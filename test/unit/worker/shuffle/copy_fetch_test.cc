@@ -20,7 +20,7 @@ class FetchCopiesTest : public testing::Test {
  protected:
   FetchCopiesTest() {
     assignment_.attempt = {{MapAttempt(0).task.job, Phase::kReduce, 1}, 0, 1};
-    assignment_.config.copy_dir = place_.path;
+    assignment_.config.shuffle.copy_dir = place_.path;
   }
 
   std::string PathOf(const std::string& name) const {
@@ -92,7 +92,7 @@ class FetchCopiesTest : public testing::Test {
 };
 
 TEST_F(FetchCopiesTest, SegmentsOfAnySize_ArriveInMemoryOrOnDisk) {
-  assignment_.config.task_memory_bytes = 4u << 20;  // so the buffer has 256 KiB
+  assignment_.config.limits.task_memory_bytes = 4u << 20;  // so the buffer has 256 KiB
   AddCopy("a", {0, 1000, 700'000, 0, 200'000, 100'000, 1000});
   AddCopy("b", {0});
   AddCopy("c", {300'000, 5000});
@@ -153,7 +153,7 @@ TEST_F(FetchCopiesTest, CopyOfAnotherAttempt_IsNoEmptySegment) {
 }
 
 TEST_F(FetchCopiesTest, FailureAtAnyRead_LeavesSourcesFetchedOrUntouched) {
-  assignment_.config.task_memory_bytes = 4u << 20;
+  assignment_.config.limits.task_memory_bytes = 4u << 20;
   AddCopy("a", {1000, 600'000, 1000});
   // Each try gets one read further, and continues with the sources that are still missing.
   int failures = 0;

@@ -20,7 +20,7 @@ class MergedFetchTest : public testing::TestWithParam<bool> {
     reducer_.options.own_output_dirs = {outputs_.path};
     if (is_local()) reducer_.options.own_endpoint = server_->address();
     reducer_.assignment.attempt.task = {MapAttempt(0).task.job, Phase::kReduce, kPartition};
-    reducer_.assignment.config.copy_dir = copies_.path;
+    reducer_.assignment.config.shuffle.copy_dir = copies_.path;
   }
 
   static bool is_local() { return GetParam(); }

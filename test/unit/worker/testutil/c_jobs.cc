@@ -131,8 +131,8 @@ AttemptFixture::AttemptFixture(const std::string& directory, Env& env)
   assignment.attempt.task.job = JobId{42};
   assignment.attempt.epoch = 1;
   assignment.config.name = "test";
-  assignment.config.output_dir = JoinPath(directory, "out");
-  assignment.config.task_memory_bytes = 4u << 20;
+  assignment.config.writing.output_dir = JoinPath(directory, "out");
+  assignment.config.limits.task_memory_bytes = 4u << 20;
 }
 
 int Emit(mr_sink* sink, std::string_view key, std::string_view value) {

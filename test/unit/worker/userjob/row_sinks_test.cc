@@ -50,8 +50,8 @@ struct Words {
 class RowSinks : public testing::Test {
  protected:
   RowSinks() {
-    config_.output_dir = scratch_ / "rows";
-    config_.output_format = wire::OutputFormat::kJsonLines;
+    config_.writing.output_dir = scratch_ / "rows";
+    config_.writing.output_format = wire::OutputFormat::kJsonLines;
     fixture_.assignment.attempt.task = {JobId{1, 1}, Phase::kMap, 3};
     fixture_.box.where.phase = MR_PHASE_MAP;
     job_.output_format = "rows";
@@ -60,14 +60,14 @@ class RowSinks : public testing::Test {
   void BeFilter() {
     job_.flags = MR_JOB_KEEPS_ROWS;
     job_.output_schema = nullptr;
-    config_.input_format = wire::InputFormat::kRows;
-    config_.output_format = wire::OutputFormat::kPlugins;
+    config_.reading.input_format = wire::InputFormat::kRows;
+    config_.writing.output_format = wire::OutputFormat::kPlugins;
   }
   // Begins an attempt with an empty output directory.
   mr_sink* Start() {
     sinks_.reset();
     writer_.reset();
-    config_.output_dir += "+";
+    config_.writing.output_dir += "+";
     fixture_.context.counters.clear();
     writer_ = OutputWriter::Create(env_, config_, fixture_.assignment.attempt).value();
     sinks_ = std::make_unique<OutputSinks>(*writer_, fixture_.context, job_);
@@ -97,7 +97,7 @@ class RowSinks : public testing::Test {
     std::map<std::string, std::string> files;
     const std::vector<wire::OutputFile> published = writer_->Publish().value();
     for (const wire::OutputFile& file : published) {
-      const std::string path = JoinPath(config_.output_dir, file.name);
+      const std::string path = JoinPath(config_.writing.output_dir, file.name);
       files[file.name] = StrCat(file.record_count, ":",
                                 file.name.ends_with(".parquet") ? ReadParquet(path, file.size_bytes)
                                                                 : *ReadWholeFile(env_, path));
@@ -197,10 +197,10 @@ TEST_F(RowSinks, WithoutADeclaredSchema_TheFirstBatchDecides) {
 }
 
 TEST_F(RowSinks, FormatThatDoesNotFitTheJob_IsNotRetried) {
-  config_.output_format = wire::OutputFormat::kTsv;
+  config_.writing.output_format = wire::OutputFormat::kTsv;
   Start();
   ExpectFailure(FailureCause::kBadParameter, "parquet, jsonl or csv");
-  config_.output_format = wire::OutputFormat::kParquet;
+  config_.writing.output_format = wire::OutputFormat::kParquet;
   job_.flags = MR_JOB_KEEPS_ROWS;
   Start();
   ExpectFailure(FailureCause::kBadParameter, "leave out --output-format");
@@ -273,9 +273,9 @@ class ParquetSinks : public RowSinks {
  protected:
   void SetUp() override {
     if (const auto module = FindParquetModule(); !module) GTEST_SKIP() << module.error().text;
-    config_.output_format = wire::OutputFormat::kParquet;
-    config_.needs_parquet = true;
-    config_.task_memory_bytes = 256u << 20;
+    config_.writing.output_format = wire::OutputFormat::kParquet;
+    config_.plan.needs_parquet = true;
+    config_.limits.task_memory_bytes = 256u << 20;
   }
   // Text that does not compress.
   static std::string Noise(size_t bytes) {
@@ -300,7 +300,7 @@ TEST_F(ParquetSinks, NamedOutput_TakesWhatItsFirstWriteGives) {
 }
 
 TEST_F(ParquetSinks, TaskWithoutRows_WritesAValidFile) {
-  config_.output_compression = wire::Compression::kGzip;  // never applies to Parquet
+  config_.writing.output_compression = wire::Compression::kGzip;  // never applies to Parquet
   Start();
   EXPECT_THAT(Publish(), ElementsAre(Pair("part-m-00003.parquet", "0:[word]")));
   job_.output_schema = nullptr;
@@ -332,7 +332,7 @@ TEST_F(ParquetSinks, LaterAttempt_AdoptsThePublishedFileOnlyIfItIsEqual) {
   Words({"a", "b"}).WriteTo(Start());
   const auto first = Publish();
   const auto start_again = [&] {
-    config_.output_dir.pop_back();  // the same directory again
+    config_.writing.output_dir.pop_back();  // the same directory again
     ++fixture_.assignment.attempt.number;
     return Start();
   };
@@ -354,7 +354,7 @@ TEST_F(ParquetSinks, FullDiskIsRetried_ButTooSmallABudgetIsNot) {
   ExpectFailure(FailureCause::kDiskFull, "");
 
   env_.Heal();
-  config_.task_memory_bytes = 4u << 20;
+  config_.limits.task_memory_bytes = 4u << 20;
   words.WriteTo(Start());
   ExpectFailure(FailureCause::kBadParameter, "--task-memory");
 }

@@ -138,13 +138,13 @@ TEST_F(SharedTableTest, EachTableAndEachPlugin_HasItsOwnImage) {
   Unmap();
   EXPECT_EQ(Share(Writing("again")), "one");
   Unmap();
-  fixture_.assignment.config.plugin_sha256 = "repaired";
+  fixture_.assignment.config.code.plugin_sha256 = "repaired";
   EXPECT_EQ(Share(Writing("new")), "new");
 }
 
 TEST_F(SharedTableTest, TakenAddress_IsLeftAlone) {
   const std::string_view first = Share(Writing("one"));
-  fixture_.assignment.config.plugin_sha256 = "another";
+  fixture_.assignment.config.code.plugin_sha256 = "another";
   EXPECT_EQ(Share(Writing("two")), "");
   EXPECT_EQ(first, "one");
   EXPECT_THAT(fixture_.logs, ElementsAre(HasSubstr("address is not available")));

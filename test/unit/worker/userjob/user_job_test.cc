@@ -78,10 +78,10 @@ class UserJobTest : public ::testing::Test {
 TEST_F(UserJobTest, Create_FillsTheTask) {
   fixture_.assignment.attempt.task.index = 7;
   fixture_.assignment.attempt.number = 3;
-  fixture_.assignment.config.reducers = 5;
-  fixture_.assignment.config.params["pattern"] = "x+";
-  fixture_.assignment.config.side_files["stop"] = "/data/stop.txt";
-  fixture_.assignment.config.job_dir = "/shared/job";
+  fixture_.assignment.config.shuffle.reducers = 5;
+  fixture_.assignment.config.code.params["pattern"] = "x+";
+  fixture_.assignment.config.code.side_files["stop"] = "/data/stop.txt";
+  fixture_.assignment.config.code.job_dir = "/shared/job";
 
   auto job = UserJob::Create(def_, fixture_.context);
 
@@ -282,7 +282,7 @@ TEST_F(UserJobTest, PartitionOf_HashIsStableAndOfTheGroup) {
 
 TEST_F(UserJobTest, PartitionOf_RangeGoesByTheBounds) {
   def_.partition_kind = MR_PARTITION_RANGE;
-  fixture_.assignment.config.range_bounds = {"b", "m"};
+  fixture_.assignment.config.plan.range_bounds = {"b", "m"};
   auto job = UserJob::Create(def_, fixture_.context);
   EXPECT_EQ((*job)->PartitionOf("", 3), 0u);
   EXPECT_EQ((*job)->PartitionOf("az", 3), 0u);

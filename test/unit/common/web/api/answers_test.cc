@@ -162,10 +162,10 @@ TEST(FailuresAnswer, CountsGroupsAndKeepsBytes) {
 
 TEST(SpecAnswer, HidesWhatIsSecret) {
   wire::JobSpec spec;
-  spec.config.plugin_name = "words.so";
-  spec.config.name = spec.config.job_name = "Count";
-  spec.config.output_dir = "/out";
-  spec.config.environment = {{"TOKEN", "hunter2"}};
+  spec.config.code.plugin_name = "words.so";
+  spec.config.name = spec.config.code.job_name = "Count";
+  spec.config.writing.output_dir = "/out";
+  spec.config.code.environment = {{"TOKEN", "hunter2"}};
   spec.inputs.resize(1);
   spec.inputs[0].path = "/in";
   const Json answer = SpecAnswer(kJob, spec);

@@ -10,8 +10,8 @@ namespace {
 
 wire::JobSpec WideJob(uint32_t slots) {
   wire::JobSpec spec = test::MakeSpec(2, 1);
-  spec.config.slots_per_task = slots;
-  spec.config.plugin_build.abi_major = 2;
+  spec.config.limits.slots_per_task = slots;
+  spec.config.code.plugin_build.abi_major = 2;
   return spec;
 }
 

@@ -88,7 +88,7 @@ TEST(ShareOf, DividesTheSlotsAmongUsersWithActiveJobs) {
   options.user_weights = {{"ann", 3}};
   test::CoreParts parts(options);
   wire::JobSpec spec = test::MakeSpec(9, 0);
-  spec.config.slots_per_task = 2;
+  spec.config.limits.slots_per_task = 2;
   spec.config.user = "ann";
   parts.Submit(spec);
   ASSERT_TRUE(parts.Ask(parts.Register("w", 8)).has_value());

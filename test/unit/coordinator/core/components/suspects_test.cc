@@ -30,7 +30,7 @@ TEST(Suspects, Update_SuspectsATaskAfterTwoDeathsUntilItCompletes) {
 // The next death would fail the task.
 TEST(Suspects, Update_WithALimitOfOneDeath_SuspectsAfterTheFirst) {
   wire::JobSpec spec = test::MakeSpec(2, 1);
-  spec.config.max_worker_deaths = 1;
+  spec.config.faults.max_worker_deaths = 1;
   OneJob one(spec);
   one.Record(wire::WorkerDied{"a", 1, {OneJob::Map(0), OneJob::Map(1)}, false});
   Suspects suspects;

@@ -55,7 +55,7 @@ TEST_F(TakeoversTest, Find_ReusesFinishedMapsOfTheSameInputAndOptions) {
   next_.inputs[0].blocks = {{0, {"n1"}}};  // the same input, now on another host
   EXPECT_THAT(Find().maps, ElementsAre(Key(0u), Key(1u)));
 
-  next_.config.reducers = 2;
+  next_.config.shuffle.reducers = 2;
   EXPECT_THAT(Find().maps, IsEmpty());
   EXPECT_THAT(Find().note, HasSubstr("differs in reducers"));
   next_ = test::MakeSpec(3, 1);

@@ -53,7 +53,7 @@ class Accused {
  private:
   static wire::JobSpec SpecWith(uint32_t limit) {
     wire::JobSpec spec = test::MakeSpec(1, 0);
-    spec.config.max_worker_deaths = limit;
+    spec.config.faults.max_worker_deaths = limit;
     return spec;
   }
 

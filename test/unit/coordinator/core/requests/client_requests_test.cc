@@ -52,7 +52,7 @@ TEST_F(ClientRequestsTest, Submit_DryRun_ShowsTheFirstTenTasksAndCreatesNothing)
 
 TEST_F(ClientRequestsTest, Submit_CountsTheOpeningOfFiles_OnceAllMembersDo) {
   wire::SubmitJobRequest request{MakeSpec(1, 1), true, 1};
-  request.spec.config.open_bytes = 100;
+  request.spec.config.plan.open_bytes = 100;
   request.spec.inputs = {{"/a", "", 10, 1, wire::Compression::kNone},
                          {"/b", "", 10, 1, wire::Compression::kNone}};
   parts_.core.Commit(wire::VersionRaised{1});
@@ -63,12 +63,12 @@ TEST_F(ClientRequestsTest, Submit_CountsTheOpeningOfFiles_OnceAllMembersDo) {
 
 TEST_F(ClientRequestsTest, Submit_DividesRowGroups_OnceTheWholeClusterDoes) {
   wire::JobSpec spec = MakeSpec(1, 1);
-  spec.config.divided_group_bytes = 1;
+  spec.config.plan.divided_group_bytes = 1;
   parts_.core.Commit(wire::VersionRaised{1});
-  EXPECT_EQ(parts_.core.JobOf(parts_.Submit(spec)).spec.config.divided_group_bytes, 0u);
+  EXPECT_EQ(parts_.core.JobOf(parts_.Submit(spec)).spec.config.plan.divided_group_bytes, 0u);
   parts_.core.Commit(wire::VersionRaised{2});
-  spec.config.output_dir += "2";
-  EXPECT_EQ(parts_.core.JobOf(parts_.Submit(spec)).spec.config.divided_group_bytes, 1u);
+  spec.config.writing.output_dir += "2";
+  EXPECT_EQ(parts_.core.JobOf(parts_.Submit(spec)).spec.config.plan.divided_group_bytes, 1u);
   wire::RegisterRequest worker;
   worker.minor = 1;
   EXPECT_FALSE(Speaks(worker, spec.config));
@@ -77,9 +77,9 @@ TEST_F(ClientRequestsTest, Submit_DividesRowGroups_OnceTheWholeClusterDoes) {
 TEST_F(ClientRequestsTest, Submit_AllowsPacks_OnceTheWholeClusterReadsThem) {
   const auto packs = [this] {
     wire::JobSpec spec = MakeSpec(1, 1);
-    spec.config.output_dir += StrCat(parts_.core.state().jobs.size());
-    spec.config.pack_shuffle = true;
-    return parts_.core.JobOf(parts_.Submit(spec)).spec.config.pack_shuffle;
+    spec.config.writing.output_dir += StrCat(parts_.core.state().jobs.size());
+    spec.config.plan.pack_shuffle = true;
+    return parts_.core.JobOf(parts_.Submit(spec)).spec.config.plan.pack_shuffle;
   };
   parts_.core.Commit(wire::VersionRaised{1});
   EXPECT_FALSE(packs());
@@ -87,7 +87,7 @@ TEST_F(ClientRequestsTest, Submit_AllowsPacks_OnceTheWholeClusterReadsThem) {
   EXPECT_TRUE(packs());
 
   wire::JobConfig packed;
-  packed.pack_shuffle = true;
+  packed.plan.pack_shuffle = true;
   wire::RegisterRequest worker;
   worker.minor = 1;
   EXPECT_FALSE(Speaks(worker, packed)) << "an old worker that joins later gets none of its tasks";
@@ -104,15 +104,15 @@ TEST_F(ClientRequestsTest, Submit_ResumingAJobWithoutPacks_StillKeepsWork) {
   parts_.Succeed(parts_.Ask(worker).value());
   ASSERT_EQ(Entry(first).maps_completed, 1u);
 
-  spec.config.output_dir += "2";
+  spec.config.writing.output_dir += "2";
   spec.config.resume_from = first;
-  spec.config.pack_shuffle = true;
-  spec.config.kept_name = "kept";
+  spec.config.plan.pack_shuffle = true;
+  spec.config.plan.kept_name = "kept";
   const wire::SubmitJobRequest request{spec, false, 1};
   const JobId second = parts_.Send<wire::SubmitJobResponse>(request).job;
   const wire::JobConfig& accepted = Entry(second).spec.config;
-  EXPECT_FALSE(accepted.pack_shuffle);
-  EXPECT_EQ(accepted.kept_name, "kept");
+  EXPECT_FALSE(accepted.plan.pack_shuffle);
+  EXPECT_EQ(accepted.plan.kept_name, "kept");
 }
 
 // The answers to Ada were lost with their leader, and Bob has changed the same things since.
@@ -131,7 +131,7 @@ TEST_F(ClientRequestsTest, RetryOfAChange_DoesNotUndoALaterOne) {
   test::CoreParts next = test::CoreParts::AfterRestartOf(parts_);
   const WorkerId worker = next.Register("w");
   change(next, kAda, 5, /*undo=*/false);
-  EXPECT_EQ(next.core.JobOf(job).spec.config.max_running, 7u);
+  EXPECT_EQ(next.core.JobOf(job).spec.config.limits.max_running, 7u);
   EXPECT_FALSE(next.worker(worker).taken_out);
   EXPECT_TRUE(
       std::holds_alternative<wire::DrainResponse>(next.core.actions.replies.back().response.body));
@@ -148,7 +148,7 @@ TEST_F(ClientRequestsTest, LateCopyOfARequestWithoutAnEffect_HasNoneEither) {
   change(kAda, 0, /*undo=*/true);
   change(kBob, 7, /*undo=*/false);
   change(kAda, 0, /*undo=*/true);
-  EXPECT_EQ(parts_.core.JobOf(job).spec.config.max_running, 7u);
+  EXPECT_EQ(parts_.core.JobOf(job).spec.config.limits.max_running, 7u);
   EXPECT_TRUE(parts_.worker(worker).taken_out);
 }
 
@@ -224,7 +224,7 @@ TEST_F(ClientRequestsTest, KillTask_StopsItsAttemptsAndRunsItAgain) {
 
 TEST_F(ClientRequestsTest, KillUntied_OnlyWhenTheSubmitterIsSilent) {
   wire::JobSpec spec = MakeSpec(1, 1);
-  spec.config.tie_ms = 1500;
+  spec.config.limits.tie_ms = 1500;
   const JobId job = parts_.Submit(spec);
   const auto watch = [&](uint64_t client) {
     parts_.Send<wire::JobResponse>(wire::WatchJobRequest{job, "", 0, 0}, client);

@@ -28,7 +28,7 @@ State MakeState() {
   const auto submit = [&state](JobId job, const std::string& owner, const std::string& plugin,
                                const std::string& output) {
     wire::JobSpec spec = test::MakeSpec(1, 1, output);
-    spec.config.plugin_sha256 = plugin;
+    spec.config.code.plugin_sha256 = plugin;
     Apply(state, {wire::JobSubmitted{job, 7, job.value, 1, spec, {}, owner}});
     state.At(job).stage = JobStage::kEnded;
     state.At(job).success = true;
@@ -186,15 +186,15 @@ TEST_F(PermitTest, Submission_OfAForeignJobsRemains) {
 TEST_F(PermitTest, Overwrite_OfForeignOutput) {
   wire::SubmitJobRequest request = Submission("/b");
   EXPECT_EQ(Refusal(request), "");  // fails if the directory is not empty
-  request.spec.config.overwrite = true;
+  request.spec.config.writing.overwrite = true;
   EXPECT_EQ(Refusal(request),
             "alice may not replace the output of j2, which belongs to bob: that "
             "needs the role operate");
   EXPECT_EQ(Refusal(request, {Role::kOperate}), "");
-  request.spec.config.output_dir = "/a";
+  request.spec.config.writing.output_dir = "/a";
   EXPECT_EQ(Refusal(request), "");
-  request.spec.config.output_real_dir = "/real";
-  state_.At(kForeign).spec.config.output_real_dir = "/real";
+  request.spec.config.plan.output_real_dir = "/real";
+  state_.At(kForeign).spec.config.plan.output_real_dir = "/real";
   EXPECT_NE(Refusal(request), "") << "another name of bob's directory";
 }
 
@@ -203,7 +203,7 @@ TEST_F(PermitTest, Overwrite_AfterAFailedJobOfOnesOwn) {
   wire::SubmitJobRequest request = Submission("/b");
   Apply(state_, {wire::JobSubmitted{{4, 1}, 7, 4, 1, request.spec, {}, "alice"}});
   state_.At(JobId{4, 1}).stage = JobStage::kEnded;
-  request.spec.config.overwrite = true;
+  request.spec.config.writing.overwrite = true;
   EXPECT_NE(Refusal(request), "");
   state_.At(JobId{4, 1}).success = true;
   EXPECT_EQ(Refusal(request), "");
@@ -211,9 +211,9 @@ TEST_F(PermitTest, Overwrite_AfterAFailedJobOfOnesOwn) {
 
 TEST_F(PermitTest, UrgentJobs_AreForOperators) {
   wire::SubmitJobRequest request = Submission("/new");
-  request.spec.config.priority = wire::Priority::kHigh;
+  request.spec.config.limits.priority = wire::Priority::kHigh;
   EXPECT_EQ(Refusal(request), "");
-  request.spec.config.priority = wire::Priority::kUrgent;
+  request.spec.config.limits.priority = wire::Priority::kUrgent;
   const std::string refusal =
       "alice may not put a job before those of other users: that needs the role operate";
   EXPECT_EQ(Refusal(request), refusal);

@@ -209,7 +209,7 @@ TEST_F(LifecycleAttemptsTest, OnOutcome_TimesOfTheWinner_AreByOurClockAndOutlive
 
 TEST_F(LifecycleAttemptsTest, Fail_LastAttemptWhileABackupRuns_LeavesTheDecisionToTheBackup) {
   const WorkerId b = parts_.Register("b");
-  for (uint32_t i = 0; i < job().spec.config.max_attempts - 1; ++i) {
+  for (uint32_t i = 0; i < job().spec.config.faults.max_attempts - 1; ++i) {
     parts_.core.Commit(
         wire::AttemptFailed{{{job_, Phase::kMap, 0}, 90 + i, 1}, "elsewhere", {}, 1});
   }

@@ -22,7 +22,7 @@ class LifecycleDifferencesTest : public testing::Test {
 
   static wire::JobSpec SpecWith(wire::Audit audit) {
     wire::JobSpec spec = test::MakeSpec(1, 1);
-    spec.config.audit = audit;
+    spec.config.faults.audit = audit;
     return spec;
   }
   // The backup on b wins. Then the first attempt completes on a, with other records.

@@ -18,8 +18,8 @@ class GuessedRows : public testing::Test {
 
   static wire::JobSpec Spec(uint32_t reducers = 1) {
     wire::JobSpec spec = test::MakeSpec(3, reducers);
-    spec.config.input_format = wire::InputFormat::kCsv;
-    spec.config.split_csv = true;
+    spec.config.reading.input_format = wire::InputFormat::kCsv;
+    spec.config.plan.split_csv = true;
     return spec;
   }
   void Start(const wire::JobSpec& spec = Spec()) {
@@ -30,7 +30,7 @@ class GuessedRows : public testing::Test {
   }
   AttemptId Ask() { return parts_.Ask(worker_).value_or(AttemptId{}); }
   void Report(const AttemptId& id, const wire::RowBounds& rows, wire::Counters counters = {}) {
-    wire::AttemptOutcome outcome = test::MakeSuccess(id, job().spec.config.reducers);
+    wire::AttemptOutcome outcome = test::MakeSuccess(id, job().spec.config.shuffle.reducers);
     if (!outcome.result) return;
     auto& result = std::get<wire::MapResult>(*outcome.result);
     result.rows = rows;
@@ -46,7 +46,7 @@ class GuessedRows : public testing::Test {
     return MapWorkOf(parts_.core, id.task).splits.front().first_row;
   }
   size_t PlannedMaps(wire::JobSpec spec) {
-    spec.config.output_dir = "/planned";
+    spec.config.writing.output_dir = "/planned";
     return parts_.Send<wire::SubmitJobResponse>(wire::SubmitJobRequest{spec, true, 1}).map_count;
   }
   const JobEntry& job() const { return parts_.core.JobOf(id_); }
@@ -174,9 +174,9 @@ TEST_F(GuessedRows, Restart_KnowsTheSameRows_AndAdoptsNoWrongAttempt) {
 TEST_F(GuessedRows, Submit_SplitsOnlyWhereEachMapCanBeConfirmed) {
   EXPECT_EQ(PlannedMaps(Spec()), 3u);
   std::vector<wire::JobSpec> whole(4, Spec());
-  whole[0].config.split_csv = false;  // as in the jobs of protocol 1.0
-  whole[1].config.max_failed_permille = 500;
-  whole[2].config.task_per_split = true;
+  whole[0].config.plan.split_csv = false;  // as in the jobs of protocol 1.0
+  whole[1].config.faults.max_failed_permille = 500;
+  whole[2].config.splits.task_per_split = true;
   whole[3].inputs[0].compression = wire::Compression::kBgzf;
   for (const wire::JobSpec& spec : whole) EXPECT_EQ(PlannedMaps(spec), 1u);
 }

@@ -104,7 +104,7 @@ TEST_F(SchedulerTest, GiveWork_UnreadableInput_WaitsForAnotherWorkerWhileThereIs
 // other.
 TEST_F(SchedulerTest, GiveWork_UnreadableOnOneAndDeadlyForTheOther_StillRuns) {
   wire::JobSpec spec = test::MakeSpec(1, 0);
-  spec.config.max_worker_deaths = 0;  // no trials
+  spec.config.faults.max_worker_deaths = 0;  // no trials
   parts_.Submit(spec);
   parts_.Fail(*parts_.Ask(a_), wire::FailureCause::kBadInput, "no such file");
   WorkerId b = b_;
@@ -122,8 +122,8 @@ TEST_F(SchedulerTest, GiveWork_SlotsKeptForATaskThatStartsElsewhere_AreOfferedAg
   const JobId narrow = parts_.Submit(test::MakeSpec(3, 0));
   ASSERT_TRUE(parts_.Ask(b_).has_value());
   wire::JobSpec spec = test::MakeSpec(2, 0, "/wide");
-  spec.config.slots_per_task = 2;
-  spec.config.priority = wire::Priority::kHigh;
+  spec.config.limits.slots_per_task = 2;
+  spec.config.limits.priority = wire::Priority::kHigh;
   const TaskId m0{parts_.Submit(spec), Phase::kMap, 0}, m1{m0.job, Phase::kMap, 1};
   wire::Failure failure;
   failure.cause = wire::FailureCause::kBadInput;
@@ -161,7 +161,7 @@ class SchedulerQueueTest : public SchedulerTest {
     const JobId job = parts_.Submit(spec);
     for (int i = 0; i < 3; ++i) {
       const AttemptId map = *parts_.Ask(a_);
-      wire::AttemptOutcome outcome = test::MakeSuccess(map, spec.config.reducers);
+      wire::AttemptOutcome outcome = test::MakeSuccess(map, spec.config.shuffle.reducers);
       outcome.times.ended_unix_ms = std::chrono::duration_cast<milliseconds>(took).count();
       parts_.lifecycle.OnOutcome(parts_.worker(a_), outcome);
     }
@@ -193,7 +193,7 @@ TEST_F(SchedulerQueueTest, GiveWork_LeavesEnoughForOtherWorkers) {
 }
 TEST_F(SchedulerQueueTest, GiveWork_WithALimitOfRunningTasks_QueuesNone) {
   wire::JobSpec spec = test::MakeSpec(1000, 1);
-  spec.config.max_running = 2;
+  spec.config.limits.max_running = 2;
   EXPECT_EQ(AskAfterMapsOf(milliseconds(0), spec), 1u);
 }
 

@@ -87,7 +87,7 @@ TEST_F(AuditTest, ResumedJob_IsAuditedOnlyIfItKeepsThePlugin) {
   second.id = {2, 9};
   second.spec.config.resume_from = OneJob::kId;
   EXPECT_TRUE(AllMapsRanTheSameCode(first.state, second));
-  second.spec.config.plugin_sha256 = "another";
+  second.spec.config.code.plugin_sha256 = "another";
   EXPECT_FALSE(AllMapsRanTheSameCode(first.state, second));
 }
 
@@ -110,7 +110,7 @@ TEST(ChangedPartitions, AreWholeBands_OrAllIfTheLostOutputHasNoDigests) {
 
 TEST_F(AuditTest, OfAJobThatTurnsItOff_IsSilent) {
   wire::JobSpec spec = test::MakeSpec(2, 1);
-  spec.config.audit = wire::Audit::kOff;
+  spec.config.faults.audit = wire::Audit::kOff;
   EXPECT_THAT(Audit(Completed(spec).state, kSecond, Result(8)), IsEmpty());
 }
 

@@ -46,8 +46,8 @@ class FindBadRecordsTest : public testing::Test {
   }
   BadRecords Find(uint32_t limit) {
     wire::JobConfig config;
-    config.skip_bad_records = limit;
-    return FindBadRecords(config, task_);
+    config.faults.skip_bad_records = limit;
+    return FindBadRecords(config.faults, task_);
   }
   TaskEntry task_;
 };
@@ -146,7 +146,7 @@ JobEntry JobWithSkipped() {
   JobEntry job;
   job.id = JobId{3};
   job.spec = test::MakeSpec(2, 1);
-  job.spec.config.skip_bad_records = 4;
+  job.spec.config.faults.skip_bad_records = 4;
   job.plan = PlanSplits(job.spec).value();
   job.maps.resize(2);
   job.reduces.resize(1);
@@ -166,7 +166,7 @@ JobEntry JobWithSkipped() {
 TEST(WhyShareIsExceeded, OnlyAJobWithBatches_MayNotSkipEverything) {
   JobEntry job = JobWithSkipped();
   EXPECT_EQ(WhyShareIsExceeded(job, Phase::kMap), "");
-  job.spec.config.params["mr_batch_size"] = "0";
+  job.spec.config.code.params["mr_batch_size"] = "0";
   EXPECT_THAT(WhyShareIsExceeded(job, Phase::kMap),
               testing::StartsWith("every record was skipped as bad (2 of 2)"));
   EXPECT_EQ(WhyShareIsExceeded(job, Phase::kReduce), "");

@@ -15,7 +15,7 @@ TEST(MakeManifest, Job_ListsInputsOutputsAndCounters) {
   JobEntry job;
   job.id = JobId{3};
   job.spec = test::MakeSpec(2, 2);
-  job.spec.config.params["bytes"] = "\xff";  // not UTF-8
+  job.spec.config.code.params["bytes"] = "\xff";  // not UTF-8
   job.plan = PlanSplits(job.spec).value();
   job.maps.resize(2);
   job.reduces.resize(2);
@@ -54,7 +54,7 @@ TEST(MakeManifest, GivenUpTasks_AreNamed) {
   JobEntry job;
   job.id = JobId{3};
   job.spec = test::MakeSpec(2, 1);
-  job.spec.config.max_failed_permille = 505;
+  job.spec.config.faults.max_failed_permille = 505;
   job.plan = PlanSplits(job.spec).value();
   job.maps.resize(2);
   job.reduces.resize(1);

@@ -13,7 +13,7 @@ using testing::HasSubstr;
 
 wire::JobConfig WritingTo(const std::string& output_dir, uint32_t stage = 0, uint32_t stages = 0) {
   wire::JobConfig config;
-  config.output_dir = output_dir;
+  config.writing.output_dir = output_dir;
   config.stage = stage;
   config.stages = stages;
   return config;
@@ -47,7 +47,7 @@ TEST_F(OutputOwnersTest, StageOfAChain_OccupiesTheDirectoryOfTheWholeChain) {
 
 TEST_F(OutputOwnersTest, ResolvedPaths_ShowThatItIsOneDirectory) {
   wire::JobConfig first = WritingTo("/link/_stage1", 1, 2), second = WritingTo("/data/out");
-  first.output_real_dir = "/data/out/_stage1";
+  first.plan.output_real_dir = "/data/out/_stage1";
   second.output_real_dir = "/data/out";
   Add(first, JobStage::kFinishing);
   EXPECT_THAT(Refusal(second), HasSubstr("job j1 is writing to /data/out;"));

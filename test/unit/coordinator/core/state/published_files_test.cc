@@ -30,7 +30,7 @@ TEST(PublishedFiles, Reduce_HasItsMainPartAndNothingOfOthers) {
                                              {"part-m-00003"},
                                              {"part-r-00003.gz"}})
     EXPECT_FALSE(Fits(config, task, names)) << testing::PrintToString(names);
-  config.output_compression = wire::Compression::kGzip;
+  config.writing.output_compression = wire::Compression::kGzip;
   EXPECT_TRUE(Fits(config, task, {"part-r-00003.gz"}));
   EXPECT_FALSE(Fits(config, task, {"part-r-00003"}));
 }
@@ -40,10 +40,10 @@ TEST(PublishedFiles, Partitions_HaveOnlyMainParts) {
   const TaskId task{JobId{1}, Phase::kReduce, 3};
   const std::vector<std::string> two = {"k=a/part-r-00003", "k=b/part-r-00003", "errors-r-00003"};
   EXPECT_FALSE(Fits(config, task, {two[0]}));
-  config.keeps_partitions = true;
+  config.plan.keeps_partitions = true;
   EXPECT_TRUE(Fits(config, task, {two[0]}));
   EXPECT_FALSE(Fits(config, task, two));
-  config.partition_by = "k";
+  config.writing.partition_by = "k";
   EXPECT_TRUE(Fits(config, task, two));
   EXPECT_TRUE(Fits(config, task, {"part-r-00003"}));
   for (const char* name : {"k=a/part-r-00004", "k=a/errors-r-00003", "k=a/../part-r-00003"})
@@ -55,7 +55,7 @@ TEST(PublishedFiles, Map_PublishesOnlyWithoutReduces) {
   const TaskId task{JobId{1}, Phase::kMap, 120'000};
   EXPECT_TRUE(Fits(config, task, {}));
   EXPECT_FALSE(Fits(config, task, {"part-m-120000"}));
-  config.reducers = 0;
+  config.shuffle.reducers = 0;
   EXPECT_TRUE(Fits(config, task, {"part-m-120000"}));
   EXPECT_FALSE(Fits(config, task, {}));
 }

@@ -49,26 +49,26 @@ TEST(PlanSplits, SmallFiles_ArePackedInOrder) {
 
 TEST(PlanSplits, OpenBytes_CountForEachFurtherFileOfATask) {
   wire::JobSpec spec = SpecOf({File("/a", 20), File("/b", 1), File("/c", 1), File("/d", 150)});
-  spec.config.open_bytes = 39;
+  spec.config.plan.open_bytes = 39;
   EXPECT_THAT(Plan(spec),
               testing::ElementsAre("/a[0,20) /b[0,1) /c[0,1)", "/d[0,100)", "/d[100,150)"));
-  spec.config.open_bytes = 40;
+  spec.config.plan.open_bytes = 40;
   EXPECT_EQ(Plan(spec).front(), "/a[0,20) /b[0,1)");
-  spec.config.open_bytes = UINT32_MAX;
-  spec.config.max_splits = 1;
+  spec.config.plan.open_bytes = UINT32_MAX;
+  spec.config.splits.max_splits = 1;
   EXPECT_EQ(Plan(spec).size(), 1u);
 }
 
 TEST(PlanSplits, TaskPerSplit_AsHadoop) {
   wire::JobSpec spec = SpecOf({File("/a", 0), File("/b", 5), File("/c", 210), File("/d", 111)});
-  spec.config.task_per_split = true;
+  spec.config.splits.task_per_split = true;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/c[101,210)", "/c[0,101)", "/d[0,101)",
                                                "/d[101,111)", "/b[0,5)", "/a[0,0)"));
 }
 
 TEST(PlanSplits, SplitLines_OnlyAtValidCuts) {
   wire::JobSpec spec = SpecOf({File("/a", 500), File("/b", 0)});
-  spec.config.split_lines = 1;
+  spec.config.splits.split_lines = 1;
   spec.inputs[0].cuts = {0, 300, 200, 500};
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,300)", "/a[300,500)"));
 }
@@ -82,11 +82,11 @@ TEST(PlanSplits, CompressedFileWithBlocks_IsCutForLines) {
   for (const auto compression : {wire::Compression::kBgzf, wire::Compression::kBzip2}) {
     wire::JobSpec spec = SpecOf({File("/a", 250, compression)});
     EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,100)", "/a[100,200)", "/a[200,250)"));
-    spec.config.input_format = wire::InputFormat::kBlocks;
+    spec.config.reading.input_format = wire::InputFormat::kBlocks;
     EXPECT_EQ(Plan(spec).size(), 3u);
-    spec.config.input_format = wire::InputFormat::kWhole;
+    spec.config.reading.input_format = wire::InputFormat::kWhole;
     EXPECT_EQ(Plan(spec).size(), 1u);
-    spec.config.input_format = wire::InputFormat::kCsv;
+    spec.config.reading.input_format = wire::InputFormat::kCsv;
     EXPECT_EQ(Plan(spec).size(), 1u);
   }
 }
@@ -127,7 +127,7 @@ TEST(IsInputNear, ComparesNamesWithAndWithoutDomain) {
 TEST(PlanSplits, MaxSplits_MakesThemLarger) {
   wire::JobSpec spec =
       SpecOf({File("/a", 1000), File("/b.gz", 300, wire::Compression::kGzip), File("/c", 50)});
-  spec.config.max_splits = 4;
+  spec.config.splits.max_splits = 4;
   const auto plan = PlanSplits(spec);
   ASSERT_TRUE(plan.has_value()) << plan.error().text;
   EXPECT_LE(plan->size(), 4u);
@@ -135,24 +135,24 @@ TEST(PlanSplits, MaxSplits_MakesThemLarger) {
   uint64_t bytes = 0;
   for (size_t map = 0; map < plan->size(); ++map) bytes += plan->BytesOf(map);
   EXPECT_EQ(bytes, 1350u);
-  spec.config.max_splits = 1;
+  spec.config.splits.max_splits = 1;
   EXPECT_EQ(PlanSplits(spec)->size(), 1u);
 }
 
 TEST(PlanSplits, MaxSplits_CannotBeKept) {
   std::vector<wire::InputFile> files(2 * kMaxFilesPerTask + 1, File("/a", 1));
   wire::JobSpec spec = SpecOf(std::move(files));
-  spec.config.max_splits = 2;
+  spec.config.splits.max_splits = 2;
   const auto plan = PlanSplits(spec);
   ASSERT_FALSE(plan.has_value());
   EXPECT_THAT(plan.error().text, testing::HasSubstr("larger --max-splits, or fewer files"));
 }
 
 TEST(CheckSpec, BoundsOfSlotsAndSplits) {
-  for (const auto change : {+[](wire::JobConfig& c) { c.slots_per_task = 0; },
-                            +[](wire::JobConfig& c) { c.slots_per_task = 5000; },
-                            +[](wire::JobConfig& c) { c.max_splits = 0; },
-                            +[](wire::JobConfig& c) { c.tie_ms = -1; }}) {
+  for (const auto change : {+[](wire::JobConfig& c) { c.limits.slots_per_task = 0; },
+                            +[](wire::JobConfig& c) { c.limits.slots_per_task = 5000; },
+                            +[](wire::JobConfig& c) { c.splits.max_splits = 0; },
+                            +[](wire::JobConfig& c) { c.limits.tie_ms = -1; }}) {
     wire::JobSpec spec = MakeSpec(1, 1);
     EXPECT_TRUE(CheckSpec(spec).has_value());
     change(spec.config);
@@ -162,26 +162,26 @@ TEST(CheckSpec, BoundsOfSlotsAndSplits) {
 
 TEST(PlanSplits, FixedRecords_AreNeverCut) {
   wire::JobSpec spec = SpecOf({File("/a", 90)});
-  spec.config.input_format = wire::InputFormat::kFixed;
-  spec.config.record_bytes = 30;
-  spec.config.split_bytes = 70;
+  spec.config.reading.input_format = wire::InputFormat::kFixed;
+  spec.config.reading.record_bytes = 30;
+  spec.config.splits.split_bytes = 70;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,60)", "/a[60,90)"));
-  spec.config.split_bytes = 10;
+  spec.config.splits.split_bytes = 10;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,30)", "/a[30,60)", "/a[60,90)"));
 }
 
 // Where a row ends depends on all quotes before it.
 TEST(PlanSplits, RowsOfCsv_FilesAreNeverCut) {
   wire::JobSpec spec = SpecOf({File("/empty", 0), File("/a", 90), File("/b", 5), File("/c", 5)});
-  spec.config.input_format = wire::InputFormat::kCsv;
-  spec.config.split_bytes = 10;
+  spec.config.reading.input_format = wire::InputFormat::kCsv;
+  spec.config.splits.split_bytes = 10;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,90)", "/b[0,5) /c[0,5)"));
 }
 
 TEST(PlanSplits, FilesWithAHeader_AreCutIfItsEndIsKnown) {
   wire::JobSpec spec = SpecOf({File("/a", 25), File("/unknown", 25)});
-  spec.config.split_bytes = 10;
-  spec.config.skip_header = 1;
+  spec.config.splits.split_bytes = 10;
+  spec.config.reading.skip_header = 1;
   spec.inputs.front().data_begin = 5;
   EXPECT_THAT(Plan(spec),
               testing::ElementsAre("/a[0,10)", "/a[10,20)", "/a[20,25)", "/unknown[0,25)"))
@@ -192,10 +192,10 @@ TEST(PlanSplits, FilesWithAHeader_AreCutIfItsEndIsKnown) {
 
 TEST(PlanSplits, FilesThatJobsReadThemselves_HaveTheSplitsThatWereAskedFor) {
   wire::JobSpec spec = SpecOf({File("/a", 90), File("/b", 2), File("/empty", 0)});
-  spec.config.input_format = wire::InputFormat::kFile;
-  spec.config.split_bytes = 10;
+  spec.config.reading.input_format = wire::InputFormat::kFile;
+  spec.config.splits.split_bytes = 10;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,90)", "/b[0,2) /empty[0,0)"));
-  spec.config.splits_per_file = 4;
+  spec.config.splits.splits_per_file = 4;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,23)", "/a[23,46)", "/a[46,69)", "/a[69,90)",
                                                "/b[0,1)", "/b[1,2)", "/empty[0,0)"));
 }
@@ -203,7 +203,7 @@ TEST(PlanSplits, FilesThatJobsReadThemselves_HaveTheSplitsThatWereAskedFor) {
 TEST(PlanSplits, EmptyFiles_CountOnlyAsWholeRecords) {
   wire::JobSpec spec = SpecOf({File("/empty", 0), File("/a", 10)});
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/a[0,10)"));
-  spec.config.input_format = wire::InputFormat::kWhole;
+  spec.config.reading.input_format = wire::InputFormat::kWhole;
   EXPECT_THAT(Plan(spec), testing::ElementsAre("/empty[0,0) /a[0,10)"));
 }
 
@@ -220,13 +220,13 @@ TEST(CheckSpec, Paths_UrlsAndRelativeNamesAreRefused) {
        {std::string("S3://bucket/key"), std::string("gs://bucket/x"), std::string("file:///x"),
         std::string("out"), std::string("~/x"), std::string("-"), std::string("/a\0b", 4)}) {
     wire::JobSpec output = SpecOf({File("/a", 1)});
-    output.config.output_dir = bad;
+    output.config.writing.output_dir = bad;
     EXPECT_FALSE(CheckSpec(output).has_value()) << bad;
     wire::JobSpec directory = SpecOf({File("/a", 1)});
-    directory.config.job_dir = bad;
+    directory.config.code.job_dir = bad;
     EXPECT_FALSE(CheckSpec(directory).has_value()) << bad;
     wire::JobSpec side = SpecOf({File("/a", 1)});
-    side.config.side_files["x"] = bad;
+    side.config.code.side_files["x"] = bad;
     EXPECT_FALSE(CheckSpec(side).has_value()) << bad;
     EXPECT_FALSE(CheckSpec(SpecOf({File(bad, 1)})).has_value()) << bad;
   }
@@ -235,10 +235,10 @@ TEST(CheckSpec, Paths_UrlsAndRelativeNamesAreRefused) {
 
 TEST(CheckSpec, Stores_AreRefusedOnlyAsJobDirectory) {
   wire::JobSpec spec = SpecOf({File("s3://bucket/a b", 1), File("hdfs://host:9870/x", 1)});
-  spec.config.output_dir = "s3://bucket/out";
-  spec.config.side_files["x"] = "s3://bucket/side";
+  spec.config.writing.output_dir = "s3://bucket/out";
+  spec.config.code.side_files["x"] = "s3://bucket/side";
   EXPECT_TRUE(CheckSpec(spec).has_value());
-  spec.config.job_dir = "s3://bucket/dir";
+  spec.config.code.job_dir = "s3://bucket/dir";
   EXPECT_FALSE(CheckSpec(spec).has_value());
 }
 
@@ -273,9 +273,9 @@ TEST(PlanSplits, AnySizes_EndWithAPlanOrARefusal) {
           std::vector<wire::InputFile> files(small_files, File("/small", 1));
           files.push_back(File("/large", large));
           wire::JobSpec spec = SpecOf(files);
-          spec.config.max_splits = max_splits;
-          spec.config.record_bytes = record_bytes;
-          if (record_bytes > 0) spec.config.input_format = wire::InputFormat::kFixed;
+          spec.config.splits.max_splits = max_splits;
+          spec.config.reading.record_bytes = record_bytes;
+          if (record_bytes > 0) spec.config.reading.input_format = wire::InputFormat::kFixed;
           const auto plan = PlanSplits(spec);
           const std::string what =
               StrCat(large, " bytes and ", small_files, " files in ", max_splits, " splits");
@@ -292,7 +292,7 @@ TEST(PlanSplits, AnySizes_EndWithAPlanOrARefusal) {
 
 TEST(PlanSplits, ManyTinyFiles_AreAtMostTenThousandPerTask) {
   wire::JobSpec spec = SpecOf(std::vector<wire::InputFile>(kMaxFilesPerTask + 1, File("/a", 1)));
-  spec.config.split_bytes = 1 << 20;
+  spec.config.splits.split_bytes = 1 << 20;
   const auto plan = PlanSplits(spec);
   ASSERT_EQ(plan->size(), 2u);
   EXPECT_EQ((*plan)[0].splits.size(), kMaxFilesPerTask);
@@ -301,7 +301,7 @@ TEST(PlanSplits, ManyTinyFiles_AreAtMostTenThousandPerTask) {
 TEST(PlanSplits, EveryByte_BelongsToExactlyOneSplit) {
   for (uint64_t split_bytes : {1u, 7u, 99u, 100u, 101u, 1000u}) {
     wire::JobSpec spec = SpecOf({File("/a", 250), File("/b", 3), File("/c", 100)});
-    spec.config.split_bytes = split_bytes;
+    spec.config.splits.split_bytes = split_bytes;
     std::map<std::string, uint64_t> covered;
     const auto plan = PlanSplits(spec);
     for (size_t map = 0; map < plan->size(); ++map) {
@@ -324,38 +324,41 @@ TEST(CheckSpec, BadValues_AreRefused) {
     return status ? std::string() : status.error().text;
   };
   EXPECT_EQ(refuse([](auto&) {}), "");
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.split_bytes = 0; }),
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.splits.split_bytes = 0; }),
               testing::HasSubstr("--split-size"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.max_failed_permille = 1001; }),
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.faults.max_failed_permille = 1001; }),
               testing::HasSubstr("--max-failed-tasks is 100.1%; it must be from 0% to 100%"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.max_worker_deaths = 101; }),
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.faults.max_worker_deaths = 101; }),
               testing::HasSubstr("--max-worker-deaths is 101; it must be from 0 to 100"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.max_attempts = 0; }),
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.faults.max_attempts = 0; }),
               testing::HasSubstr("--max-attempts"));
-  EXPECT_EQ(refuse([](auto& spec) { spec.config.max_attempts = kMaxAttempts; }), "");
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.max_attempts = kMaxAttempts + 1; }),
+  EXPECT_EQ(refuse([](auto& spec) { spec.config.faults.max_attempts = kMaxAttempts; }), "");
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.faults.max_attempts = kMaxAttempts + 1; }),
               testing::HasSubstr("--max-attempts is 101; it must be from 1 to 100"));
-  EXPECT_EQ(
-      refuse([](auto& spec) { spec.config.task_timeout_ms = spec.config.tie_ms = kMaxDurationMs; }),
-      "");
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.task_timeout_ms = kMaxDurationMs + 1; }),
+  EXPECT_EQ(refuse([](auto& spec) {
+              spec.config.limits.task_timeout_ms = spec.config.limits.tie_ms = kMaxDurationMs;
+            }),
+            "");
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.limits.task_timeout_ms = kMaxDurationMs + 1; }),
               testing::HasSubstr("--task-timeout"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.tie_ms = kMaxDurationMs + 1; }),
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.limits.tie_ms = kMaxDurationMs + 1; }),
               testing::HasSubstr("--tie"));
-  EXPECT_THAT(
-      refuse([](auto& spec) { spec.config.backup_factor_percent = 100 * kMaxBackupFactor + 1; }),
-      testing::HasSubstr("--backup-factor"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.reducers = kMaxReducers + 1; }),
+  EXPECT_THAT(refuse([](auto& spec) {
+                spec.config.faults.backup_factor_percent = 100 * kMaxBackupFactor + 1;
+              }),
+              testing::HasSubstr("--backup-factor"));
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.shuffle.reducers = kMaxReducers + 1; }),
               testing::HasSubstr("reducers"));
   // A codec that exists, but not for this option.
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.output_compression = wire::Compression::kLz4; }),
-              testing::HasSubstr("--compress-output"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.output_dir = "out"; }),
+  EXPECT_THAT(
+      refuse([](auto& spec) { spec.config.writing.output_compression = wire::Compression::kLz4; }),
+      testing::HasSubstr("--compress-output"));
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.writing.output_dir = "out"; }),
               testing::HasSubstr("absolute"));
-  EXPECT_THAT(refuse([](auto& spec) { spec.config.plugin_sha256 = "x"; }),
+  EXPECT_THAT(refuse([](auto& spec) { spec.config.code.plugin_sha256 = "x"; }),
               testing::HasSubstr("SHA-256"));
   EXPECT_THAT(refuse([](auto& spec) {
-                spec.config.range_bounds = {"b", "a"};
+                spec.config.plan.range_bounds = {"b", "a"};
               }),
               testing::HasSubstr("bounds"));
   EXPECT_THAT(refuse([](auto& spec) { spec.inputs[0].path = "in"; }), testing::HasSubstr("'in'"));
@@ -365,12 +368,14 @@ TEST(CheckSpec, BadValues_AreRefused) {
 TEST(CheckSpec, OptionsThatFillAMessage_AreRefused) {
   for (const auto fill :
        {+[](wire::JobConfig& config, std::string text) {
-          config.environment["A"] = std::move(text);
+          config.code.environment["A"] = std::move(text);
         },
-        +[](wire::JobConfig& config, std::string text) { config.params["p"] = std::move(text); },
+        +[](wire::JobConfig& config, std::string text) {
+          config.code.params["p"] = std::move(text);
+        },
         +[](wire::JobConfig& config, std::string text) { config.name = std::move(text); },
         +[](wire::JobConfig& config, std::string text) {
-          config.plugin_build.contract["keys"] = std::move(text);
+          config.code.plugin_build.contract["keys"] = std::move(text);
         }}) {
     wire::JobSpec spec = MakeSpec(1, 1);
     fill(spec.config, std::string(kMaxConfigBytes / 2, 'x'));

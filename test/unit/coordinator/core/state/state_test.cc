@@ -77,7 +77,7 @@ TEST_F(StateTest, JobPaused_OnlyWhereAskedForAndOnce) {
   Refuse({wire::JobPaused{JobId{1}, first.task, "it was not asked to pause"}});
 
   wire::JobSpec spec = MakeSpec(2, 1);
-  spec.config.on_failure = wire::OnFailure::kPause;
+  spec.config.faults.on_failure = wire::OnFailure::kPause;
   Accept({wire::JobSubmitted{JobId{2}, 7, 9, 1000, spec}});
   const TaskId task{JobId{2}, Phase::kMap, 0};
   Refuse({wire::JobPaused{JobId{2}, task, "nothing has failed"}});
@@ -92,7 +92,7 @@ TEST_F(StateTest, JobPaused_OnlyWhereAskedForAndOnce) {
 // state must be readable.
 TEST_F(StateTest, Snapshot_OfAPausedJobWhoseTaskWasCompletedSince) {
   wire::JobSpec spec = MakeSpec(2, 1);
-  spec.config.on_failure = wire::OnFailure::kPause;
+  spec.config.faults.on_failure = wire::OnFailure::kPause;
   Accept({wire::JobSubmitted{JobId{2}, 7, 9, 1000, spec}});
   const TaskId task{JobId{2}, Phase::kMap, 0};
   Accept({wire::AttemptFailed{{task, 0, 1}, "w1", {}, 5}});
@@ -107,7 +107,7 @@ TEST_F(StateTest, Snapshot_OfAPausedJobWhoseTaskWasCompletedSince) {
 
 TEST_F(StateTest, JobChanged_ForgetsFailuresOfOpenTasksAndKeepsFinishedOnes) {
   wire::JobSpec spec = MakeSpec(2, 1);
-  spec.config.on_failure = wire::OnFailure::kPause;
+  spec.config.faults.on_failure = wire::OnFailure::kPause;
   Accept({wire::JobSubmitted{JobId{2}, 7, 9, 1000, spec}});
   const TaskId open{JobId{2}, Phase::kMap, 0}, done{JobId{2}, Phase::kMap, 1};
   Accept({wire::AttemptFailed{{open, 0, 1}, "w1", {}, 5}});
@@ -125,9 +125,9 @@ TEST_F(StateTest, JobChanged_ForgetsFailuresOfOpenTasksAndKeepsFinishedOnes) {
 
   const JobEntry& job = state_.jobs.at(JobId{2});
   EXPECT_FALSE(job.paused());
-  EXPECT_EQ(job.spec.config.plugin_sha256, other);
-  EXPECT_EQ(job.spec.config.plugin_name, "new.so");
-  EXPECT_EQ(job.spec.config.max_running, 5u);
+  EXPECT_EQ(job.spec.config.code.plugin_sha256, other);
+  EXPECT_EQ(job.spec.config.code.plugin_name, "new.so");
+  EXPECT_EQ(job.spec.config.limits.max_running, 5u);
   EXPECT_EQ(job.maps[0].failures.size(), 0u);
   EXPECT_EQ(job.maps[1].failures.size(), 1u);
   EXPECT_EQ(job.maps_completed, 1u);

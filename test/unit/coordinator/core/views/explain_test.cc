@@ -66,7 +66,7 @@ TEST_F(ExplainTest, WorkersThatTakeNoTasks_AreGroupedByReason) {
 
 TEST_F(ExplainTest, WorkerWithAnOlderProtocol_IsNotBlamedOnThePlugin) {
   wire::JobSpec spec = test::MakeSpec(2, 0);
-  spec.config.params["mr_hot_keys"] = "broadcast:left:0:0:16";
+  spec.config.code.params["mr_hot_keys"] = "broadcast:left:0:0:16";
   const JobId job = parts_.Submit(spec);
   parts_.worker(parts_.Register("old")).info.minor = 2;
   EXPECT_EQ(ExplainJob(job).waiting.at(0).reason,

@@ -26,8 +26,8 @@ class JobSummaryTest : public testing::Test {
     return view;
   }
   wire::AttemptOutcome Took(const AttemptId& attempt, Duration time) const {
-    wire::AttemptOutcome outcome =
-        test::MakeSuccess(attempt, parts_.core.JobOf(attempt.task.job).spec.config.reducers);
+    wire::AttemptOutcome outcome = test::MakeSuccess(
+        attempt, parts_.core.JobOf(attempt.task.job).spec.config.shuffle.reducers);
     const int64_t ms = std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
     outcome.times = {parts_.core.now.unix_ms - ms, parts_.core.now.unix_ms, ms, 1 << 20};
     return outcome;

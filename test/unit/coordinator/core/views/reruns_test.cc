@@ -31,13 +31,13 @@ class DescribeForRerunTest : public testing::Test {
 TEST_F(DescribeForRerunTest, MemoryLimit_IsThatOfTheWorkerUnlessTheJobSetsOne) {
   parts_.worker(worker_).info.memory_bytes = 4000;
   wire::JobSpec spec = MakeSpec(1, 1);
-  spec.config.slots_per_task = 2;
+  spec.config.limits.slots_per_task = 2;
   const TaskId map{parts_.Submit(spec), Phase::kMap, 0};
   EXPECT_EQ(Get(map).memory_limit_bytes, 0u) << "it has not run";
   parts_.Fail(parts_.Ask(worker_).value(), wire::FailureCause::kMemory, "out of memory");
   EXPECT_EQ(Get(map).memory_limit_bytes, 2000u);
-  spec.config.memory_limit_bytes = 3u << 20;
-  spec.config.output_dir = "/other";
+  spec.config.limits.memory_limit_bytes = 3u << 20;
+  spec.config.writing.output_dir = "/other";
   EXPECT_EQ(Get({parts_.Submit(spec), Phase::kMap, 0}).memory_limit_bytes, 3u << 20);
 }
 
@@ -87,7 +87,7 @@ TEST_F(DescribeForRerunTest, ListReplays_AnswersForEveryAttempt) {
   Complete();
   const auto all = parts_.Send<wire::ListReplaysResponse>(wire::ListReplaysRequest{job, 0});
   EXPECT_EQ(all.next, 0u);
-  EXPECT_EQ(all.config.output_dir, parts_.core.JobOf(job).spec.config.output_dir);
+  EXPECT_EQ(all.config.writing.output_dir, parts_.core.JobOf(job).spec.config.writing.output_dir);
   ASSERT_EQ(all.attempts.size(), 4u) << "one map ran twice, and the reduce has not run";
   for (const wire::GetTaskResponse& each : all.attempts) {
     const AttemptId& attempt = each.assignment.attempt;

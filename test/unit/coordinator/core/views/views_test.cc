@@ -73,7 +73,7 @@ TEST(Views, JobView_CountsTheInputOfCompletedReduces_WithoutUnpackingThemAtTheEn
 
 TEST_F(ViewsTest, JobView_QueuedJob_NamesTheLargestWorkerThatIsLeft) {
   wire::JobSpec wide = test::MakeSpec(1, 1);
-  wide.config.slots_per_task = 16;
+  wide.config.limits.slots_per_task = 16;
   const JobId job = parts_.Submit(wide);
   parts_.Register("small", 2);
   parts_.Register("medium", 5);

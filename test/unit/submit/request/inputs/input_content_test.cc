@@ -25,7 +25,7 @@ Result<Compression> JudgeFile(const std::string& path,
                               wire::InputFormat format = wire::InputFormat::kLines,
                               InputCompression given = std::nullopt) {
   wire::JobSpec spec;
-  spec.config.input_format = format;
+  spec.config.reading.input_format = format;
   spec.inputs = {AutoFile(path)};
   MR_RETURN_IF_ERROR(JudgeInputs(PosixEnv(), given, spec));
   return spec.inputs.front().compression;
@@ -97,7 +97,7 @@ TEST(JudgeInputs, SizesThatLie_AreRefusedInEveryFormat) {
 TEST(JudgeInputs, ManySmallFiles_AreLeftToTheWorkers) {
   TemporaryTree tree;
   wire::JobSpec spec;
-  spec.config.split_bytes = 10;
+  spec.config.splits.split_bytes = 10;
   spec.inputs.assign(301, AutoFile(tree.Write("small", "text")));
   spec.inputs.push_back(AutoFile(tree.Write("large", "text that makes two splits")));
   ASSERT_TRUE(JudgeInputs(PosixEnv(), std::nullopt, spec).has_value());
@@ -157,7 +157,7 @@ TEST(TellCompression, SaysWhatCanBeSplit) {
       testing::ElementsAre("gzip: 2 files; 1 file = 1 task; bgzip FILE makes it splittable, "
                            "and every gzip reads it",
                            "bgzf: 1 file, split like plain text"));
-  spec.config.input_format = wire::InputFormat::kCsv;
+  spec.config.reading.input_format = wire::InputFormat::kCsv;
   EXPECT_THAT(TellCompression(spec), testing::ElementsAre("gzip: 2 files; 1 file = 1 task",
                                                           "bgzf: 1 file; 1 file = 1 task"));
 }

@@ -23,7 +23,7 @@ class ManyObjects : public testing::Test {
   }
   wire::JobSpec Spec() {
     wire::JobSpec spec;
-    spec.config.split_bytes = 4;
+    spec.config.splits.split_bytes = 4;
     spec.inputs = ExpandInputs(*env_, {{"s3://b/in/", ""}}).value();
     return spec;
   }
@@ -35,7 +35,7 @@ class ManyObjects : public testing::Test {
 
 TEST_F(ManyObjects, AreJudgedAndMarked_WithOneRequestEach_ManyAtATime) {
   wire::JobSpec spec = Spec();
-  spec.config.skip_header = 1;
+  spec.config.reading.skip_header = 1;
   test::StoreWatch watch(store_);
   watch.Gather("Get", "", 64);
   std::atomic<int> reports = 0;

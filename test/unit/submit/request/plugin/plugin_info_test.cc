@@ -79,19 +79,19 @@ TEST(CheckSideFiles, MissingOrUnknown_IsRefused) {
     const Status checked = CheckSideFiles(job, config);
     return checked ? "" : ShownText(checked.error());
   };
-  config.side_files = {{"any", "/a"}};
+  config.code.side_files = {{"any", "/a"}};
   EXPECT_EQ(text(), "") << "this job declares none";
   job.side_files = {{"stop", true, "words to leave out"}, {"names", false, ""}};
   EXPECT_EQ(text(), "side file 'any' is not one of Counts's (stop, names).   [MR0312]");
-  config.side_files = {{"name", "/a"}};
+  config.code.side_files = {{"name", "/a"}};
   EXPECT_THAT(text(), HasSubstr("Did you mean names?"));
-  config.side_files = {{"names", "/a"}};
+  config.code.side_files = {{"names", "/a"}};
   EXPECT_EQ(text(),
             "Counts needs the side file stop (words to leave out); give it with -f stop=PATH.   "
             "[MR0312]");
-  config.side_files = {{"stop", "/a"}};
+  config.code.side_files = {{"stop", "/a"}};
   EXPECT_EQ(text(), "");
-  config.side_files["rates"] = "/b";
+  config.code.side_files["rates"] = "/b";
   config.stages = 2;
   EXPECT_EQ(text(), "") << "it may be for the other stage";
 }

@@ -26,8 +26,8 @@ inline AttemptId Reduce(uint32_t index) {
 inline wire::Assignment AssignmentOf(const AttemptId& attempt) {
   wire::Assignment assignment;
   assignment.attempt = attempt;
-  assignment.config.plugin_sha256 = "abc";
-  assignment.config.task_timeout_ms = 60'000;
+  assignment.config.code.plugin_sha256 = "abc";
+  assignment.config.limits.task_timeout_ms = 60'000;
   if (attempt.task.phase == Phase::kMap)
     assignment.work = wire::MapWork{};
   else if (attempt.task.phase == Phase::kReduce)

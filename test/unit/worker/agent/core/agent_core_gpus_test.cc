@@ -24,7 +24,7 @@ class AgentGpusTest : public AgentCoreTest {
   }
   void Assign(const AttemptId& attempt, uint32_t gpu_milli) {
     wire::Assignment assignment = AssignmentOf(attempt);
-    assignment.config.gpu_milli = gpu_milli;
+    assignment.config.limits.gpu_milli = gpu_milli;
     Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {assignment}});
   }
   StartAttempt Started() const { return All<StartAttempt>().at(0); }

@@ -26,7 +26,7 @@ TEST_F(AgentCoreTest, Slot_ProcessOfTheOldPluginIsNotReused) {
   Note();
   AnswerReport({.recorded = {Map(0)}});
   wire::Assignment changed = AssignmentOf(Map(1));
-  changed.config.plugin_sha256 = "def";
+  changed.config.code.plugin_sha256 = "def";
   Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {changed}});
   Step(PluginArrived{"def"});
   ASSERT_EQ(All<StartAttempt>().size(), 1u);

@@ -18,7 +18,7 @@ class QueueTest : public AgentCoreTest {
     wire::WorkResponse response{wire::WorkVerdict::kAssigned};
     for (uint32_t index = first; index < first + count; ++index) {
       response.assignments.push_back(AssignmentOf(Map(index)));
-      response.assignments.back().config.reducers = 1;
+      response.assignments.back().config.shuffle.reducers = 1;
       if (index > first) response.assignments.back().config = {};
     }
     Answer(Channel::kWork, std::move(response));
@@ -73,7 +73,7 @@ TEST_F(QueueTest, End_NextAttemptStartsInTheSameStepWithTheJobsConfig) {
   Begin(3);
   End(1, 1);
   EXPECT_THAT(Started(), ElementsAre("1 m2"));
-  EXPECT_EQ(All<StartAttempt>().front().config->plugin_sha256, "abc");
+  EXPECT_EQ(All<StartAttempt>().front().config->code.plugin_sha256, "abc");
 }
 
 TEST_F(QueueTest, Ahead_OnlyAProcessThatHasEndedAnAttemptGetsMore) {
@@ -167,7 +167,7 @@ TEST_F(QueueTest, ScratchFull_ReturnsTheQueue) {
 TEST_F(QueueTest, NewPlugin_TasksRunWithThatOne) {
   Begin(4);
   wire::Assignment changed = AssignmentOf(Map(9));
-  changed.config.plugin_sha256 = "def";
+  changed.config.code.plugin_sha256 = "def";
   Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {changed}});
   const auto report = Sent<wire::ReportRequest>();
   ASSERT_TRUE(report);

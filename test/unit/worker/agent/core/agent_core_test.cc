@@ -284,7 +284,7 @@ TEST_F(RootAgentCoreTest, Report_OthersMaySubmitNow_Leaves) {
 TEST_F(AgentCoreTest, Finish_InAFullSandbox_GetsAProcessOfItsOwn) {
   Register();
   wire::Assignment assignment = AssignmentOf(Map(0));
-  assignment.config.sandbox = wire::SandboxLevel::kFull;
+  assignment.config.code.sandbox = wire::SandboxLevel::kFull;
   Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {assignment}});
   Step(PluginArrived{"abc"});
   Note();
@@ -368,7 +368,7 @@ TEST_F(AgentCoreTest, Timeout_NotWhileWaitingForTheCommit) {
 TEST_F(AgentCoreTest, WideTask_OccupiesItsSlotsAndGetsTheirMemory) {
   Register();
   wire::Assignment wide = AssignmentOf(Map(0));
-  wide.config.slots_per_task = 2;
+  wide.config.limits.slots_per_task = 2;
   Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {wide}});
   Step(PluginArrived{"abc"});
   ASSERT_EQ(All<StartAttempt>().size(), 1u);
@@ -385,7 +385,7 @@ TEST_F(AgentCoreTest, WideTask_WaitsForEnoughFreeSlots) {
   Register();
   const uint32_t slot = Run(Map(0));
   wire::Assignment wide = AssignmentOf(Map(1));
-  wide.config.slots_per_task = 2;
+  wide.config.limits.slots_per_task = 2;
   Answer(Channel::kWork, wire::WorkResponse{wire::WorkVerdict::kAssigned, {wide}});
   EXPECT_THAT(All<StartAttempt>(), IsEmpty());
   EXPECT_FALSE(Sent<wire::WorkRequest>()) << "the free slot waits for the wide task";

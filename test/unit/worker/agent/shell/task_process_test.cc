@@ -113,9 +113,9 @@ class TaskProcessTest : public ::testing::Test {
     wire::Assignment assignment;
     assignment.attempt = AttemptId{{JobId{1}, Phase::kMap, 0}, attempts_++, 1};
     assignment.map_count = 1;
-    assignment.config.plugin_name = "test_plugin.so";
-    assignment.config.job_name = "prefixes";
-    assignment.config.params["mode"] = mode;
+    assignment.config.code.plugin_name = "test_plugin.so";
+    assignment.config.code.job_name = "prefixes";
+    assignment.config.code.params["mode"] = mode;
     const FileStat stat = *PosixEnv().Stat(input_);
     wire::InputFile file;
     file.path = input_;

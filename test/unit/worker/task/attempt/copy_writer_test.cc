@@ -38,7 +38,7 @@ class JobWithCopies {
         in_store_(kind.in_store) {
     const std::string root = in_store_ ? "s3://bucket" : directory_;
     config = MakeConfig(JoinPath(root, "out"));
-    if (kind.has_copy_dir) config.copy_dir = JoinPath(root, "spare");
+    if (kind.has_copy_dir) config.shuffle.copy_dir = JoinPath(root, "spare");
     for (const char* name : {"out", "spare"})
       EXPECT_TRUE(PosixEnv().CreateDirectories(JoinPath(directory_, name)));
     EXPECT_TRUE(ClaimForJob(env(), kJob, config));
@@ -106,7 +106,7 @@ TEST_P(CopiesIn, Copy_IsNoPartOfTheOutputAndEndsWithTheJob) {
   EXPECT_EQ(job.Copy().value_or(0), kCopyText.size());
   EXPECT_EQ(ReadWholeFile(job.env(), job.path()).value_or(""), kCopyText);
   EXPECT_THAT(job.Contents(), testing::Each(testing::Not(EndsWith("upload"))));
-  EXPECT_THAT(InspectOutput(job.env(), job.config.output_dir)->foreign, IsEmpty());
+  EXPECT_THAT(InspectOutput(job.env(), job.config.writing.output_dir)->foreign, IsEmpty());
   job.End(Success({}));
   EXPECT_THAT(job.Contents(), ElementsAre(EndsWith("out/_SUCCESS")));
 }
@@ -218,9 +218,9 @@ TEST(CopyWriterTest, JobDirectoryThatAFailedReduceHasRemoved_IsCreatedAgain) {
 
 TEST(CopyWriterTest, CopyDirThatThisMachineLacks_IsNotCreated) {
   JobWithCopies job({.has_copy_dir = true});
-  job.config.copy_dir += "/elsewhere";
+  job.config.shuffle.copy_dir += "/elsewhere";
   EXPECT_FALSE(job.Copy());
-  EXPECT_FALSE(PosixEnv().Exists(job.config.copy_dir));
+  EXPECT_FALSE(PosixEnv().Exists(job.config.shuffle.copy_dir));
 }
 
 TEST(CopyWriterTest, FolderThatOthersCanChange_IsRefused) {

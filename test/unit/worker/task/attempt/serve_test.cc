@@ -29,7 +29,7 @@ TEST(ServeAttempts, KeysReachATaskWithoutPlugin) {
   wire::RunAttempt run;
   run.assignment.attempt = {{JobId{1, 1}, Phase::kFinish, 0}, 0, 1};
   run.assignment.work = wire::FinishWork{};
-  run.assignment.config.output_dir = "s3://bucket/out";
+  run.assignment.config.writing.output_dir = "s3://bucket/out";
   // Refused without a connection, but only after the keys were found.
   run.assignment.config.stores.s3.resize(1);
   run.assignment.config.stores.s3[0].endpoint = "http://s3.example";

@@ -16,8 +16,8 @@ wire::TimeUse UseOfMap(const std::string& input, const std::string& output, uint
   work.splits.emplace_back().file.path = input;
   wire::Assignment assignment;
   assignment.work = work;
-  assignment.config.output_dir = output;
-  assignment.config.reducers = reducers;
+  assignment.config.writing.output_dir = output;
+  assignment.config.shuffle.reducers = reducers;
   return TimeUseOf(assignment, times, microseconds(process_cpu_us));
 }
 

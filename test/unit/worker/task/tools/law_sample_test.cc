@@ -54,12 +54,12 @@ TEST_F(SampleInputsTest, Files_ShareTheTotal) {
 }
 
 TEST_F(SampleInputsTest, Blocks_AreReadAsLines) {
-  config_.input_format = wire::InputFormat::kBlocks;
+  config_.reading.input_format = wire::InputFormat::kBlocks;
   EXPECT_EQ(Sample({Add("/a", "one\ntwo\nthree\n")}, 9)[0].text, "one\ntwo\n");
 }
 
 TEST_F(SampleInputsTest, Column_GivesItsValuesWithoutNulls) {
-  config_.column = "text";
+  config_.reading.column = "text";
   const wire::InputFile file = Add("/a", R"({"text":"one\ntwo"})"
                                          "\n{}\n"
                                          R"({"text":""})"
@@ -71,12 +71,12 @@ TEST_F(SampleInputsTest, Column_GivesItsValuesWithoutNulls) {
   ASSERT_EQ(places.size(), 2u);
   EXPECT_EQ(places[1].text_offset, 9u);
   EXPECT_EQ(places[1].file_offset, 23u);
-  config_.input_format = wire::InputFormat::kBlocks;
+  config_.reading.input_format = wire::InputFormat::kBlocks;
   EXPECT_EQ(Sample({file}, kAll)[0].text, "one\ntwo\n\n");
 }
 
 TEST_F(SampleInputsTest, TextTables_StayAsTheyAre) {
-  config_.input_format = wire::InputFormat::kRows;
+  config_.reading.input_format = wire::InputFormat::kRows;
   const auto inputs =
       Sample({Add("/a.csv", "host,n\n\"a\nb\",1\nc,2\n"), Add("/b", "{\"host\": \"c\"}\n")}, 15);
   ASSERT_EQ(inputs.size(), 2u);

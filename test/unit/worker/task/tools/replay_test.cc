@@ -39,9 +39,9 @@ class ReplayTest : public ::testing::Test {
     wire::Assignment& assignment = order.assignment;
     assignment.attempt = AttemptId{{JobId{1}, Phase::kMap, 0}, 3, 1};
     assignment.map_count = 1;
-    assignment.config.plugin_name = "test_plugin.so";
-    assignment.config.job_name = "prefixes";
-    assignment.config.params["mode"] = mode;
+    assignment.config.code.plugin_name = "test_plugin.so";
+    assignment.config.code.job_name = "prefixes";
+    assignment.config.code.params["mode"] = mode;
     wire::InputFile file;
     file.path = JoinPath(folder_, "in.txt");
     file.size_bytes = kInput.size();

@@ -71,8 +71,8 @@ TEST_F(RecordsTest, Copy_BelongsToAWinnerAndKeepsItsMapFromBeingLost) {
 
 TEST(Records, DiscardedMap_LosesItsCopy) {
   wire::JobSpec spec = test::MakeSpec(2, 1);
-  spec.config.input_format = wire::InputFormat::kCsv;
-  spec.config.split_csv = true;
+  spec.config.reading.input_format = wire::InputFormat::kCsv;
+  spec.config.plan.split_csv = true;
   OneJob one(spec);
   const AttemptId map = one.Start(OneJob::Map(1), one.AddWorker("a"));
   one.CompleteMap(map);
@@ -102,7 +102,7 @@ TEST_F(RecordsTest, Snapshot_KeepsOwnersAndTheJobsKey) {
   EXPECT_EQ(copy->plugins.at(std::string(64, 'b')).owner, "alice");
   EXPECT_EQ(copy->At(JobId{2, 9}).owner, "alice");
   EXPECT_EQ(copy->At(JobId{2, 9}).job_key.secret_key.text(), "secret");
-  EXPECT_EQ(copy->At(JobId{2, 9}).spec.config.priority, wire::Priority::kLow);
+  EXPECT_EQ(copy->At(JobId{2, 9}).spec.config.limits.priority, wire::Priority::kLow);
   EXPECT_EQ(*copy, one_.state);
 }
 
