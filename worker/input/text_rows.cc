@@ -60,7 +60,7 @@ class TextRows final : public TableReader {
     wire::JobConfig text_config = text_config_;
     text_config.plan.split_csv = true;  // so that reading ends with the sample
     const wire::Split start{split_.file, 0, std::min(split_.file.size_bytes, kInferenceBytes)};
-    MR_ASSIGN_OR_RETURN(const TableLines lines, OpenTableLines(env_, start, reading));
+    MR_ASSIGN_OR_RETURN(const TableLines lines, OpenTableLines(env_, start, text_config));
     std::vector<std::string> sample;
     Batch batch;
     for (uint64_t offset = 0; offset < kInferenceBytes;) {

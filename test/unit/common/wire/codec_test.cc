@@ -293,7 +293,7 @@ TEST(CodecGolden, RecordsOfEarlierVersions_StayReadable) {
     EXPECT_EQ(job->owner, "");
     EXPECT_TRUE(job->job_key.empty());
     EXPECT_EQ(job->spec.config.faults.audit, Audit::kFail) << "the same for the structs in it";
-    EXPECT_EQ(job->spec.config.writing.umask, JobConfig().umask);
+    EXPECT_EQ(job->spec.config.writing.umask, JobConfig().writing.umask);
     EXPECT_EQ(job->spec.inputs.size(), 2u);
   }
   EXPECT_EQ(submitted, 1u);

@@ -27,7 +27,7 @@ TEST(ContractDifference, EqualTerms_Fit) {
 }
 
 TEST(ContractDifference, EveryTermCounts_WhereMapsHaveWritten) {
-  for (const auto& [name, text] : Job('a').plugin_build.contract) {
+  for (const auto& [name, text] : Job('a').code.plugin_build.contract) {
     EXPECT_EQ(ContractDifference(Job('a'), Job('b', {{name, "other"}}), true),
               name + ": other instead of " + text);
   }

@@ -161,20 +161,24 @@ TEST_F(TableJobs, CheckSpec_RefusesFieldsThatDoNotFit) {
     return ErrorText(CheckSpec(spec));
   };
   using testing::HasSubstr;
-  EXPECT_THAT(refusal([](auto& job) { job.column = "text"; }), HasSubstr("--columns"));
-  EXPECT_THAT(refusal([](auto& job) { job.row_group_bytes = 0; }), HasSubstr("--row-group-size"));
-  EXPECT_THAT(refusal([](auto& job) { job.page_compression = wire::Compression::kXz; }),
+  EXPECT_THAT(refusal([](auto& job) { job.reading.column = "text"; }), HasSubstr("--columns"));
+  EXPECT_THAT(refusal([](auto& job) { job.writing.row_group_bytes = 0; }),
+              HasSubstr("--row-group-size"));
+  EXPECT_THAT(refusal([](auto& job) { job.writing.page_compression = wire::Compression::kXz; }),
               HasSubstr("--compress-output"));
-  EXPECT_THAT(refusal([](auto& job) { job.output_format = static_cast<wire::OutputFormat>(5); }),
-              HasSubstr("--output-format"));
+  EXPECT_THAT(
+      refusal([](auto& job) { job.writing.output_format = static_cast<wire::OutputFormat>(5); }),
+      HasSubstr("--output-format"));
   config_.splits.per_file = true;
   config_.writing.output_format = wire::OutputFormat::kParquet;
   config_.writing.page_compression = wire::Compression::kSnappy;
   EXPECT_EQ(ErrorText(CheckSpec(spec_)), "");
-  EXPECT_THAT(refusal([](auto& job) { job.reducers = 2; }), HasSubstr("--per-file"));
-  EXPECT_THAT(refusal([](auto& job) { job.task_per_split = true; }), HasSubstr("--task-per-split"));
-  EXPECT_THAT(refusal([](auto& job) { job.split_lines = 1; }), HasSubstr("--split-lines"));
-  EXPECT_THAT(refusal([](auto& job) { job.splits_per_file = 2; }), HasSubstr("--splits-per-file"));
+  EXPECT_THAT(refusal([](auto& job) { job.shuffle.reducers = 2; }), HasSubstr("--per-file"));
+  EXPECT_THAT(refusal([](auto& job) { job.splits.task_per_split = true; }),
+              HasSubstr("--task-per-split"));
+  EXPECT_THAT(refusal([](auto& job) { job.splits.split_lines = 1; }), HasSubstr("--split-lines"));
+  EXPECT_THAT(refusal([](auto& job) { job.splits.splits_per_file = 2; }),
+              HasSubstr("--splits-per-file"));
 }
 
 TEST_F(TableJobs, MainFile_HasTheSuffixOfItsFormat) {

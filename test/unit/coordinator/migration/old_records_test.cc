@@ -39,7 +39,7 @@ TEST(OldRecords, JobConfig_HasItsFieldsUnderTheirNames) {
   EXPECT_TRUE(config.writing.overwrite);
   EXPECT_EQ(config.faults.on_failure, wire::OnFailure::kPause);
   EXPECT_FALSE(config.faults.backup);
-  EXPECT_EQ(config.writing.umask, wire::JobConfig().umask);
+  EXPECT_EQ(config.writing.umask, wire::JobConfig().writing.umask);
 }
 
 TEST(OldRecords, RecordsOfLayout2_AreNotTakenForOldOnes) {

@@ -158,26 +158,26 @@ class SizeJobTest : public testing::Test {
 };
 
 TEST_F(SizeJobTest, WithoutWorkers_GetsAReducePerGibibyte) {
-  EXPECT_EQ(Sized("/in", 192 * kMi * 5, 0).split_bytes, 5 * kMi) << "64 slots";
+  EXPECT_EQ(Sized("/in", 192 * kMi * 5, 0).splits.split_bytes, 5 * kMi) << "64 slots";
   for (uint64_t gibibytes = 1; gibibytes <= 10'000; gibibytes += gibibytes / 3 + 1)
-    EXPECT_GE(Sized("/in", gibibytes * kGi, 0).reducers, gibibytes);
+    EXPECT_GE(Sized("/in", gibibytes * kGi, 0).shuffle.reducers, gibibytes);
 }
 
 TEST_F(SizeJobTest, Slots_AreTheExpectedOnes_InTasksOfTheJob) {
   options_.expected_slots = 200;
-  EXPECT_EQ(Sized("/in", 10 * kGi, 0).reducers, 190u);
-  EXPECT_EQ(Sized("/in", 10 * kGi, 4).reducers, 190u);
+  EXPECT_EQ(Sized("/in", 10 * kGi, 0).shuffle.reducers, 190u);
+  EXPECT_EQ(Sized("/in", 10 * kGi, 4).shuffle.reducers, 190u);
   options_.config.limits.slots_per_task = 10;
-  EXPECT_EQ(Sized("/in", 10 * kGi, 4).reducers, 19u);
+  EXPECT_EQ(Sized("/in", 10 * kGi, 4).shuffle.reducers, 19u);
   options_.expected_slots.reset();
-  EXPECT_EQ(Sized("/in", 10 * kGi, 4).reducers, 10u) << "a larger worker may come";
+  EXPECT_EQ(Sized("/in", 10 * kGi, 4).shuffle.reducers, 10u) << "a larger worker may come";
 }
 
 TEST_F(SizeJobTest, Paths_TellOfStoresAndOfCompression) {
-  EXPECT_EQ(Sized("/in", 32 * kMi, 32).reducers, 2u);
-  EXPECT_EQ(Sized("/in.gz", 32 * kMi, 32).reducers, 8u);
-  EXPECT_EQ(Sized("/in", 32 * kMi, 32).split_bytes, kMi);
-  EXPECT_EQ(Sized("s3://bucket/in", 32 * kMi, 32).split_bytes, 8 * kMi);
+  EXPECT_EQ(Sized("/in", 32 * kMi, 32).shuffle.reducers, 2u);
+  EXPECT_EQ(Sized("/in.gz", 32 * kMi, 32).shuffle.reducers, 8u);
+  EXPECT_EQ(Sized("/in", 32 * kMi, 32).splits.split_bytes, kMi);
+  EXPECT_EQ(Sized("s3://bucket/in", 32 * kMi, 32).splits.split_bytes, 8 * kMi);
 }
 
 TEST_F(SizeJobTest, SmallObjects_CountByTheTimeToOpenThem) {
@@ -191,9 +191,9 @@ TEST_F(SizeJobTest, SmallObjects_CountByTheTimeToOpenThem) {
   EXPECT_EQ(config.plan.open_bytes, 256u << 10);
   EXPECT_EQ(config.splits.split_bytes / (config.plan.open_bytes + 1000), 105u)
       << "three tasks for each slot";
-  EXPECT_EQ(sized("/in").open_bytes, 0u);
+  EXPECT_EQ(sized("/in").plan.open_bytes, 0u);
   options_.split_given = true;
-  EXPECT_EQ(sized("s3://bucket/in").open_bytes, 0u);
+  EXPECT_EQ(sized("s3://bucket/in").plan.open_bytes, 0u);
 }
 
 class OutputFactorTest : public testing::Test {

@@ -96,8 +96,9 @@ TEST_F(TableJobs, Rows_AreWrittenAsParquetUnlessJsonLinesAreWanted) {
   EXPECT_EQ(config.writing.output_format, wire::OutputFormat::kParquet);
   EXPECT_EQ(config.writing.row_group_bytes, 1u << 20);
   EXPECT_TRUE(config.plan.needs_parquet);
-  EXPECT_EQ(Config(rows_, "--output-format jsonl").output_format, wire::OutputFormat::kJsonLines);
-  EXPECT_FALSE(Config(rows_, "--output-format jsonl").needs_parquet);
+  EXPECT_EQ(Config(rows_, "--output-format jsonl").writing.output_format,
+            wire::OutputFormat::kJsonLines);
+  EXPECT_FALSE(Config(rows_, "--output-format jsonl").plan.needs_parquet);
   EXPECT_EQ(SpecFrom(rows_, OptionsOf("run p.so /a --local -o -"))->config.writing.output_format,
             wire::OutputFormat::kJsonLines);
   EXPECT_THAT(Refusal(rows_, "--output-format tsv"), HasSubstr("use parquet, jsonl or csv"));
@@ -105,7 +106,7 @@ TEST_F(TableJobs, Rows_AreWrittenAsParquetUnlessJsonLinesAreWanted) {
   EXPECT_THAT(Refusal(Job("lines", "raw"), "--output-format parquet"), HasSubstr("mr::Rows"));
   EXPECT_THAT(Refusal(filter_, "--output-format parquet"), HasSubstr("is a filter"));
   EXPECT_THAT(Refusal(filter_, "--output-format jsonl"), HasSubstr("is a filter"));
-  EXPECT_FALSE(Config(filter_, "").needs_parquet);
+  EXPECT_FALSE(Config(filter_, "").plan.needs_parquet);
 }
 
 TEST_F(TableJobs, CompressOutput_IsForPagesOrTextOrBoth) {
@@ -136,26 +137,27 @@ TEST_F(TableJobs, InputFormatCsv_DescribesTheFilesOfTables) {
   const wire::JobConfig column = Config(Job("blocks", "tsv"), "--columns a --input-format csv");
   EXPECT_TRUE(column.reading.all_csv);
   EXPECT_EQ(column.reading.input_format, wire::InputFormat::kBlocks);
-  EXPECT_FALSE(WithoutFirstStageOptions(column).all_csv);
-  EXPECT_FALSE(Config(lines_, "--input-format csv").all_csv);
-  EXPECT_EQ(Config(lines_, "--columns a --csv-separator tab --skip-header 2").column, "a");
+  EXPECT_FALSE(WithoutFirstStageOptions(column).reading.all_csv);
+  EXPECT_FALSE(Config(lines_, "--input-format csv").reading.all_csv);
+  EXPECT_EQ(Config(lines_, "--columns a --csv-separator tab --skip-header 2").reading.column, "a");
 
   EXPECT_THAT(Refusal(rows_, "--input-format lines"), HasSubstr("reads rows"));
   EXPECT_THAT(Refusal(lines_, "--input-format rows"), HasSubstr("--columns NAME"));
   EXPECT_THAT(Refusal(rows_, "--columns a"), HasSubstr("declares its own columns"));
   for (const char* format : {"csv", "whole", "file", "stanzas"})
     EXPECT_THAT(Refusal(Job(format, "tsv"), "--columns a"), HasSubstr(StrCat("J is ", format)));
-  EXPECT_EQ(Config(lines_, "--columns a --split-lines 5").row_step, 5u);
-  EXPECT_EQ(Config(rows_, "--split-lines 5").needs_minor, 2u);
-  EXPECT_EQ(Config(rows_, "--input-format files").needs_minor, 2u);
-  EXPECT_FALSE(WithoutFirstStageOptions(Config(rows_, "--input-format files")).files_as_rows);
+  EXPECT_EQ(Config(lines_, "--columns a --split-lines 5").plan.row_step, 5u);
+  EXPECT_EQ(Config(rows_, "--split-lines 5").plan.needs_minor, 2u);
+  EXPECT_EQ(Config(rows_, "--input-format files").plan.needs_minor, 2u);
+  EXPECT_FALSE(
+      WithoutFirstStageOptions(Config(rows_, "--input-format files")).reading.files_as_rows);
   EXPECT_THAT(Refusal(lines_, "--input-format files"), HasSubstr("declares no columns"));
   EXPECT_THAT(Refusal(filter_, "--input-format files"), HasSubstr("Use map()"));
 }
 
 TEST_F(TableJobs, PerFile_IsForMapOnlyJobsThatDoNotDivideFiles) {
-  EXPECT_TRUE(Config(lines_, "--per-file -r 0").per_file);
-  EXPECT_TRUE(Config(filter_, "").per_file);
+  EXPECT_TRUE(Config(lines_, "--per-file -r 0").splits.per_file);
+  EXPECT_TRUE(Config(filter_, "").splits.per_file);
   EXPECT_THAT(Refusal(lines_, "--per-file"), HasSubstr("give -r 0"));
   EXPECT_THAT(Refusal(lines_, "--per-file -r 2"), HasSubstr("give -r 0"));
   for (const std::string option :

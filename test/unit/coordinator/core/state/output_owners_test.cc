@@ -48,7 +48,7 @@ TEST_F(OutputOwnersTest, StageOfAChain_OccupiesTheDirectoryOfTheWholeChain) {
 TEST_F(OutputOwnersTest, ResolvedPaths_ShowThatItIsOneDirectory) {
   wire::JobConfig first = WritingTo("/link/_stage1", 1, 2), second = WritingTo("/data/out");
   first.plan.output_real_dir = "/data/out/_stage1";
-  second.output_real_dir = "/data/out";
+  second.plan.output_real_dir = "/data/out";
   Add(first, JobStage::kFinishing);
   EXPECT_THAT(Refusal(second), HasSubstr("job j1 is writing to /data/out;"));
 }
