@@ -106,7 +106,8 @@ int Main(const std::vector<std::string>& arguments) {
                         *env,
                         *places,
                         Variable};
-  return invocation.command.function(invocation);
+  const Result<int> exit_code = invocation.command.function(invocation);
+  return exit_code ? *exit_code : StopWith(invocation, exit_code.error());
 }
 
 int Run(const std::vector<std::string>& arguments) {

@@ -24,38 +24,38 @@ int RunCommand(Invocation& invocation);
 int MakeCommand(Invocation& invocation);
 int StreamCommand(Invocation& invocation);
 int AttachCommand(Invocation& invocation);
-int WaitCommand(Invocation& invocation);
+Result<int> WaitCommand(Invocation& invocation);
 int ListCommand(Invocation& invocation);
 int StatusCommand(Invocation& invocation);
-int ExplainCommand(Invocation& invocation);
-int TasksCommand(Invocation& invocation);
-int EventsCommand(Invocation& invocation);
-int TimelineCommand(Invocation& invocation);
-int ReportCommand(Invocation& invocation);
-int TopCommand(Invocation& invocation);
-int LogsCommand(Invocation& invocation);
-int ReplayCommand(Invocation& invocation);
-int KillCommand(Invocation& invocation);
-int SetCommand(Invocation& invocation);
-int CountersCommand(Invocation& invocation);
+Result<int> ExplainCommand(Invocation& invocation);
+Result<int> TasksCommand(Invocation& invocation);
+Result<int> EventsCommand(Invocation& invocation);
+Result<int> TimelineCommand(Invocation& invocation);
+Result<int> ReportCommand(Invocation& invocation);
+Result<int> TopCommand(Invocation& invocation);
+Result<int> LogsCommand(Invocation& invocation);
+Result<int> ReplayCommand(Invocation& invocation);
+Result<int> KillCommand(Invocation& invocation);
+Result<int> SetCommand(Invocation& invocation);
+Result<int> CountersCommand(Invocation& invocation);
 int CatCommand(Invocation& invocation);
 int DescribeCommand(Invocation& invocation);
-int VerifyCommand(Invocation& invocation);
-int VerifySorted(Invocation& invocation);  // verify --sorted
+Result<int> VerifyCommand(Invocation& invocation);
+Result<int> VerifySorted(Invocation& invocation);  // verify --sorted
 int TestCommand(Invocation& invocation);
-int WorkersCommand(Invocation& invocation);
-int DrainCommand(Invocation& invocation);
-int GcCommand(Invocation& invocation);
-int NewCommand(Invocation& invocation);
-int GenCommand(Invocation& invocation);
+Result<int> WorkersCommand(Invocation& invocation);
+Result<int> DrainCommand(Invocation& invocation);
+Result<int> GcCommand(Invocation& invocation);
+Result<int> NewCommand(Invocation& invocation);
+Result<int> GenCommand(Invocation& invocation);
 int DoctorCommand(Invocation& invocation);
-int ConfigCommand(Invocation& invocation);
-int ConfigSet(Invocation& invocation);     // config set
-int ConfigUnset(Invocation& invocation);   // config unset
-int ConfigKeygen(Invocation& invocation);  // config keygen
-int ConfigGrant(Invocation& invocation);   // config grant
-int ConfigRevoke(Invocation& invocation);  // config revoke
-int ConfigKeys(Invocation& invocation);    // config keys
+Result<int> ConfigCommand(Invocation& invocation);
+Result<int> ConfigSet(Invocation& invocation);     // config set
+Result<int> ConfigUnset(Invocation& invocation);   // config unset
+Result<int> ConfigKeygen(Invocation& invocation);  // config keygen
+Result<int> ConfigGrant(Invocation& invocation);   // config grant
+Result<int> ConfigRevoke(Invocation& invocation);  // config revoke
+Result<int> ConfigKeys(Invocation& invocation);    // config keys
 int CompletionCommand(Invocation& invocation);
 int CompleteCommand(Invocation& invocation);
 int HelpCommand(Invocation& invocation);

@@ -27,7 +27,7 @@ std::string OriginNote(const Invocation& invocation, const Setting& setting) {
 }
 
 // Prints the effective settings of `run` as TOML, in the form of a configuration file.
-int Show(Invocation& invocation) {
+Result<int> Show(Invocation& invocation) {
   const Result<Settings> settings = EffectiveSettings(invocation);
   if (!settings) return UsageStop(invocation, settings.error());
   if (invocation.console.json()) {
@@ -61,24 +61,22 @@ Result<Setting> EffectiveValue(const Invocation& invocation, const ConfigKey& ke
       StrCat(key.name, " is not set", usual.empty() ? "" : StrCat("; the default is ", usual)));
 }
 
-int Get(Invocation& invocation) {
-  const Result<ConfigKey> key = FindConfigKey(invocation.arguments[1]);
-  if (!key) return StopWith(invocation, key.error());
-  const Result<Setting> setting = EffectiveValue(invocation, *key);
-  if (!setting) return StopWith(invocation, setting.error());
+Result<int> Get(Invocation& invocation) {
+  MR_ASSIGN_OR_RETURN(const ConfigKey key, FindConfigKey(invocation.arguments[1]));
+  MR_ASSIGN_OR_RETURN(const Setting setting, EffectiveValue(invocation, key));
   std::string text;
-  for (const std::string& value : setting->values)
-    text += StrCat(value, OriginNote(invocation, *setting), "\n");
+  for (const std::string& value : setting.values)
+    text += StrCat(value, OriginNote(invocation, setting), "\n");
   if (invocation.console.json()) {
     Settings one;
-    one.AddWeaker(key->name, *setting);
+    one.AddWeaker(key.name, setting);
     text = SettingsJson(one) + "\n";
   }
   invocation.console.Out(text);
   return kExitDone;
 }
 
-int Path(Invocation& invocation) {
+Result<int> Path(Invocation& invocation) {
   const Result<std::vector<std::string>> files =
       ConfigFiles(invocation.env, invocation.places, invocation.settings, invocation.variables);
   if (!files) return UsageStop(invocation, files.error());
@@ -88,7 +86,7 @@ int Path(Invocation& invocation) {
   return kExitDone;
 }
 
-int Check(Invocation& invocation) {
+Result<int> Check(Invocation& invocation) {
   const std::string& path = invocation.arguments[1];
   const Result<std::string> text = ReadWholeFile(invocation.env, path, kConfigBytesMax);
   if (!text) return StopAs(invocation, kExitUsage, text.error());
@@ -103,7 +101,7 @@ struct Action {
   std::string_view usage;  // what follows the name
   size_t arguments_min;
   size_t arguments_max;
-  CommandFunction function;
+  Result<int> (*function)(Invocation&);
 };
 
 constexpr Action kActions[] = {
@@ -128,7 +126,7 @@ std::vector<std::string> ConfigActions() {
   return names;
 }
 
-int ConfigCommand(Invocation& invocation) {
+Result<int> ConfigCommand(Invocation& invocation) {
   if (invocation.arguments.empty()) invocation.arguments.emplace_back("show");
   const std::string& name = invocation.arguments.front();
   const auto action = std::find_if(std::begin(kActions), std::end(kActions),

@@ -45,7 +45,24 @@ Result<std::string> KeyToGrant(const Settings& settings, const net::Security& co
   return public_key;
 }
 
-Status Grant(Invocation& invocation) {
+std::string KeysJson(const Owners& owners) {
+  Json keys = Json::array();
+  for (const auto& [key, owner] : owners) {
+    Json roles = Json::array();
+    for (const std::string_view role :
+         Split(std::string_view(ToString(owner.principal.roles)), ','))
+      roles.push_back(role);
+    keys.push_back({{"name", owner.principal.name},
+                    {"roles", roles},
+                    {"until_at", JsonTime(owner.until_unix_ms)},
+                    {"public_key", key}});
+  }
+  return DumpJson({{"v", kJsonVersion}, {"keys", keys}});
+}
+
+}  // namespace
+
+Result<int> ConfigGrant(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const std::string& path = invocation.arguments[1];
   const std::string& name = invocation.arguments[2];
@@ -77,10 +94,10 @@ Status Grant(Invocation& invocation) {
     invocation.console.Note(StrCat("give ", settings.Get("new"), " to ", name,
                                    ", who uses it with --key-file; it contains the secret key"));
   }
-  return {};
+  return kExitDone;
 }
 
-Status Revoke(Invocation& invocation) {
+Result<int> ConfigRevoke(Invocation& invocation) {
   const std::string& path = invocation.arguments[1];
   const std::string& name = invocation.arguments[2];
   MR_ASSIGN_OR_RETURN(net::Security security, net::ReadKeyFile(path));
@@ -95,25 +112,10 @@ Status Revoke(Invocation& invocation) {
   security.allowed = net::KeyTable(std::move(owners));
   MR_RETURN_IF_ERROR(net::RewriteKeyFile(path, security));
   invocation.console.Note(StrCat("removed the key of ", name, kWhenItCounts));
-  return {};
+  return kExitDone;
 }
 
-std::string KeysJson(const Owners& owners) {
-  Json keys = Json::array();
-  for (const auto& [key, owner] : owners) {
-    Json roles = Json::array();
-    for (const std::string_view role :
-         Split(std::string_view(ToString(owner.principal.roles)), ','))
-      roles.push_back(role);
-    keys.push_back({{"name", owner.principal.name},
-                    {"roles", roles},
-                    {"until_at", JsonTime(owner.until_unix_ms)},
-                    {"public_key", key}});
-  }
-  return DumpJson({{"v", kJsonVersion}, {"keys", keys}});
-}
-
-Status ListKeys(Invocation& invocation) {
+Result<int> ConfigKeys(Invocation& invocation) {
   const std::string& path = invocation.arguments[1];
   int version = 0;
   MR_ASSIGN_OR_RETURN(const net::Security security, net::ReadKeyFile(path, &version));
@@ -124,7 +126,7 @@ Status ListKeys(Invocation& invocation) {
   const Owners& owners = security.allowed.owners();
   if (invocation.console.json()) {
     invocation.console.Out(KeysJson(owners) + "\n");
-    return {};
+    return kExitDone;
   }
   Table table({{"NAME"}, {"MAY"}, {"UNTIL"}, {"KEY"}});
   std::vector<std::vector<std::string>> rows;
@@ -138,17 +140,7 @@ Status ListKeys(Invocation& invocation) {
   if (!table.empty()) invocation.console.Out(table.Render());
   if (table.empty())
     invocation.console.Hint(StrCat("only programs that use ", path, " itself may connect"));
-  return {};
+  return kExitDone;
 }
-
-int Finish(Invocation& invocation, const Status& done) {
-  return done ? kExitDone : StopWith(invocation, done.error());
-}
-
-}  // namespace
-
-int ConfigGrant(Invocation& invocation) { return Finish(invocation, Grant(invocation)); }
-int ConfigRevoke(Invocation& invocation) { return Finish(invocation, Revoke(invocation)); }
-int ConfigKeys(Invocation& invocation) { return Finish(invocation, ListKeys(invocation)); }
 
 }  // namespace mr::submit

@@ -19,22 +19,18 @@ Result<std::string> PublicKeyOf(Env& env, const std::string& other) {
 // Without a second argument, makes one key file for the whole cluster: coordinator, workers and
 // clients. With one, makes the key file of a client or worker that connects to the coordinator with
 // that key.
-int ConfigKeygen(Invocation& invocation) {
+Result<int> ConfigKeygen(Invocation& invocation) {
   const std::vector<std::string>& arguments = invocation.arguments;
   const std::string& path = arguments[1];
-  const Result<net::KeyPair> keys = net::MakeKeyPair();
-  if (!keys) return StopWith(invocation, keys.error());
+  MR_ASSIGN_OR_RETURN(const net::KeyPair keys, net::MakeKeyPair());
   net::Security security;
-  security.own = *keys;
-  security.server_key = keys->public_key;
+  security.own = keys;
+  security.server_key = keys.public_key;
   if (arguments.size() > 2) {
-    const Result<std::string> server = PublicKeyOf(invocation.env, arguments[2]);
-    if (!server) return StopWith(invocation, server.error());
-    security.server_key = *server;
+    MR_ASSIGN_OR_RETURN(security.server_key, PublicKeyOf(invocation.env, arguments[2]));
   }
-  const Status written = net::WriteKeyFile(path, security);
-  if (!written) return StopWith(invocation, written.error());
-  invocation.console.Out(keys->public_key + "\n");
+  MR_RETURN_IF_ERROR(net::WriteKeyFile(path, security));
+  invocation.console.Out(keys.public_key + "\n");
   const std::string hint =
       arguments.size() > 2
           ? "the line above is its public key; let it in with: mrsubmit config grant KEY-FILE NAME "

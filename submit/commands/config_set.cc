@@ -102,39 +102,37 @@ void NoteStronger(const Invocation& invocation, const ConfigKey& key, const std:
                                    TomlValue(used->values)));
 }
 
-int ChangeEntry(Invocation& invocation, const std::vector<std::string>& values) {
-  const Result<ConfigKey> key = FindConfigKey(invocation.arguments[1]);
-  if (!key) return StopWith(invocation, key.error());
-  if (const Status valid = CheckValues(*key, values); !valid)
+Result<int> ChangeEntry(Invocation& invocation, const std::vector<std::string>& values) {
+  MR_ASSIGN_OR_RETURN(const ConfigKey key, FindConfigKey(invocation.arguments[1]));
+  if (const Status valid = CheckValues(key, values); !valid)
     return UsageStop(invocation, valid.error());
-  const Result<std::string> path = FileToChange(invocation);
-  if (!path) return StopWith(invocation, path.error());
-  const Result<std::optional<Setting>> now = Rewrite(invocation.env, *path, *key, values);
+  MR_ASSIGN_OR_RETURN(const std::string path, FileToChange(invocation));
+  const Result<std::optional<Setting>> now = Rewrite(invocation.env, path, key, values);
   // A file that does not parse is a configuration error, as for every command.
   if (!now && now.error().code == ErrorCode::kInvalidArgument)
     return StopAs(invocation, kExitUsage, now.error());
-  if (!now) return StopWith(invocation, now.error());
+  if (!now) return Fail(now.error());
 
   if (invocation.console.json()) {
     Settings changed;
-    if (*now) changed.AddWeaker(key->name, **now);
+    if (*now) changed.AddWeaker(key.name, **now);
     invocation.console.Out(SettingsJson(changed) + "\n");
   } else {
     invocation.console.Note(
-        *now ? StrCat("set ", key->name, " = ", TomlValue(values), " in ", (*now)->origin)
-             : StrCat("removed ", key->name, " from ", *path));
+        *now ? StrCat("set ", key.name, " = ", TomlValue(values), " in ", (*now)->origin)
+             : StrCat("removed ", key.name, " from ", path));
   }
-  if (*now) NoteStronger(invocation, *key, *path);
+  if (*now) NoteStronger(invocation, key, path);
   return kExitDone;
 }
 
 }  // namespace
 
-int ConfigSet(Invocation& invocation) {
+Result<int> ConfigSet(Invocation& invocation) {
   const std::vector<std::string>& arguments = invocation.arguments;
   return ChangeEntry(invocation, {arguments.begin() + 2, arguments.end()});
 }
 
-int ConfigUnset(Invocation& invocation) { return ChangeEntry(invocation, {}); }
+Result<int> ConfigUnset(Invocation& invocation) { return ChangeEntry(invocation, {}); }
 
 }  // namespace mr::submit

@@ -93,7 +93,7 @@ Result<wire::Counters> CountersOf(Cluster& cluster, const wire::JobView& job, co
 
 }  // namespace
 
-int CountersCommand(Invocation& invocation) {
+Result<int> CountersCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const bool by_task = settings.Flag("by-task");
   const bool json = invocation.console.json();
@@ -102,33 +102,27 @@ int CountersCommand(Invocation& invocation) {
         invocation,
         "--json cannot be combined with --csv or --by-task; tasks --json has each task's counters");
   const std::string name = JobArgument(invocation, 0);
-  Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  const Result<Named> named = FindNamed(**cluster, name);
-  if (!named) return StopWith(invocation, named.error());
-  if (named->task && by_task) return UsageStop(invocation, "--by-task is for a whole job");
-  const Result<wire::JobView> job = (*cluster)->Watch(named->job, 0, 0);
-  if (!job) return StopWith(invocation, job.error());
-  const Result<wire::Counters> all = CountersOf(**cluster, *job, *named);
-  if (!all) return StopWith(invocation, all.error());
+  MR_ASSIGN_OR_RETURN(const auto cluster, ConnectFor(invocation, name));
+  MR_ASSIGN_OR_RETURN(const Named named, FindNamed(*cluster, name));
+  if (named.task && by_task) return UsageStop(invocation, "--by-task is for a whole job");
+  MR_ASSIGN_OR_RETURN(const wire::JobView job, cluster->Watch(named.job, 0, 0));
+  MR_ASSIGN_OR_RETURN(const wire::Counters all, CountersOf(*cluster, job, named));
   std::vector<std::string> names = invocation.arguments;
   if (!names.empty()) names.erase(names.begin());
-  const Result<wire::Counters> wanted =
-      Choose(*all, names, named->task ? ToString(*named->task) : ToString(named->job));
-  if (!wanted) return StopWith(invocation, wanted.error());
+  MR_ASSIGN_OR_RETURN(const wire::Counters wanted,
+                      Choose(all, names, named.task ? ToString(*named.task) : ToString(named.job)));
   if (json) {
-    invocation.console.Out(CountersJson(*wanted) + "\n");
+    invocation.console.Out(CountersJson(wanted) + "\n");
     return kExitDone;
   }
-  Result<std::vector<CounterRow>> rows;
+  std::vector<CounterRow> rows;
   if (by_task) {
-    rows = RowsByTask(**cluster, *job, *wanted);
-    if (!rows) return StopWith(invocation, rows.error());
+    MR_ASSIGN_OR_RETURN(rows, RowsByTask(*cluster, job, wanted));
   } else {
-    for (const auto& [name, value] : ValuesOfCounters(*wanted))
-      rows->push_back({"", name, CounterText(value)});
+    for (const auto& [name, value] : ValuesOfCounters(wanted))
+      rows.push_back({"", name, CounterText(value)});
   }
-  invocation.console.Out(Render(*rows, by_task, settings.Flag("csv")));
+  invocation.console.Out(Render(rows, by_task, settings.Flag("csv")));
   return kExitDone;
 }
 

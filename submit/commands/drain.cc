@@ -77,39 +77,36 @@ Result<wire::WorkerView> WaitUntilDrained(Cluster& cluster, const Console& conso
 
 }  // namespace
 
-int DrainCommand(Invocation& invocation) {
+Result<int> DrainCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const bool wait = settings.Flag("wait");
   if (settings.Flag("undo") && (wait || settings.Has("reason")))
     return UsageStop(invocation, "--undo cannot be combined with --wait or --reason");
-  const Result<int64_t> timeout = settings.DurationMs("timeout", 0);
-  if (!timeout) return UsageStop(invocation, timeout.error());
-  Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(settings);
-  if (!cluster) return StopWith(invocation, cluster.error());
+  MR_ASSIGN_OR_RETURN(const int64_t timeout, settings.DurationMs("timeout", 0));
+  MR_ASSIGN_OR_RETURN(const auto cluster, Cluster::Connect(settings));
   wire::DrainRequest request;
   request.worker = invocation.arguments.front();
   request.undo = settings.Flag("undo");
   if (!request.undo) request.reason = settings.Get("reason", StrCat("taken out by ", UserName()));
   const std::string reason = request.reason;
-  const Result<wire::DrainResponse> answer =
-      (*cluster)->Ask<wire::DrainResponse>(std::move(request));
+  const Result<wire::DrainResponse> answer = cluster->Ask<wire::DrainResponse>(std::move(request));
   if (!answer) {
     // A worker may have the name of a local run, so the coordinator comes first.
     const Status local = RefuseLocalRun(invocation, invocation.arguments.front());
     const bool meant = !local && local.error().code == ErrorCode::kInvalidArgument;
-    return StopWith(invocation, meant ? local.error() : answer.error());
+    return Fail(meant ? local.error() : answer.error());
   }
   wire::WorkerView worker = answer->worker;
   if (wait) {
     std::optional<Time> deadline;
     if (settings.Has("timeout"))
-      deadline = SystemClock().Read().mono + std::chrono::milliseconds(*timeout);
+      deadline = SystemClock().Read().mono + std::chrono::milliseconds(timeout);
     Result<wire::WorkerView> drained =
-        WaitUntilDrained(**cluster, invocation.console, std::move(worker), reason, deadline);
+        WaitUntilDrained(*cluster, invocation.console, std::move(worker), reason, deadline);
     if (!drained) {
       if (drained.error().code == ErrorCode::kTimeout)
         return StopAs(invocation, kExitStillRunning, drained.error());
-      return StopWith(invocation, drained.error());
+      return Fail(drained.error());
     }
     worker = std::move(*drained);
   }

@@ -70,12 +70,10 @@ void Shorten(std::vector<wire::JobEvent>& events, int64_t since_ms, uint64_t lim
 
 }  // namespace
 
-int EventsCommand(Invocation& invocation) {
+Result<int> EventsCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
-  const Result<int64_t> since = settings.DurationMs("since", 0);
-  if (!since) return UsageStop(invocation, since.error());
-  const Result<uint64_t> limit = NumberOption(invocation, "limit");
-  if (!limit) return UsageStop(invocation, limit.error());
+  MR_ASSIGN_OR_RETURN(const int64_t since, settings.DurationMs("since", 0));
+  MR_ASSIGN_OR_RETURN(const uint64_t limit, NumberOption(invocation, "limit"));
   const bool of_cluster = settings.Flag("cluster-wide");
   if (of_cluster && !invocation.arguments.empty())
     return UsageStop(invocation, "--cluster-wide takes no job");
@@ -93,7 +91,7 @@ int EventsCommand(Invocation& invocation) {
   if (!events) return StopWith(invocation, events.error());
   const bool ended = HasEnded(*events, job);
   KeepNamed(*events, *named);
-  Shorten(*events, *since, *limit);
+  Shorten(*events, since, limit);
   if (!Print(invocation.console, job, *events) || ended || !settings.Flag("follow"))
     return kExitDone;
   const auto show_more = [&]() -> Result<bool> {

@@ -7,14 +7,6 @@
 namespace mr::submit {
 namespace {
 
-Result<wire::ExplainRequest> RequestFor(Cluster& cluster, const std::string& text) {
-  MR_ASSIGN_OR_RETURN(const Named named, FindNamed(cluster, text));
-  wire::ExplainRequest request;
-  request.job = named.job;
-  request.task = named.task;
-  return request;
-}
-
 // "j1-m3", or "j1-m3, j1-m4, …"
 std::string NamesOf(const wire::WaitingTasks& group) {
   std::string names;
@@ -41,17 +33,15 @@ std::string ExplainText(const wire::ExplainResponse& answer) {
   return text;
 }
 
-int ExplainCommand(Invocation& invocation) {
+Result<int> ExplainCommand(Invocation& invocation) {
   const std::string name = JobArgument(invocation, 0);
-  Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  Result<wire::ExplainRequest> request = RequestFor(**cluster, name);
-  if (!request) return StopWith(invocation, request.error());
-  const Result<wire::ExplainResponse> answer =
-      (*cluster)->Ask<wire::ExplainResponse>(std::move(*request));
-  if (!answer) return StopWith(invocation, answer.error());
-  invocation.console.Out(invocation.console.json() ? ExplainJson(*answer) + "\n"
-                                                   : ExplainText(*answer));
+  MR_ASSIGN_OR_RETURN(const auto cluster, ConnectFor(invocation, name));
+  MR_ASSIGN_OR_RETURN(const Named named, FindNamed(*cluster, name));
+  const wire::ExplainRequest request{.job = named.job, .task = named.task};
+  MR_ASSIGN_OR_RETURN(const wire::ExplainResponse answer,
+                      cluster->Ask<wire::ExplainResponse>(request));
+  invocation.console.Out(invocation.console.json() ? ExplainJson(answer) + "\n"
+                                                   : ExplainText(answer));
   return kExitDone;
 }
 

@@ -198,20 +198,18 @@ Result<wire::GcResponse> AskCluster(Invocation& invocation, Sweep& sweep, bool d
   return (*cluster)->Ask<wire::GcResponse>(std::move(request));
 }
 
-int CleanLocalRuns(Invocation& invocation, bool all, bool dry) {
+Result<int> CleanLocalRuns(Invocation& invocation, bool all, bool dry) {
   if (!invocation.arguments.empty())
     return UsageStop(invocation, "--local takes no OUTPUT: it only removes local runs");
-  const Result<LocalHistory> history = HistoryOf(invocation);
-  if (!history) return StopWith(invocation, history.error());
+  MR_ASSIGN_OR_RETURN(const LocalHistory history, HistoryOf(invocation));
   using Clean = LocalHistory::Clean;
-  const auto removed = history->Remove(all ? Clean::kAll : Clean::kDamaged, dry);
-  if (!removed) return StopWith(invocation, removed.error());
+  MR_ASSIGN_OR_RETURN(const auto removed, history.Remove(all ? Clean::kAll : Clean::kDamaged, dry));
   if (invocation.console.json()) {
-    invocation.console.Out(LocalGcJson(*removed, dry) + "\n");
+    invocation.console.Out(LocalGcJson(removed, dry) + "\n");
     return kExitDone;
   }
   std::string text;
-  for (const auto& [job, bytes] : *removed)
+  for (const auto& [job, bytes] : removed)
     text +=
         StrCat(dry ? "would free " : "freed      ", ToString(job), " (", FormatSize(bytes), ")\n");
   invocation.console.Out(text.empty() ? "nothing to clean up\n" : text);
@@ -220,7 +218,7 @@ int CleanLocalRuns(Invocation& invocation, bool all, bool dry) {
 
 }  // namespace
 
-int GcCommand(Invocation& invocation) {
+Result<int> GcCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const bool dry = settings.Flag("dry-run"), all = settings.Flag("all");
   if (settings.Flag("local") && settings.Flag("forget"))
@@ -230,20 +228,17 @@ int GcCommand(Invocation& invocation) {
   Result<Sweep> found = FindAll(invocation);
   if (!found && found.error().code == ErrorCode::kInvalidArgument)
     return UsageStop(invocation, found.error());
-  if (!found) return StopWith(invocation, found.error());
+  if (!found) return Fail(found.error());
   Sweep& sweep = *found;
-  const Result<wire::GcResponse> answer = AskCluster(invocation, sweep, dry);
-  if (!answer) return StopWith(invocation, answer.error());
-  if (answer->claims.size() != sweep.leftovers.size())
-    return StopWith(invocation,
-                    {ErrorCode::kInternal, "the coordinator sent an unexpected answer"});
+  MR_ASSIGN_OR_RETURN(const wire::GcResponse answer, AskCluster(invocation, sweep, dry));
+  if (answer.claims.size() != sweep.leftovers.size())
+    return Fail(ErrorCode::kInternal, "the coordinator sent an unexpected answer");
   for (size_t i = 0; i < sweep.leftovers.size(); ++i) {
-    sweep.kept.push_back(WhyKept(sweep.leftovers[i], answer->claims[i], settings.Flag("unknown")));
+    sweep.kept.push_back(WhyKept(sweep.leftovers[i], answer.claims[i], settings.Flag("unknown")));
     if (dry || !sweep.kept.back().empty()) continue;
-    if (const Status removed = RemoveSwept(invocation.env, sweep.leftovers[i]); !removed)
-      return StopWith(invocation, removed.error());
+    MR_RETURN_IF_ERROR(RemoveSwept(invocation.env, sweep.leftovers[i]));
   }
-  Print(invocation, sweep, *answer, dry);
+  Print(invocation, sweep, answer, dry);
   return kExitDone;
 }
 

@@ -126,18 +126,15 @@ Result<Json> Make(const Invocation& invocation, const Plan& plan, const std::str
 
 }  // namespace
 
-int GenCommand(Invocation& invocation) {
-  const Result<Plan> plan = ReadPlan(invocation);
-  if (!plan) return StopWith(invocation, plan.error());
-  const Result<std::string> directory = AbsolutePath(invocation.arguments[1]);
-  if (!directory) return StopWith(invocation, directory.error());
-  const Result<Json> manifest = Make(invocation, *plan, *directory);
-  if (!manifest) return StopWith(invocation, manifest.error());
+Result<int> GenCommand(Invocation& invocation) {
+  MR_ASSIGN_OR_RETURN(const Plan plan, ReadPlan(invocation));
+  MR_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(invocation.arguments[1]));
+  MR_ASSIGN_OR_RETURN(const Json manifest, Make(invocation, plan, directory));
   if (invocation.console.json()) {
-    invocation.console.Out(DumpJson(*manifest) + "\n");
+    invocation.console.Out(DumpJson(manifest) + "\n");
     return kExitDone;
   }
-  const auto number = [&](const char* name) { return manifest->at(name).get<uint64_t>(); };
+  const auto number = [&](const char* name) { return manifest.at(name).get<uint64_t>(); };
   invocation.console.Out(
       StrCat("created ", invocation.arguments[1], ": ", FormatCounted(number("records"), "record"),
              " in ", FormatCounted(number("files"), "file"), " (", FormatSize(number("size_bytes")),

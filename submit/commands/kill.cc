@@ -13,12 +13,8 @@ namespace {
 
 Result<wire::KillRequest> RequestFor(Cluster& cluster, const std::string& text,
                                      const std::string& reason) {
-  wire::KillRequest request;
-  request.reason = reason;
   MR_ASSIGN_OR_RETURN(const Named named, FindNamed(cluster, text));
-  request.job = named.job;
-  request.task = named.task;
-  return request;
+  return wire::KillRequest{named.job, named.task, reason};
 }
 
 // With --now, the job's finish task is killed too, which skips the cleanup. Attempts are always
@@ -64,27 +60,22 @@ Result<std::vector<JobId>> RunningJobs(Cluster& cluster, const std::string& user
 
 }  // namespace
 
-int KillCommand(Invocation& invocation) {
+Result<int> KillCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const bool all = settings.Flag("all");
   if (all != invocation.arguments.empty()) {
     return UsageStop(invocation, all ? "--all takes no ID"
                                      : "name a job or task, for instance j42, or use --all");
   }
-  for (const std::string& text : invocation.arguments) {
-    if (const Status local = RefuseLocalRun(invocation, text); !local)
-      return StopWith(invocation, local.error());
-  }
+  for (const std::string& text : invocation.arguments)
+    MR_RETURN_IF_ERROR(RefuseLocalRun(invocation, text));
   const bool mine = settings.Get("user", "me") == "me";
   const std::string user = mine ? UserName() : settings.Get("user");
-  Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(settings);
-  if (!cluster) return StopWith(invocation, cluster.error());
+  MR_ASSIGN_OR_RETURN(const auto cluster, Cluster::Connect(settings));
   std::vector<std::string> ids = invocation.arguments;
   std::vector<JobId> running;  // with --all
   if (all) {
-    Result<std::vector<JobId>> found = RunningJobs(**cluster, user, mine, invocation.console);
-    if (!found) return StopWith(invocation, found.error());
-    running = std::move(*found);
+    MR_ASSIGN_OR_RETURN(running, RunningJobs(*cluster, user, mine, invocation.console));
     for (const JobId job : running) ids.push_back(ToString(job));
     if (!ids.empty() && !Confirm(invocation, StrCat("kill ", ids.size(), " jobs of ", user, " (",
                                                     Join(ids, ", "), ")?"))) {
@@ -97,12 +88,12 @@ int KillCommand(Invocation& invocation) {
   for (size_t i = 0; i < ids.size(); ++i) {
     const Result<wire::KillRequest> request =
         all ? wire::KillRequest{running[i], std::nullopt, reason}
-            : RequestFor(**cluster, ids[i], reason);
+            : RequestFor(*cluster, ids[i], reason);
     if (!request) {
       exit_code = std::max(exit_code, StopWith(invocation, request.error()));
       continue;
     }
-    const Result<wire::KillResponse> answer = Kill(**cluster, *request, settings.Flag("now"));
+    const Result<wire::KillResponse> answer = Kill(*cluster, *request, settings.Flag("now"));
     if (!answer) {
       exit_code = std::max(exit_code, StopWith(invocation, answer.error()));
       continue;

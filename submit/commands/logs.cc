@@ -121,21 +121,19 @@ int PrintJobLog(Invocation& invocation, Cluster& cluster, JobId id) {
 
 }  // namespace
 
-int LogsCommand(Invocation& invocation) {
+Result<int> LogsCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const Result<LogFilter> filter = LogFilter::Read(settings);
   if (!filter) return UsageStop(invocation, filter.error());
-  const Result<uint64_t> number = settings.Number("attempt", 0, 0, 1'000'000);
-  if (!number) return UsageStop(invocation, number.error());
-  const Result<int64_t> since = settings.DurationMs("since", 0);
-  if (!since) return UsageStop(invocation, since.error());
+  MR_ASSIGN_OR_RETURN(const uint64_t number, settings.Number("attempt", 0, 0, 1'000'000));
+  MR_ASSIGN_OR_RETURN(const int64_t since, settings.DurationMs("since", 0));
   EventSource events(invocation.console);
   const std::string text = JobArgument(invocation, 0);
   Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, text);
   if (!cluster) return StopWith(invocation, cluster.error());
-  const AttemptChoice choice{settings.Flag("all-attempts"), *since};
+  const AttemptChoice choice{settings.Flag("all-attempts"), since};
   std::optional<uint32_t> attempt;
-  if (settings.Has("attempt")) attempt = static_cast<uint32_t>(*number);
+  if (settings.Has("attempt")) attempt = static_cast<uint32_t>(number);
   const Result<Named> named = FindNamed(**cluster, text);
   if (!named) return StopWith(invocation, named.error());
   if (named->task && choice.all && !named->attempt)

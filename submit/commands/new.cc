@@ -108,19 +108,16 @@ Result<NewProject> PlanProject(const Invocation& invocation, const std::string& 
 
 }  // namespace
 
-int NewCommand(Invocation& invocation) {
+Result<int> NewCommand(Invocation& invocation) {
   const Console& console = invocation.console;
   if (invocation.settings.Flag("list")) return ListTemplates(console);
   if (invocation.arguments.empty())
     return UsageStop(invocation, "the name of the project is missing");
   const std::string& name = invocation.arguments.front();
   const std::string shown = invocation.settings.Get("dir", name);
-  const Result<NewProject> project = PlanProject(invocation, name, shown);
-  if (!project) return StopWith(invocation, project.error());
-  if (const Status written = Write(invocation.env, project->directory, project->files); !written)
-    return StopWith(invocation, written.error());
-  console.Out(console.json() ? DumpJson(ProjectJson(*project)) + "\n"
-                             : CreatedText(shown, *project));
+  MR_ASSIGN_OR_RETURN(const NewProject project, PlanProject(invocation, name, shown));
+  MR_RETURN_IF_ERROR(Write(invocation.env, project.directory, project.files));
+  console.Out(console.json() ? DumpJson(ProjectJson(project)) + "\n" : CreatedText(shown, project));
   return kExitDone;
 }
 

@@ -139,24 +139,22 @@ Result<Prepared> Prepare(Invocation& in, const Choices& choices) {
 
 // ---- what to do with it
 
-int Export(Invocation& in, const Capsule& capsule) {
-  const Result<std::string> directory = AbsolutePath(in.settings.Get("export"));
-  const Result<uint64_t> most = NumberOption(in, "export-bytes");
-  if (!directory || !most) return StopWith(in, directory ? most.error() : directory.error());
-  const Result<uint64_t> bytes = ExportCapsule(in.env, capsule, *directory, *most);
-  if (!bytes) return StopWith(in, bytes.error());
+Result<int> Export(Invocation& in, const Capsule& capsule) {
+  MR_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(in.settings.Get("export")));
+  MR_ASSIGN_OR_RETURN(const uint64_t most, NumberOption(in, "export-bytes"));
+  MR_ASSIGN_OR_RETURN(const uint64_t bytes, ExportCapsule(in.env, capsule, directory, most));
   if (in.console.json()) {
     Json line = JsonLine("export");
-    line["directory"] = *directory;
-    line["size_bytes"] = *bytes;
+    line["directory"] = directory;
+    line["size_bytes"] = bytes;
     in.console.Out(DumpJson(line) + "\n");
     return kExitDone;
   }
-  in.console.Note(StrCat("wrote ", *directory, " (", FormatSize(*bytes),
+  in.console.Note(StrCat("wrote ", directory, " (", FormatSize(bytes),
                          "). It contains input data, parameters and environment variables of the "
                          "job; share it with care"));
-  in.console.Hint(StrCat("run it: ", ShellWord(JoinPath(*directory, "run.sh")),
-                         "   or: mrsubmit replay --capsule ", ShellWord(*directory)));
+  in.console.Hint(StrCat("run it: ", ShellWord(JoinPath(directory, "run.sh")),
+                         "   or: mrsubmit replay --capsule ", ShellWord(directory)));
   return kExitDone;
 }
 
@@ -224,16 +222,14 @@ int Run(Invocation& in, const Prepared& prepared) {
 
 }  // namespace
 
-int ReplayCommand(Invocation& invocation) {
-  const Result<Choices> choices = ReadChoices(invocation);
-  if (!choices) return StopWith(invocation, choices.error());
-  Result<Prepared> prepared = Prepare(invocation, *choices);
-  if (!prepared) return StopWith(invocation, prepared.error());
-  Capsule& capsule = prepared->capsule;
+Result<int> ReplayCommand(Invocation& invocation) {
+  MR_ASSIGN_OR_RETURN(const Choices choices, ReadChoices(invocation));
+  MR_ASSIGN_OR_RETURN(Prepared prepared, Prepare(invocation, choices));
+  Capsule& capsule = prepared.capsule;
   if (invocation.settings.Has("export")) return Export(invocation, capsule);
   invocation.console.Note(CapsuleLine(capsule.order));
-  const int code = choices->tool == Tool::kNone ? Run(invocation, *prepared)
-                                                : Debug(invocation, *choices, capsule);
+  const int code =
+      choices.tool == Tool::kNone ? Run(invocation, prepared) : Debug(invocation, choices, capsule);
   if (invocation.settings.Flag("keep")) {
     KeepRunDirectory();
     invocation.console.Note(StrCat("the capsule is kept in ", capsule.directory));

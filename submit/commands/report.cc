@@ -82,14 +82,12 @@ void TellSaved(const Console& console, const std::string& job, const std::string
 
 }  // namespace
 
-int ReportCommand(Invocation& invocation) {
+Result<int> ReportCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const std::string name = JobArgument(invocation, 0);
-  const Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  const Result<JobId> id = FindWholeJob(**cluster, name);
-  if (!id) return StopWith(invocation, id.error());
-  const std::string path = settings.Get("output", StrCat(ToString(*id), ".html"));
+  MR_ASSIGN_OR_RETURN(const auto cluster, ConnectFor(invocation, name));
+  MR_ASSIGN_OR_RETURN(const JobId id, FindWholeJob(*cluster, name));
+  const std::string path = settings.Get("output", StrCat(ToString(id), ".html"));
   const bool json = path.ends_with(".json");
   if (!json && !path.ends_with(".html"))
     return UsageStop(invocation, "--output: the name must end with .html or .json");
@@ -98,16 +96,14 @@ int ReportCommand(Invocation& invocation) {
     return StopAs(invocation, kExitRefused,
                   StrCat(path, " exists already; choose another name, or add --overwrite"));
 
-  Result<SavedJob> job = Collect(**cluster, *id);
-  if (!job) return StopWith(invocation, job.error());
-  const Result<Json> saved =
-      SaveJob(std::move(*job), settings.Flag("redact"), SystemClock().Read().unix_ms);
-  if (!saved) return StopWith(invocation, saved.error());
-  const std::string text = DumpJson(*saved);
-  const Result<uint64_t> size =
-      Write(invocation.env, path, json ? text + "\n" : page::Report(text), overwrite);
-  if (!size) return StopWith(invocation, size.error());
-  TellSaved(invocation.console, ToString(*id), path, *size);
+  MR_ASSIGN_OR_RETURN(SavedJob job, Collect(*cluster, id));
+  MR_ASSIGN_OR_RETURN(const Json saved, SaveJob(std::move(job), settings.Flag("redact"),
+                                                SystemClock().Read().unix_ms));
+  const std::string text = DumpJson(saved);
+  MR_ASSIGN_OR_RETURN(
+      const uint64_t size,
+      Write(invocation.env, path, json ? text + "\n" : page::Report(text), overwrite));
+  TellSaved(invocation.console, ToString(id), path, size);
   return kExitDone;
 }
 

@@ -78,7 +78,7 @@ std::string Sentence(const std::string& id, const wire::SetJobRequest& request,
 
 }  // namespace
 
-int SetCommand(Invocation& invocation) {
+Result<int> SetCommand(Invocation& invocation) {
   // Report errors in the arguments before connecting to the coordinator.
   std::vector<std::pair<const Setter*, std::string>> changes;
   std::vector<std::string> texts(invocation.arguments.begin() + 1, invocation.arguments.end());
@@ -108,33 +108,29 @@ int SetCommand(Invocation& invocation) {
     }
     changes.emplace_back(&setter->second, text.substr(equals + 1));
   }
-  if (const Status local = RefuseLocalRun(invocation, invocation.arguments.front()); !local)
-    return StopWith(invocation, local.error());
-  const Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(invocation.settings);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  const Result<JobId> job = FindWholeJob(**cluster, invocation.arguments.front());
-  if (!job) return StopWith(invocation, job.error());
-  const Result<wire::JobConfig> config = FetchConfig(**cluster, *job);
-  if (!config) return StopWith(invocation, config.error());
+  MR_RETURN_IF_ERROR(RefuseLocalRun(invocation, invocation.arguments.front()));
+  MR_ASSIGN_OR_RETURN(const auto cluster, Cluster::Connect(invocation.settings));
+  MR_ASSIGN_OR_RETURN(const JobId job, FindWholeJob(*cluster, invocation.arguments.front()));
+  MR_ASSIGN_OR_RETURN(const wire::JobConfig config, FetchConfig(*cluster, job));
   wire::SetJobRequest request;
-  request.job = *job;
+  request.job = job;
   for (const auto& [setter, value] : changes) {
-    const Status set = (*setter)({invocation, **cluster, *config, request}, value);
+    const Status set = (*setter)({invocation, *cluster, config, request}, value);
     if (set) continue;
     const bool lost =
         set.error().code == ErrorCode::kTimeout || set.error().code == ErrorCode::kUnavailable;
     return lost || set.error().code == kUsage ? StopWith(invocation, set.error())
                                               : StopAs(invocation, kExitRefused, set.error());
   }
-  const Result<wire::SetJobResponse> answer = (*cluster)->Ask<wire::SetJobResponse>(request);
+  const Result<wire::SetJobResponse> answer = cluster->Ask<wire::SetJobResponse>(request);
   if (!answer && (answer.error().code == ErrorCode::kInvalidArgument ||
                   answer.error().code == ErrorCode::kUnsupported))
     return StopAs(invocation, kExitRefused, answer.error());
-  if (!answer) return StopWith(invocation, answer.error());
+  if (!answer) return Fail(answer.error());
   if (invocation.console.json())
-    invocation.console.Out(SetJson(ToString(*job), *answer) + "\n");
+    invocation.console.Out(SetJson(ToString(job), *answer) + "\n");
   else
-    invocation.console.Note(Sentence(ToString(*job), request, *answer));
+    invocation.console.Note(Sentence(ToString(job), request, *answer));
   return kExitDone;
 }
 

@@ -140,40 +140,35 @@ int ShowTask(Invocation& invocation, Cluster& cluster, const TaskId& task) {
   return kExitDone;
 }
 
-int TasksCommand(Invocation& invocation) {
+Result<int> TasksCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
-  const Result<size_t> phase = settings.Choice("phase", {"map", "reduce"}, 0);
-  if (!phase) return UsageStop(invocation, phase.error());
+  MR_ASSIGN_OR_RETURN(const size_t phase, settings.Choice("phase", {"map", "reduce"}, 0));
   const std::vector<std::string> states(std::begin(wire::kTaskStateNames),
                                         std::end(wire::kTaskStateNames));
-  const Result<size_t> state = settings.Choice("state", states, 0);
-  if (!state) return UsageStop(invocation, state.error());
-  const Result<uint64_t> slowest = settings.Number("slowest", 0, 1, 1'000'000);
-  if (!slowest) return UsageStop(invocation, slowest.error());
+  MR_ASSIGN_OR_RETURN(const size_t state, settings.Choice("state", states, 0));
+  MR_ASSIGN_OR_RETURN(const uint64_t slowest, settings.Number("slowest", 0, 1, 1'000'000));
   const std::string name = JobArgument(invocation, 0);
-  Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  const Result<Named> named = FindNamed(**cluster, name);
-  if (!named) return StopWith(invocation, named.error());
-  if (named->task) return ShowTask(invocation, **cluster, *named->task);
+  MR_ASSIGN_OR_RETURN(const auto cluster, ConnectFor(invocation, name));
+  MR_ASSIGN_OR_RETURN(const Named named, FindNamed(*cluster, name));
+  if (named.task) return ShowTask(invocation, *cluster, *named.task);
 
   wire::ListTasksRequest request;
-  request.job = named->job;
-  if (settings.Has("phase")) request.phase = static_cast<Phase>(*phase);
-  if (settings.Has("state")) request.state = static_cast<wire::TaskState>(*state);
+  request.job = named.job;
+  if (settings.Has("phase")) request.phase = static_cast<Phase>(phase);
+  if (settings.Has("state")) request.state = static_cast<wire::TaskState>(state);
   request.failed_only = settings.Flag("failed");
-  Result<std::vector<wire::TaskView>> tasks = ListAllTasks(**cluster, std::move(request));
-  if (!tasks) return StopWith(invocation, tasks.error());
+  MR_ASSIGN_OR_RETURN(std::vector<wire::TaskView> tasks,
+                      ListAllTasks(*cluster, std::move(request)));
   const int64_t now = SystemClock().Read().unix_ms;
-  if (*slowest > 0) {
-    std::stable_sort(tasks->begin(), tasks->end(),
+  if (slowest > 0) {
+    std::stable_sort(tasks.begin(), tasks.end(),
                      [&](const wire::TaskView& a, const wire::TaskView& b) {
                        return DurationOf(a, now) > DurationOf(b, now);
                      });
-    if (tasks->size() > *slowest) tasks->resize(*slowest);
+    if (tasks.size() > slowest) tasks.resize(slowest);
   }
-  invocation.console.Out(invocation.console.json() ? TasksJson(*tasks) + "\n"
-                                                   : TasksTable(*tasks, now));
+  invocation.console.Out(invocation.console.json() ? TasksJson(tasks) + "\n"
+                                                   : TasksTable(tasks, now));
   return kExitDone;
 }
 

@@ -52,32 +52,27 @@ void Report(const Console& console, const std::string& job, const std::string& p
 
 }  // namespace
 
-int TimelineCommand(Invocation& invocation) {
+Result<int> TimelineCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
   const std::string output = settings.Get("output", "");
   if (output == "-") return UsageStop(invocation, "--output: a file is needed, not stdout");
   const bool named_csv = output.ends_with(".csv") || output.ends_with(".csv.gz");
-  const Result<size_t> format = settings.Choice("format", {"trace", "csv"}, named_csv ? 1 : 0);
-  if (!format) return UsageStop(invocation, format.error());
-  const bool csv = *format == 1;
+  MR_ASSIGN_OR_RETURN(const size_t format,
+                      settings.Choice("format", {"trace", "csv"}, named_csv ? 1 : 0));
+  const bool csv = format == 1;
   const std::string name = JobArgument(invocation, 0);
-  const Result<std::unique_ptr<Cluster>> cluster = ConnectFor(invocation, name);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  const Result<JobId> id = FindWholeJob(**cluster, name);
-  if (!id) return StopWith(invocation, id.error());
-  const Result<wire::JobView> job = (*cluster)->Watch(*id, 0, 0);
-  if (!job) return StopWith(invocation, job.error());
+  MR_ASSIGN_OR_RETURN(const auto cluster, ConnectFor(invocation, name));
+  MR_ASSIGN_OR_RETURN(const JobId id, FindWholeJob(*cluster, name));
+  MR_ASSIGN_OR_RETURN(const wire::JobView job, cluster->Watch(id, 0, 0));
 
-  const std::string shown = ToString(*id);
+  const std::string shown = ToString(id);
   const std::string path =
       output.empty() ? StrCat(shown, csv ? "-timeline.csv" : "-timeline.json") : output;
-  const Result<GuardedFile> guarded = CreateGuarded(invocation.env, path);
-  if (!guarded) return StopWith(invocation, guarded.error());
-  ExportFile& file = *guarded->file;
-  Trace trace(csv ? Trace::Format::kCsv : Trace::Format::kChrome, *job,
-              SystemClock().Read().unix_ms, FetchWorkerSlots(**cluster, *job));
-  const Status written = WriteTrace(**cluster, *id, trace, file);
-  if (!written) return StopWith(invocation, written.error());
+  MR_ASSIGN_OR_RETURN(const GuardedFile guarded, CreateGuarded(invocation.env, path));
+  ExportFile& file = *guarded.file;
+  Trace trace(csv ? Trace::Format::kCsv : Trace::Format::kChrome, job, SystemClock().Read().unix_ms,
+              FetchWorkerSlots(*cluster, job));
+  MR_RETURN_IF_ERROR(WriteTrace(*cluster, id, trace, file));
   Report(invocation.console, shown, path, trace, file.size_bytes());
   return kExitDone;
 }

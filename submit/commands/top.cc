@@ -156,14 +156,11 @@ Status RunAsTables(Cluster& cluster, const Console& console, EventSource& events
 
 }  // namespace
 
-int TopCommand(Invocation& invocation) {
+Result<int> TopCommand(Invocation& invocation) {
   const Console& console = invocation.console;
-  const Result<int64_t> interval_ms = invocation.settings.DurationMs("interval", 1000);
-  if (!interval_ms) return UsageStop(invocation, interval_ms.error());
-  const Result<uint64_t> count = NumberOption(invocation, "count");
-  if (!count) return UsageStop(invocation, count.error());
-  const TopOptions options{std::chrono::milliseconds(std::max(*interval_ms, kIntervalMinMs)),
-                           *count};
+  MR_ASSIGN_OR_RETURN(const int64_t interval_ms, invocation.settings.DurationMs("interval", 1000));
+  MR_ASSIGN_OR_RETURN(const uint64_t count, NumberOption(invocation, "count"));
+  const TopOptions options{std::chrono::milliseconds(std::max(interval_ms, kIntervalMinMs)), count};
 
   EventSource events(console);
   const Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(invocation.settings);

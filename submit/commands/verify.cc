@@ -104,22 +104,20 @@ int ExitCode(const OutputCheck& check, const std::vector<RerunTask>& tasks) {
 
 }  // namespace
 
-int VerifyCommand(Invocation& invocation) {
+Result<int> VerifyCommand(Invocation& invocation) {
   if (invocation.settings.Flag("sorted")) return VerifySorted(invocation);
-  const Result<OutputCheck> check = CheckOutput(invocation);
-  if (!check) return StopWith(invocation, check.error());
+  MR_ASSIGN_OR_RETURN(const OutputCheck check, CheckOutput(invocation));
   const Console& console = invocation.console;
   const Style& style = console.out_style();
-  if (!console.json()) console.Out(RenderCheck(*check, style));
-  const Result<std::vector<Reruns>> reruns = RunAgain(invocation, check->receipt);
-  if (!reruns) return StopWith(invocation, reruns.error());
+  if (!console.json()) console.Out(RenderCheck(check, style));
+  MR_ASSIGN_OR_RETURN(const std::vector<Reruns> reruns, RunAgain(invocation, check.receipt));
   std::vector<RerunTask> tasks;
-  for (const Reruns& one : *reruns) {
+  for (const Reruns& one : reruns) {
     if (!console.json()) console.Out(RenderReruns(one.tasks, one.phase, one.total, style));
     tasks.insert(tasks.end(), one.tasks.begin(), one.tasks.end());
   }
-  const int code = ExitCode(*check, tasks);
-  if (console.json()) console.Out(DumpJson(VerifyJson(*check, tasks)) + "\n");
+  const int code = ExitCode(check, tasks);
+  if (console.json()) console.Out(DumpJson(VerifyJson(check, tasks)) + "\n");
   return code;
 }
 

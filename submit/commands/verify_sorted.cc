@@ -37,21 +37,18 @@ std::vector<std::string> FindProblems(const SortedOutput& output, const Json& ex
 
 }  // namespace
 
-int VerifySorted(Invocation& invocation) {
+Result<int> VerifySorted(Invocation& invocation) {
   const std::string name = JobArgument(invocation, 0);
-  const Result<FoundOutput> found = FindOutput(invocation, name);
-  if (!found) return StopWith(invocation, found.error());
-  const Result<Json> expected = ReadExpected(invocation);
-  if (!expected) return StopWith(invocation, expected.error());
-  const Result<SortedOutput> output = ReadSortedOutput(invocation.env, found->directory);
-  if (!output) return StopWith(invocation, output.error());
+  MR_ASSIGN_OR_RETURN(const FoundOutput found, FindOutput(invocation, name));
+  MR_ASSIGN_OR_RETURN(const Json expected, ReadExpected(invocation));
+  MR_ASSIGN_OR_RETURN(const SortedOutput output, ReadSortedOutput(invocation.env, found.directory));
 
   const Console& console = invocation.console;
-  const TeraOrder& order = output->order;
-  const std::vector<std::string> problems = FindProblems(*output, *expected);
+  const TeraOrder& order = output.order;
+  const std::vector<std::string> problems = FindProblems(output, expected);
   const int exit_code = problems.empty() ? kExitDone : kExitFailed;
   if (console.json()) {
-    console.Out(DumpJson(SortedJson(found->directory, order, problems)) + "\n");
+    console.Out(DumpJson(SortedJson(found.directory, order, problems)) + "\n");
     return exit_code;
   }
   for (const std::string& problem : problems)
@@ -60,7 +57,7 @@ int VerifySorted(Invocation& invocation) {
     console.Out(StrCat(console.out_style().ok(), " ", name, ": ",
                        FormatCounted(order.records, "record"), " in order, ",
                        FormatCounted(order.duplicates, "duplicate key"),
-                       expected->is_null() ? "" : ", the same records as in the input", "\n"));
+                       expected.is_null() ? "" : ", the same records as in the input", "\n"));
   }
   return exit_code;
 }

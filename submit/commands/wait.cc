@@ -80,46 +80,40 @@ Result<wire::JobView> WaitForAny(Waiter& waiter, const std::vector<JobId>& jobs)
 
 }  // namespace
 
-int WaitCommand(Invocation& invocation) {
+Result<int> WaitCommand(Invocation& invocation) {
   const Settings& settings = invocation.settings;
-  const Result<int64_t> timeout = settings.DurationMs("timeout", 0);
-  if (!timeout) return UsageStop(invocation, timeout.error());
-  const Result<Duration> outage = OutageTimeout(settings);
-  if (!outage) return UsageStop(invocation, outage.error());
+  MR_ASSIGN_OR_RETURN(const int64_t timeout, settings.DurationMs("timeout", 0));
+  MR_ASSIGN_OR_RETURN(const Duration outage, OutageTimeout(settings));
   if (settings.Flag("any") && settings.Flag("all"))
     return UsageStop(invocation, "--any and --all cannot be combined");
-  for (const std::string& text : invocation.arguments) {
-    if (const Status local = RefuseLocalRun(invocation, text); !local)
-      return StopWith(invocation, local.error());
-  }
-  Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(settings);
-  if (!cluster) return StopWith(invocation, cluster.error());
+  for (const std::string& text : invocation.arguments)
+    MR_RETURN_IF_ERROR(RefuseLocalRun(invocation, text));
+  MR_ASSIGN_OR_RETURN(const auto cluster, Cluster::Connect(settings));
   std::vector<JobId> jobs;
   for (const std::string& text : invocation.arguments) {
-    const Result<JobId> job = FindWholeJob(**cluster, text);
-    if (!job) return StopWith(invocation, job.error());
-    jobs.push_back(*job);
+    MR_ASSIGN_OR_RETURN(const JobId job, FindWholeJob(*cluster, text));
+    jobs.push_back(job);
   }
   std::optional<Time> deadline;
   if (settings.Has("timeout"))
-    deadline = SystemClock().Read().mono + std::chrono::milliseconds(*timeout);
-  Waiter waiter{**cluster, invocation.console, deadline, Outage(*outage)};
+    deadline = SystemClock().Read().mono + std::chrono::milliseconds(timeout);
+  Waiter waiter{*cluster, invocation.console, deadline, Outage(outage)};
   int exit_code = kExitDone;
   const size_t rounds = settings.Flag("any") ? 1 : jobs.size();
   for (size_t i = 0; i < rounds; ++i) {
-    const Result<wire::JobView> job =
-        settings.Flag("any") ? WaitForAny(waiter, jobs) : WaitForOne(waiter, jobs[i]);
-    if (!job) return StopWith(invocation, job.error());
-    const int one = ExitCodeOf(job->state);
+    MR_ASSIGN_OR_RETURN(const wire::JobView job, settings.Flag("any")
+                                                     ? WaitForAny(waiter, jobs)
+                                                     : WaitForOne(waiter, jobs[i]));
+    const int one = ExitCodeOf(job.state);
     if (invocation.console.json()) {
-      invocation.console.Out(ResultJson(*job, one, SystemClock().Read().unix_ms) + "\n");
+      invocation.console.Out(ResultJson(job, one, SystemClock().Read().unix_ms) + "\n");
     } else if (one != kExitDone || settings.Flag("any")) {
-      const std::string reason = job->reason.empty() ? "" : StrCat(": ", job->reason);
-      invocation.console.Note(StrCat(ToString(job->id), " ", StateName(job->state), reason));
+      const std::string reason = job.reason.empty() ? "" : StrCat(": ", job.reason);
+      invocation.console.Note(StrCat(ToString(job.id), " ", StateName(job.state), reason));
     }
     if (one == kExitDone && !invocation.console.json()) {
-      for (const Doubt& doubt : DoubtsAboutResult(*job))
-        invocation.console.Warn(StrCat(ToString(job->id), ": ", doubt.text), doubt.code);
+      for (const Doubt& doubt : DoubtsAboutResult(job))
+        invocation.console.Warn(StrCat(ToString(job.id), ": ", doubt.text), doubt.code);
     }
     exit_code = std::max(exit_code, one);
   }

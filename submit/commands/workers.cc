@@ -31,14 +31,12 @@ bool HasControlGroup(const wire::WorkerView& worker) {
 
 }  // namespace
 
-int WorkersCommand(Invocation& invocation) {
-  Result<std::unique_ptr<Cluster>> cluster = Cluster::Connect(invocation.settings);
-  if (!cluster) return StopWith(invocation, cluster.error());
-  const Result<wire::ClusterResponse> answer =
-      (*cluster)->Ask<wire::ClusterResponse>(wire::GetClusterRequest{});
-  if (!answer) return StopWith(invocation, answer.error());
+Result<int> WorkersCommand(Invocation& invocation) {
+  MR_ASSIGN_OR_RETURN(const auto cluster, Cluster::Connect(invocation.settings));
+  MR_ASSIGN_OR_RETURN(const wire::ClusterResponse answer,
+                      cluster->Ask<wire::ClusterResponse>(wire::GetClusterRequest{}));
   if (invocation.console.json()) {
-    invocation.console.Out(WorkersJson(answer->workers) + "\n");
+    invocation.console.Out(WorkersJson(answer.workers) + "\n");
     return kExitDone;
   }
   const bool wide = invocation.settings.Flag("wide");
@@ -54,11 +52,11 @@ int WorkersCommand(Invocation& invocation) {
                                         {"NOTE"}};
   constexpr int kGpuColumn = 4;
   const bool has_gpus = std::ranges::any_of(
-      answer->workers, [](const wire::WorkerView& worker) { return !worker.gpus.empty(); });
+      answer.workers, [](const wire::WorkerView& worker) { return !worker.gpus.empty(); });
   if (has_gpus) columns.insert(columns.begin() + kGpuColumn, Table::Column{"GPUS", true});
   if (wide) columns.push_back({"SANDBOX"});
   Table table(std::move(columns));
-  for (const wire::WorkerView& worker : answer->workers) {
+  for (const wire::WorkerView& worker : answer.workers) {
     std::vector<std::string> labels;
     for (const auto& [name, value] : worker.labels) labels.push_back(StrCat(name, "=", value));
     std::vector<std::string> cells = {worker.name,
@@ -76,13 +74,13 @@ int WorkersCommand(Invocation& invocation) {
     table.Add(std::move(cells));
   }
   invocation.console.Out(table.Render());
-  if (wide && !std::ranges::all_of(answer->workers, HasControlGroup)) {
+  if (wide && !std::ranges::all_of(answer.workers, HasControlGroup)) {
     invocation.console.Note(
         "Without cgroup, --memory does not count files in memory that no process has mapped, for "
         "example in /dev/shm.");
   }
-  if (answer->workers.empty()) {
-    invocation.console.Hint(StrCat("no workers. Start one: mrworker -c ", (*cluster)->endpoint()));
+  if (answer.workers.empty()) {
+    invocation.console.Hint(StrCat("no workers. Start one: mrworker -c ", cluster->endpoint()));
   }
   return kExitDone;
 }

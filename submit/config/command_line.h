@@ -1,6 +1,7 @@
 // The command line: a table of commands and their options, and the help texts.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,7 +13,9 @@
 namespace mr::submit {
 
 struct Invocation;
-using CommandFunction = int (*)(Invocation&);
+// Returns the exit code, or an error that the caller prints with StopWith(). A command that has an
+// EventSource prints its errors itself, so that Ctrl-C still works if standard error blocks.
+using CommandFunction = std::function<Result<int>(Invocation&)>;
 
 struct CommandSpec {
   std::string name;
