@@ -138,6 +138,12 @@ std::string_view Nearest(std::string_view word, std::span<const std::string> can
   return best;
 }
 
+std::string DidYouMean(std::string_view word, std::span<const std::string> candidates,
+                       std::string_view otherwise) {
+  const std::string_view near = Nearest(word, candidates);
+  return near.empty() ? std::string(otherwise) : StrCat(". Did you mean ", near, "?");
+}
+
 namespace {
 
 // An automaton that accepts UTF-8. A state is the position of 6 bits in a byte's entry of

@@ -91,6 +91,9 @@ bool TakeNumber(std::string_view& text, T& out) {
 // The candidate nearest to `word` (Damerau-Levenshtein distance <= 2), for "did you mean". Empty if
 // none is near.
 std::string_view Nearest(std::string_view word, std::span<const std::string> candidates);
+// The end of a message about an unknown word: ". Did you mean NEAREST?", or else `otherwise`.
+std::string DidYouMean(std::string_view word, std::span<const std::string> candidates,
+                       std::string_view otherwise = "");
 
 // Printable form of arbitrary bytes for a terminal or a log. UTF-8 text is kept; control bytes and
 // invalid sequences become \xNN; tab and newline become ␉ and ␊. After max_bytes bytes, the text is

@@ -36,11 +36,9 @@ Status CheckTables(const TomlTable& root) {
     const bool is_table = node.kind == TomlNode::Kind::kTable;
     if (IsForClients(name, node) || std::find(known.begin(), known.end(), name) != known.end())
       continue;
-    const std::string_view nearest = Nearest(name, known);
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat(node.origin, ": unknown ", is_table ? "table [" : "key '", name,
-                       is_table ? "]" : "'",
-                       nearest.empty() ? "" : StrCat(". Did you mean ", nearest, "?")));
+                       is_table ? "]" : "'", DidYouMean(name, known)));
   }
   return {};
 }

@@ -90,10 +90,8 @@ Result<std::optional<std::string>> TakeCommand(std::span<const Option> options,
 }
 
 Error UnknownCommand(std::string_view name, const std::vector<std::string>& known) {
-  const std::string_view near = Nearest(name, known);
   return {ErrorCode::kInvalidArgument,
-          StrCat("unknown command '", name, "'",
-                 near.empty() ? "" : StrCat(". Did you mean ", near, "?"))};
+          StrCat("unknown command '", name, "'", DidYouMean(name, known))};
 }
 
 Result<std::vector<std::string>> Positionals(std::span<const Option> options,

@@ -107,9 +107,7 @@ Status CheckChoice(std::string_view choices, std::string_view word) {
   if (IsChoice(choices, word)) return {};
   std::vector<std::string> words;
   for (const std::string_view choice : Split(choices, '|')) words.emplace_back(choice);
-  const std::string_view near = Nearest(word, words);
-  return Wrong(StrCat("'", word, "' is not one of ", Join(words, ", "),
-                      near.empty() ? "" : StrCat(". Did you mean ", near, "?")));
+  return Wrong(StrCat("'", word, "' is not one of ", Join(words, ", "), DidYouMean(word, words)));
 }
 
 Result<uint64_t> ParseNumber(const Range& range, std::string_view text) {

@@ -178,10 +178,8 @@ Result<std::vector<std::string>> ValuesOf(const TomlNode& node, std::string_view
 
 tl::unexpected<Error> UnknownKey(std::string_view origin, std::string_view key,
                                  std::string_view table, const std::vector<std::string>& known) {
-  const std::string_view nearest = Nearest(key, known);
   return Fail(ErrorCode::kInvalidArgument,
-              StrCat(origin, ": unknown key '", key, "'", InTable(table),
-                     nearest.empty() ? "" : StrCat(". Did you mean ", nearest, "?")));
+              StrCat(origin, ": unknown key '", key, "'", InTable(table), DidYouMean(key, known)));
 }
 
 }  // namespace mr

@@ -133,10 +133,8 @@ Result<int> ConfigCommand(Invocation& invocation) {
                                    [&](const Action& row) { return row.name == name; });
   if (action == std::end(kActions)) {
     const std::vector<std::string> names = ConfigActions();
-    const std::string_view near = Nearest(name, names);
-    return UsageStop(invocation,
-                     StrCat("config: '", name, "' is not one of ", Join(names, ", "),
-                            near.empty() ? std::string() : StrCat(". Did you mean ", near, "?")));
+    return UsageStop(invocation, StrCat("config: '", name, "' is not one of ", Join(names, ", "),
+                                        DidYouMean(name, names)));
   }
   const size_t given = invocation.arguments.size() - 1;
   if (given < action->arguments_min || given > action->arguments_max)

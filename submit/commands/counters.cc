@@ -25,10 +25,8 @@ Result<wire::Counters> Choose(const wire::Counters& all, const std::vector<std::
     }
     std::vector<std::string> names;
     for (const auto& [known, value] : values) names.push_back(known);
-    const std::string_view near = Nearest(name, names);
     return Fail(ErrorCode::kNotFound,
-                StrCat(job, " has no counter '", name, "'",
-                       near.empty() ? std::string() : StrCat(". Did you mean ", near, "?")));
+                StrCat(job, " has no counter '", name, "'", DidYouMean(name, names)));
   }
   return chosen;
 }

@@ -39,11 +39,9 @@ const ErrorCodeRow* FindCode(std::string_view code) {
 int NoSuchCode(Invocation& invocation, const std::string& code) {
   std::vector<std::string> codes;
   for (const ErrorCodeRow* row : AllCodes()) codes.emplace_back(row->code);
-  const std::string_view near = Nearest(code, codes);
   return UsageStop(invocation,
                    StrCat("there is no error code '", code, "'",
-                          near.empty() ? std::string("; mrsubmit help errors lists them")
-                                       : StrCat(". Did you mean ", near, "?")));
+                          DidYouMean(code, codes, "; mrsubmit help errors lists them")));
 }
 
 }  // namespace
@@ -73,10 +71,7 @@ int HelpCommand(Invocation& invocation) {
   for (const CommandSpec& command : invocation.commands) {
     if (!command.hidden()) topics.push_back(command.name);
   }
-  const std::string_view near = Nearest(topic, topics);
-  return UsageStop(invocation,
-                   StrCat("no help on '", topic, "'",
-                          near.empty() ? std::string() : StrCat(". Did you mean ", near, "?")));
+  return UsageStop(invocation, StrCat("no help on '", topic, "'", DidYouMean(topic, topics)));
 }
 
 }  // namespace mr::submit

@@ -84,10 +84,8 @@ Result<const JobColumn*> FindColumn(const std::string& option, std::string_view 
     if (column.name == name) return &column;
     names.push_back(column.name);
   }
-  const std::string_view near = Nearest(name, names);
-  return Fail(ErrorCode::kInvalidArgument,
-              StrCat("--", option, ": '", name, "' is not one of ", Join(names, ", "),
-                     near.empty() ? std::string() : StrCat(". Did you mean ", near, "?")));
+  return Fail(ErrorCode::kInvalidArgument, StrCat("--", option, ": '", name, "' is not one of ",
+                                                  Join(names, ", "), DidYouMean(name, names)));
 }
 
 Result<std::vector<const JobColumn*>> ChooseColumns(const Settings& settings) {

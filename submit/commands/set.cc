@@ -99,12 +99,10 @@ Result<int> SetCommand(Invocation& invocation) {
     if (equals == std::string::npos || setter == Setters().end()) {
       std::vector<std::string> names;
       for (const auto& [known, function] : Setters()) names.push_back(known);
-      const std::string_view near = Nearest(name, names);
-      return UsageStop(invocation, StrCat("'", text, "': write NAME=VALUE, where NAME is one of ",
-                                          Join(names, ", "),
-                                          near.empty() || equals == std::string::npos
-                                              ? std::string()
-                                              : StrCat(". Did you mean ", near, "?")));
+      return UsageStop(
+          invocation,
+          StrCat("'", text, "': write NAME=VALUE, where NAME is one of ", Join(names, ", "),
+                 equals == std::string::npos ? "" : DidYouMean(name, names)));
     }
     changes.emplace_back(&setter->second, text.substr(equals + 1));
   }

@@ -90,10 +90,8 @@ Status AddCluster(const std::vector<ConfigLayer>& layers, Settings& settings) {
                 StrCat("[cluster.", cluster, "] names no coordinator; set it: mrsubmit config set ",
                        "cluster.", cluster, ".coordinator ENDPOINT"));
   }
-  const std::string_view near = Nearest(cluster, known);
-  return Fail(ErrorCode::kInvalidArgument,
-              StrCat("no configuration file has a table [cluster.", cluster, "]",
-                     near.empty() ? std::string() : StrCat(". Did you mean ", near, "?")));
+  return Fail(ErrorCode::kInvalidArgument, StrCat("no configuration file has a table [cluster.",
+                                                  cluster, "]", DidYouMean(cluster, known)));
 }
 
 }  // namespace

@@ -55,11 +55,10 @@ const Setting* ValueOrNull(const Map& map, const std::string& key) {
 Result<ConfigKey> FindConfigKey(const std::string& name) {
   if (std::optional<ConfigKey> key = Find(name)) return *std::move(key);
   const std::vector<std::string> names = ConfigKeyNames();
-  const std::string_view near = Nearest(name, names);
   return Fail(kUsage, StrCat("unknown key '", name, "'",
-                             near.empty() ? ". A key is a long option, local.KEY, "
-                                            "s3.KEY, s3.BUCKET.KEY, hdfs.KEY or cluster.NAME.KEY"
-                                          : StrCat(". Did you mean ", near, "?")));
+                             DidYouMean(name, names,
+                                        ". A key is a long option, local.KEY, "
+                                        "s3.KEY, s3.BUCKET.KEY, hdfs.KEY or cluster.NAME.KEY")));
 }
 
 std::vector<std::string> ConfigKeyNames() {

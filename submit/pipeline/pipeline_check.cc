@@ -347,10 +347,9 @@ Status ConnectPipeline(std::span<const PluginJob> declared, Pipeline& pipeline) 
   const std::vector<std::string> names(side_files.begin(), side_files.end());
   for (const auto& [name, path] : pipeline.whole.config.code.side_files) {
     if (side_files.contains(name)) continue;
-    return Refuse(
-        kCodeSideFile, ErrorCode::kInvalidArgument,
-        StrCat("no stage of ", pipeline.name, " has a side file '", Printable(name), "'; leave -f ",
-               Printable(name), "=… out.", SuggestName(Nearest(name, names))));
+    return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                  StrCat("no stage of ", pipeline.name, " has a side file '", Printable(name),
+                         "'; leave -f ", Printable(name), "=… out.", SuggestName(name, names)));
   }
   return {};
 }

@@ -81,13 +81,12 @@ Status ReadPipelineParams(const TomlNode* table, const std::string& path, Pipeli
     const std::string name = text.substr(0, equals);
     const auto param = scope.params.find(name);
     if (param == scope.params.end()) {
-      const std::string_view near = Nearest(name, names);
       const std::string why =
           StrCat("parameter '", Printable(name), "' is not in [params]",
                  names.empty() ? "" : StrCat(" (", Printable(Join(names, ", "), 1000), ")"), ".",
-                 near.empty() ? StrCat(" To set it with -P, add it there and use \"@params.",
-                                       Printable(name), "\" in a stage")
-                              : SuggestName(near));
+                 SuggestName(name, names,
+                             StrCat(" To set it with -P, add it there and use \"@params.",
+                                    Printable(name), "\" in a stage")));
       return RefuseAt(table == nullptr ? path : table->origin, "", why, kCodeParameter);
     }
     param->second.values = {text.substr(equals + 1)};
@@ -190,12 +189,11 @@ class StageSorter {
   std::string DescribeUnknownStage(const ReferenceUse& use) const {
     std::vector<std::string> known = names_;
     known.emplace_back("input");
-    const std::string_view near = Nearest(use.reference.name, known);
     return StrCat("there is no stage '", use.reference.name, "' (",
                   Printable(ReferenceText(use.reference)), ").",
-                  near.empty() ? StrCat(" The file has ", Printable(Join(names_, ", "), 1000),
-                                        ". Write @@ for a plain @")
-                               : SuggestName(near));
+                  SuggestName(use.reference.name, known,
+                              StrCat(" The file has ", Printable(Join(names_, ", "), 1000),
+                                     ". Write @@ for a plain @")));
   }
 
   const std::vector<ListedStage>& stages_;
@@ -226,11 +224,11 @@ Status MatchCommandInputs(const std::vector<ListedStage>& stages, const std::str
     const std::string what = input.tag.empty()
                                  ? StrCat("the input ", Printable(input.text), ", which has no tag")
                                  : StrCat("inputs with the tag '", input.tag, "'");
-    const std::string remedy =
-        tags.empty() ? "Leave it out, or add \"@input\" to the input of a stage"
-                     : StrCat("The pipeline takes ", reads_untagged ? "INPUT " : "", "-I ",
-                              Join(tags, "=PATH -I "), "=PATH.",
-                              input.tag.empty() ? "" : SuggestName(Nearest(input.tag, tags)));
+    const std::string remedy = tags.empty()
+                                   ? "Leave it out, or add \"@input\" to the input of a stage"
+                                   : StrCat("The pipeline takes ", reads_untagged ? "INPUT " : "",
+                                            "-I ", Join(tags, "=PATH -I "), "=PATH.",
+                                            input.tag.empty() ? "" : SuggestName(input.tag, tags));
     return RefuseAt(origin, "", StrCat("no stage reads ", what, ". ", remedy));
   }
   return {};
@@ -288,7 +286,7 @@ Status ReadPipelineText(std::string_view text, const std::string& path, Pipeline
     return RefuseAt(node.origin, "",
                     StrCat("unknown key '", Printable(key),
                            "': a pipeline has only the tables [params] and [stage.NAME].",
-                           SuggestName(Nearest(key, known))));
+                           SuggestName(key, known)));
   }
   MR_ASSIGN_OR_RETURN(const std::vector<ListedStage> listed, ListStageTables(tables, path));
   MR_RETURN_IF_ERROR(ReadPipelineParams(params, path, scope));
@@ -329,12 +327,11 @@ Result<std::string> FindPipeline(Env& env, const std::string& pipeline,
       if (file.ends_with(kPipelineSuffix)) known.push_back(file);
     }
   }
-  const std::string_view near = Nearest(StrCat(name, kPipelineSuffix), known);
   return Refuse(
       kCodePipeline, ErrorCode::kNotFound,
       StrCat("there is no pipeline '", Printable(BaseName(own)), "' in ", Join(folders, ", "), ".",
-             near.empty() ? " Give the path of its TOML file; mrsubmit run takes a plugin"
-                          : SuggestName(near)));
+             SuggestName(StrCat(name, kPipelineSuffix), known,
+                         " Give the path of its TOML file; mrsubmit run takes a plugin")));
 }
 
 Result<Pipeline> ReadPipeline(Env& env, const Settings& settings,

@@ -125,8 +125,11 @@ const std::string& OriginOfKey(const Stage& stage, const std::string& key) {
   return found == stage.origins.end() ? stage.origin : found->second;
 }
 
-std::string SuggestName(std::string_view nearest) {
-  return nearest.empty() ? "" : StrCat(" Did you mean ", Printable(nearest), "?");
+std::string SuggestName(std::string_view word, std::span<const std::string> candidates,
+                        std::string_view otherwise) {
+  const std::string_view nearest = Nearest(word, candidates);
+  return nearest.empty() ? std::string(otherwise)
+                         : StrCat(" Did you mean ", Printable(nearest), "?");
 }
 
 }  // namespace mr::submit

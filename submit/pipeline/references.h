@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -50,7 +51,8 @@ tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage, 
 tl::unexpected<Error> RefuseOption(const Stage& stage, Error error);
 // The file and line of `key` in Stage::origins, or else those of the stage's header.
 const std::string& OriginOfKey(const Stage& stage, const std::string& key);
-// " Did you mean NEAREST?", or nothing if `nearest` is empty.
-std::string SuggestName(std::string_view nearest);
+// " Did you mean NEAREST?" in printable form, or `otherwise` if no candidate is near to `word`.
+std::string SuggestName(std::string_view word, std::span<const std::string> candidates,
+                        std::string_view otherwise = "");
 
 }  // namespace mr::submit

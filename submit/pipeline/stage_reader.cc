@@ -105,10 +105,9 @@ class StageTableReader {
     std::vector<std::string> names;
     names.reserve(scope_.params.size());
     for (const auto& [name, param] : scope_.params) names.push_back(name);
-    const std::string_view near = Nearest(reference->name, names);
     return Wrong(node,
                  StrCat("[params] has no '", Printable(reference->name), "'.",
-                        near.empty() ? " Add it, with its default" : SuggestName(near)),
+                        SuggestName(reference->name, names, " Add it, with its default")),
                  kCodeParameter);
   }
 
@@ -339,11 +338,10 @@ class StageTableReader {
       }
     }
     const std::string base = BaseName(*own);
-    const std::string_view near = Nearest(base.ends_with(".so") ? base : base + ".so", known);
     return Wrong(node,
                  StrCat("there is no plugin '", Printable(base), "' in ", Join(folders, ", "), ".",
-                        near.empty() ? " Build it, or give its path relative to this file"
-                                     : SuggestName(near)),
+                        SuggestName(base.ends_with(".so") ? base : base + ".so", known,
+                                    " Build it, or give its path relative to this file")),
                  kCodePlugin);
   }
 

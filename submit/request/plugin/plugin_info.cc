@@ -80,10 +80,9 @@ tl::unexpected<Error> UnknownParam(const PluginJob& job, const std::string& name
     return Refuse(kCodeParameter, ErrorCode::kInvalidArgument,
                   StrCat("parameter '", name, "' was given, but ", job.name, " takes none."));
   }
-  const std::string_view near = Nearest(name, names);
   return Refuse(kCodeParameter, ErrorCode::kInvalidArgument,
                 StrCat("parameter '", name, "' is not one of ", job.name, "'s (", Join(names, ", "),
-                       ").", near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+                       ")", DidYouMean(name, names, ".")));
 }
 
 tl::unexpected<Error> WrongParamValue(const PluginJob& job, const ParamInfo& param,
@@ -269,11 +268,9 @@ Result<const PluginJob*> ChooseJob(const PluginInfo& info, const PluginReference
         StrCat(reference.plugin, " holds ", info.jobs.size(), " jobs (", Join(names, ", "),
                "); say which one: ", reference.plugin, ":", names.empty() ? "JOB" : names.front()));
   }
-  const std::string_view near = Nearest(reference.job, names);
-  return Refuse(
-      kCodeNoJobNamed, ErrorCode::kInvalidArgument,
-      StrCat(reference.plugin, " has no job '", reference.job, "' (it has ", Join(names, ", "),
-             ").", near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+  return Refuse(kCodeNoJobNamed, ErrorCode::kInvalidArgument,
+                StrCat(reference.plugin, " has no job '", reference.job, "' (it has ",
+                       Join(names, ", "), ")", DidYouMean(reference.job, names, ".")));
 }
 
 Result<std::map<std::string, std::string>> CheckParams(const PluginJob& job,
@@ -326,11 +323,9 @@ Status CheckSideFiles(const PluginJob& job, const wire::JobConfig& config) {
   // Report the unknown name first: it may be the missing one, misspelt.
   for (const auto& [name, path] : config.code.side_files) {
     if (config.stages > 0 || std::find(names.begin(), names.end(), name) != names.end()) continue;
-    const std::string_view near = Nearest(name, names);
-    return Refuse(
-        kCodeSideFile, ErrorCode::kInvalidArgument,
-        StrCat("side file '", name, "' is not one of ", job.name, "'s (", Join(names, ", "), ").",
-               near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+    return Refuse(kCodeSideFile, ErrorCode::kInvalidArgument,
+                  StrCat("side file '", name, "' is not one of ", job.name, "'s (",
+                         Join(names, ", "), ")", DidYouMean(name, names, ".")));
   }
   for (const SideFileInfo& file : job.side_files) {
     if (!file.required || config.code.side_files.contains(file.name)) continue;
@@ -361,10 +356,8 @@ Status CheckInputTags(const PluginJob& job, const std::set<std::string>& tags) {
     if (!InputColumnsOf(job, tag).empty()) continue;
     if (tag.empty())
       return refuse(StrCat("an input has no tag, but ", job.name, " needs one for each."));
-    const std::string_view near = Nearest(tag, names);
     return refuse(StrCat("input tag '", tag, "' is not one of ", job.name, "'s (",
-                         Join(names, ", "), ").",
-                         near.empty() ? std::string() : StrCat(" Did you mean ", near, "?")));
+                         Join(names, ", "), ")", DidYouMean(tag, names, ".")));
   }
   for (const InputTagInfo& tag : job.input_tags) {
     if (tag.required && !tags.contains(tag.name))

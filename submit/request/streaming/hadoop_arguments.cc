@@ -74,9 +74,7 @@ Status CheckUnknown(std::string_view argument) {
   if (!is_word) return {};
   std::vector<std::string> known;
   for (const Spelling& each : kSpellings) known.emplace_back(each.theirs);
-  const std::string_view near = Nearest(argument, known);
-  return WrongArgument(StrCat("unknown option '", argument, "'",
-                              near.empty() ? "" : StrCat(". Did you mean ", near, "?")));
+  return WrongArgument(StrCat("unknown option '", argument, "'", DidYouMean(argument, known)));
 }
 
 // Hadoop starts commands without a shell, after cutting them at spaces and quotes: a "$1" in double
