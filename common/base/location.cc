@@ -61,44 +61,21 @@ tl::unexpected<Error> RefuseScheme(std::string_view text, std::string_view name)
                               " If you mean a file, write ./", Printable(text)));
 }
 
-std::optional<int> HexDigitValue(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return std::nullopt;
-}
-
-// "%20" becomes a space. nullopt: a '%' without two hexadecimal digits after it.
-std::optional<std::string> PercentDecoded(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out.push_back(text[i]);
-      continue;
-    }
-    const auto high = i + 2 < text.size() ? HexDigitValue(text[i + 1]) : std::nullopt;
-    const auto low = i + 2 < text.size() ? HexDigitValue(text[i + 2]) : std::nullopt;
-    if (!high || !low) return std::nullopt;
-    out.push_back(static_cast<char>(*high * 16 + *low));
-    i += 2;
-  }
-  return out;
-}
-
 Result<Location> ParseFileUrl(std::string_view text, std::string_view authority,
                               std::string_view path) {
   if (!authority.empty() && authority != "localhost") {
     return Refused(text, StrCat("a file URL names a file on this machine, not on the host '",
                                 authority, "'; write file:///PATH"));
   }
-  std::optional<std::string> decoded = PercentDecoded(path);
-  if (!decoded)
+  bool is_malformed = false;
+  std::string decoded = PercentDecode(path, &is_malformed);
+  if (is_malformed)
     return Refused(text,
                    "a % must be followed by two hexadecimal digits; write %25 for the % itself");
-  if (decoded->find('\0') != std::string::npos)
+  if (decoded.find('\0') != std::string::npos)
     return Refused(text, "a file name cannot contain a NUL byte");
-  if (decoded->empty()) return Refused(text, "the path is missing; write file:///PATH");
-  return Location{Scheme::kFile, "", std::move(*decoded), std::string(text)};
+  if (decoded.empty()) return Refused(text, "the path is missing; write file:///PATH");
+  return Location{Scheme::kFile, "", std::move(decoded), std::string(text)};
 }
 
 // A home directory that the shell did not expand, because it was quoted or came from a file.
@@ -106,10 +83,8 @@ bool IsUnexpandedHome(std::string_view text) {
   if (!text.starts_with('~')) return false;
   const std::string_view user =
       text.substr(1, text.find('/') == std::string_view::npos ? 0 : text.find('/') - 1);
-  return text == "~" || (text.find('/') != std::string_view::npos &&
-                         std::all_of(user.begin(), user.end(), [](unsigned char c) {
-                           return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
-                         }));
+  return text == "~" ||
+         (text.find('/') != std::string_view::npos && (user.empty() || IsPlainWord(user)));
 }
 
 }  // namespace

@@ -64,6 +64,25 @@ std::string Lowercase(std::string_view text) {
   return out;
 }
 
+std::string Uppercase(std::string text) {
+  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return text;
+}
+
+std::string ReplaceAll(std::string_view text, std::string_view from, std::string_view to) {
+  std::string replaced;
+  for (size_t at = 0; (at = text.find(from)) != text.npos; text.remove_prefix(at + from.size()))
+    replaced.append(text.substr(0, at)).append(to);
+  replaced += text;
+  return replaced;
+}
+
+bool IsPlainWord(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
+  });
+}
+
 std::string_view Trim(std::string_view text) {
   constexpr std::string_view kSpace = " \t\r\n\f\v";
   const size_t begin = text.find_first_not_of(kSpace);
@@ -328,9 +347,7 @@ std::string ShellWord(std::string_view text) {
            std::string_view("_./:=,@%+-").find(static_cast<char>(c)) != std::string_view::npos;
   };
   if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain)) return std::string(text);
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
+  return StrCat("'", ReplaceAll(text, "'", "'\\''"), "'");
 }
 
 std::string ToHex(std::string_view bytes) {
@@ -348,6 +365,22 @@ std::string ToHex64(uint64_t value) {
   char text[17];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(value));
   return text;
+}
+
+std::string PercentDecode(std::string_view text, bool* is_malformed) {
+  std::string plain;
+  plain.reserve(text.size());
+  for (size_t i = 0; i < text.size(); ++i) {
+    uint8_t byte = 0;
+    if (text[i] == '%' && i + 2 < text.size() && ParseWhole(text.substr(i + 1, 2), byte, 16)) {
+      plain += static_cast<char>(byte);
+      i += 2;
+    } else {
+      if (text[i] == '%' && is_malformed != nullptr) *is_malformed = true;
+      plain += text[i];
+    }
+  }
+  return plain;
 }
 
 std::string ToBase64(std::string_view bytes) { return base64::Encode(bytes); }

@@ -60,6 +60,12 @@ std::vector<std::string_view> Split(Text&& text, char separator) = delete;  // t
 std::string Join(std::span<const std::string> parts, std::string_view separator);
 std::string_view Trim(std::string_view text);  // without ASCII white space at both ends
 std::string Lowercase(std::string_view text);
+std::string Uppercase(std::string text);
+// Replaces each `from`, which must not be empty. The replacements are not searched again.
+std::string ReplaceAll(std::string_view text, std::string_view from, std::string_view to);
+// Whether `text` is not empty and has only ASCII letters, digits, '_', '-' and '.'.
+// Input tags and the names of named outputs must be such words.
+bool IsPlainWord(std::string_view text);
 
 // Whether all of `text` is a number that fits into `number`. `base` applies to integers only.
 template <class T>
@@ -119,5 +125,7 @@ std::string ShellWord(std::string_view text);
 std::string ToHex(std::string_view bytes);
 std::string ToHex64(uint64_t value);  // 16 digits
 std::string ToBase64(std::string_view bytes);
+// Replaces each %XX by its byte. Any other '%' is kept, and sets `*is_malformed` if that is given.
+std::string PercentDecode(std::string_view text, bool* is_malformed = nullptr);
 
 }  // namespace mr

@@ -228,11 +228,7 @@ Result<std::vector<Condition>> ParseConditions(std::span<const std::string> text
   return conditions;
 }
 
-std::string Quoted(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted.append(c == '\'' ? 2 : 1, c);
-  return quoted + "'";
-}
+std::string Quoted(std::string_view text) { return StrCat("'", ReplaceAll(text, "'", "''"), "'"); }
 
 tl::unexpected<Error> RefuseCondition(const Condition& condition, std::string_view why) {
   return Fail(ErrorCode::kInvalidArgument,

@@ -66,17 +66,7 @@ uint64_t ObjectSizeOf(std::string_view text) {
 
 // With encoding-type=url, Amazon writes a space as "+".
 std::string DecodeListedKey(std::string_view text) {
-  std::string key;
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint8_t byte = 0;
-    if (text[i] == '%' && i + 2 < text.size() && ParseWhole(text.substr(i + 1, 2), byte, 16)) {
-      key += static_cast<char>(byte);
-      i += 2;
-    } else {
-      key += text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return key;
+  return PercentDecode(ReplaceAll(text, "+", " "));
 }
 
 }  // namespace

@@ -11,21 +11,6 @@ namespace {
 
 constexpr std::string_view kNullPartition = "__HIVE_DEFAULT_PARTITION__";
 
-// As in Hive, a '%' without two hexadecimal digits stands for itself.
-std::string UnescapePartitionText(std::string_view text) {
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint8_t byte = 0;
-    if (text[i] == '%' && i + 2 < text.size() && ParseWhole(text.substr(i + 1, 2), byte, 16)) {
-      plain += static_cast<char>(byte);
-      i += 2;
-    } else {
-      plain += text[i];
-    }
-  }
-  return plain;
-}
-
 std::string PercentEscape(char c) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   const auto byte = static_cast<uint8_t>(c);
@@ -68,9 +53,10 @@ std::string_view RootOfInput(std::string_view input, std::string_view path) {
 std::optional<PartitionValue> ParsePartitionDirectory(std::string_view directory) {
   if (!IsPartitionName(directory)) return std::nullopt;
   const size_t equals = directory.find('=');
-  PartitionValue column{UnescapePartitionText(directory.substr(0, equals)), std::nullopt};
+  // As in Hive, a '%' without two hexadecimal digits stands for itself.
+  PartitionValue column{PercentDecode(directory.substr(0, equals)), std::nullopt};
   const std::string_view value = directory.substr(equals + 1);
-  if (value != kNullPartition) column.value = UnescapePartitionText(value);
+  if (value != kNullPartition) column.value = PercentDecode(value);
   return column;
 }
 

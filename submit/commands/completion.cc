@@ -59,11 +59,7 @@ std::string KindOfValue(const Option& option) {
   return option.value == "JOB" ? "jobs" : "";
 }
 
-std::string Spaced(std::string_view choices) {
-  std::string words(choices);
-  std::replace(words.begin(), words.end(), '|', ' ');
-  return words;
-}
+std::string Spaced(std::string_view choices) { return ReplaceAll(choices, "|", " "); }
 
 // One branch of `case "$command:$previous"` for each option that takes a value.
 std::string BashValues(const std::string& command, const std::vector<Option>& options) {
@@ -139,9 +135,7 @@ complete -o filenames -F _mrsubmit mrsubmit
 // Puts `text` in single quotes, for a POSIX shell or for fish. The two write an apostrophe in them
 // differently.
 std::string Quoted(std::string_view text, std::string_view apostrophe) {
-  std::string out = "'";
-  for (const char c : text) out += c == '\'' ? std::string(apostrophe) : std::string(1, c);
-  return out + "'";
+  return StrCat("'", ReplaceAll(text, "'", apostrophe), "'");
 }
 std::string FishText(std::string_view text) { return Quoted(text, "\\'"); }
 

@@ -10,12 +10,6 @@
 namespace mr::submit {
 namespace {
 
-// "MR1001" for "mr1001".
-std::string UpperCase(std::string text) {
-  for (char& c : text) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return text;
-}
-
 bool LooksLikeCode(std::string_view text) {
   return text.size() > 2 && text.starts_with("MR") && text[2] >= '0' && text[2] <= '9';
 }
@@ -61,7 +55,7 @@ int HelpCommand(Invocation& invocation) {
     console.Out(CommandHelp(*command));
     return kExitDone;
   }
-  const std::string code = UpperCase(topic);
+  const std::string code = Uppercase(topic);
   if (const ErrorCodeRow* row = FindCode(code)) {
     console.Out(StrCat(row->code, ": ", row->meaning, "\n\n", row->text));
     return kExitDone;

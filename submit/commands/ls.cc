@@ -18,11 +18,6 @@ namespace {
 
 constexpr uint32_t kJobsPerAnswer = 1000;  // the most that the coordinator returns at once
 
-std::string Upper(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return text;
-}
-
 std::string ElapsedSeconds(int64_t milliseconds) {
   const std::string elapsed = FormatElapsed(milliseconds);
   return elapsed.substr(0, elapsed.find('.'));
@@ -104,7 +99,8 @@ Result<std::vector<const JobColumn*>> ChooseColumns(const Settings& settings) {
 
 std::vector<Table::Column> JobTitles(const std::vector<const JobColumn*>& columns) {
   std::vector<Table::Column> titles;
-  for (const JobColumn* column : columns) titles.push_back({Upper(column->name), column->right});
+  for (const JobColumn* column : columns)
+    titles.push_back({Uppercase(column->name), column->right});
   return titles;
 }
 

@@ -11,21 +11,6 @@ namespace {
 
 constexpr size_t kStageNameBytesMax = 64;
 
-std::string WithSingleAtSigns(std::string_view text) {
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    plain.push_back(text[i]);
-    if (text.substr(i, 2) == "@@") ++i;
-  }
-  return plain;
-}
-
-std::string WithDoubleAtSigns(std::string_view text) {
-  std::string escaped;
-  for (const char c : text) escaped.append(c == '@' ? 2 : 1, c);
-  return escaped;
-}
-
 // Where `text` has `option` as a whole word.
 size_t FindOptionWord(std::string_view text, std::string_view option) {
   for (size_t at = text.find(option); at != text.npos; at = text.find(option, at + 1)) {
@@ -36,12 +21,6 @@ size_t FindOptionWord(std::string_view text, std::string_view option) {
 }
 
 }  // namespace
-
-bool IsPlainWord(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
-  });
-}
 
 std::string WhyNoStageName(std::string_view name) {
   if (name == "input" || name == "params") return StrCat("@", name, " has another meaning");
@@ -56,7 +35,7 @@ std::string WhyNoStageName(std::string_view name) {
 Result<Reference> ParseReference(std::string_view text) {
   using enum Reference::Kind;
   if (!text.starts_with('@') || text.starts_with("@@"))
-    return Reference{kText, WithSingleAtSigns(text)};
+    return Reference{kText, ReplaceAll(text, "@@", "@")};
   const size_t end = std::min(text.find_first_of("/#."), text.size());
   const std::string name(text.substr(1, end - 1));
   const std::string_view mark = text.substr(end, 1);
@@ -83,7 +62,7 @@ Result<Reference> ParseReference(std::string_view text) {
 
 std::string ReferenceText(const Reference& reference) {
   using enum Reference::Kind;
-  if (reference.kind == kText) return WithDoubleAtSigns(reference.name);
+  if (reference.kind == kText) return ReplaceAll(reference.name, "@", "@@");
   if (reference.kind == kParam) return StrCat("@params.", reference.name);
   const std::string_view mark = reference.kind == kCounter ? "#" : "/";
   return StrCat("@", reference.kind == kInput ? "input" : reference.name,

@@ -37,8 +37,6 @@ std::string ReferenceText(const Reference& reference);
 
 // Why `name` cannot be the name of a stage; empty if it can.
 std::string WhyNoStageName(std::string_view name);
-// Whether `text` can be the tag of an input or the name of a named output.
-bool IsPlainWord(std::string_view text);
 
 // "ORIGIN: stage NAME: TEXT". `origin` and `stage` may be empty.
 tl::unexpected<Error> RefuseAt(std::string_view origin, std::string_view stage,

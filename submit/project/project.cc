@@ -88,14 +88,8 @@ std::string ProposeName(std::string_view name) {
   return IsPossible(proposal) ? proposal : StrCat("my_", proposal);
 }
 
-std::string Replaced(std::string text, std::string_view from, std::string_view to) {
-  for (size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
-    text.replace(at, from.size(), to);
-  return text;
-}
-
 std::string WithProjectName(std::string_view text, std::string_view name) {
-  return Replaced(Replaced(std::string(text), kType, TypeName(name)), kName, name);
+  return ReplaceAll(ReplaceAll(text, kType, TypeName(name)), kName, name);
 }
 
 // The arguments of `mrsubmit COMMAND --local` in the project's directory.
@@ -123,9 +117,8 @@ std::vector<ProjectFile> MakeProject(const ProjectTemplate& from, std::string_vi
   for (const auto& [folder, target] : folders) {
     for (const EmbeddedFile& file : TemplateFiles()) {
       if (!file.path.starts_with(folder)) continue;
-      std::string text = Replaced(std::string(file.text), "my_summary", from.summary);
-      text =
-          Replaced(Replaced(std::move(text), "my_run", RunArguments(from)), "my_input", from.input);
+      std::string text = ReplaceAll(file.text, "my_summary", from.summary);
+      text = ReplaceAll(ReplaceAll(text, "my_run", RunArguments(from)), "my_input", from.input);
       std::string path = WithProjectName(StrCat(target, file.path.substr(folder.size())), name);
       // A template's own file replaces the one that every template gets.
       std::erase_if(files, [&](const ProjectFile& other) { return other.path == path; });

@@ -24,9 +24,7 @@ std::string CsvField(std::string text) {
     text.insert(0, 1, '\'');
   // In many locales, they also begin a cell at ';' or TAB.
   if (text.find_first_of(",;\t\"\r\n") == std::string::npos) return text;
-  std::string quoted = "\"";
-  for (const char c : text) quoted += c == '"' ? std::string("\"\"") : std::string(1, c);
-  return quoted + "\"";
+  return StrCat("\"", ReplaceAll(text, "\"", "\"\""), "\"");
 }
 
 void Table::Add(std::vector<std::string> cells) {

@@ -36,8 +36,7 @@ std::string PieceLabel(size_t index) { return StrCat(kReportLabel, "-", index); 
 
 void AppendField(const std::string& name, std::string& text) {
   for (const char c : name) {
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (is_letter || (c >= '0' && c <= '9') || c == '_' || c == '-' || c == '.')
+    if (IsPlainWord({&c, 1}))
       text += c;
     else
       text += "%" + ToHex({&c, 1});

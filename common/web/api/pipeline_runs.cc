@@ -22,10 +22,7 @@ constexpr auto kJobNumberOf = [](const wire::JobView* job) { return job->id.valu
 
 // Whether an item of kAfterLabel is a whole name. A long list is truncated and ends in a hash.
 bool IsWholeStageName(std::string_view name) {
-  return !name.empty() && std::ranges::all_of(name, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           c == '-';
-  });
+  return IsPlainWord(name) && name.find('.') == name.npos;
 }
 
 // Reconstructs the stages from the labels of jobs that have no readable report.

@@ -27,12 +27,7 @@ std::optional<HostHeader> SplitHost(std::string_view header) {
   return HostHeader{host.substr(1, host.size() - 2), port};
 }
 
-char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-bool SameName(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](char x, char y) { return Lower(x) == Lower(y); });
-}
+bool SameName(std::string_view a, std::string_view b) { return Lowercase(a) == Lowercase(b); }
 
 bool SameSecret(std::string_view given, std::string_view secret) {
   unsigned difference = given.size() == secret.size() ? 0 : 1;

@@ -15,32 +15,15 @@ namespace beast = boost::beast::http;
 
 bool IsControl(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }
 
-std::string LowerCase(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
-}
-
 // Replaces %XX by its byte. None if an escape is incomplete or stands for a control byte.
 std::optional<std::string> Unescape(std::string_view text, bool plus_is_space) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += plus_is_space && text[i] == '+' ? ' ' : text[i];
-      continue;
-    }
-    const std::string_view digits = text.substr(i + 1, 2);
-    unsigned value = 0;
-    const char* end = digits.data() + digits.size();
-    const auto [rest, error] = std::from_chars(digits.data(), end, value, 16);
-    if (digits.size() != 2 || error != std::errc() || rest != end) return std::nullopt;
-    if (IsControl(static_cast<char>(value))) return std::nullopt;
-    out += static_cast<char>(value);
-    i += 2;
-  }
-  return out;
+  bool is_malformed = false;
+  std::string plain =
+      PercentDecode(plus_is_space ? ReplaceAll(text, "+", " ") : text, &is_malformed);
+  const bool escapes_control =
+      std::ranges::count_if(plain, IsControl) > std::ranges::count_if(text, IsControl);
+  if (is_malformed || escapes_control) return std::nullopt;
+  return plain;
 }
 
 // The end of the head, after its empty line; 0 if it is incomplete, npos if a line is not ended by
@@ -81,7 +64,7 @@ struct HeadParser final : beast::basic_parser<true> {
   }
   void on_field_impl(beast::field field, Text name, Text value, Code&) override {
     if (status == 200 && request.fields.size() == kMaxFields) status = 431;
-    if (status == 200) request.fields.push_back({LowerCase(name), std::string(value)});
+    if (status == 200) request.fields.push_back({Lowercase(name), std::string(value)});
     has_body |= field == beast::field::transfer_encoding;
     has_body |= field == beast::field::content_length && value != "0";
   }

@@ -13,12 +13,6 @@
 namespace mr::submit {
 namespace {
 
-bool IsTag(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
-  });
-}
-
 // Whether `text` names something that exists. In a pattern such as date=*/f.txt, only the first
 // name with a wildcard must match.
 bool IsThereWithoutBraces(Env& env, std::string_view text) {
@@ -57,7 +51,7 @@ void TidyListedName(Env& env, std::string& name) {
 Result<InputPattern> ParseTaggedInput(Env& env, std::string_view text, char separator) {
   const size_t end = text.find(separator);
   const bool tagged =
-      end != std::string_view::npos && IsTag(text.substr(0, end)) && !IsThere(env, text);
+      end != std::string_view::npos && IsPlainWord(text.substr(0, end)) && !IsThere(env, text);
   const std::string_view path = tagged ? text.substr(end + 1) : text;
   const Result<std::string> local = ParseDataPath(path);
   if (!local && path.empty())

@@ -159,11 +159,7 @@ Result<std::string> PlainValue(const Key& key, std::string_view value) {
 }
 
 // The plugin and --input-format read a backslash as the beginning of an escape.
-std::string DoubleBackslashes(std::string_view text) {
-  std::string doubled;
-  for (const char c : text) doubled.append(c == '\\' ? 2 : 1, c);
-  return doubled;
-}
+std::string DoubleBackslashes(std::string_view text) { return ReplaceAll(text, "\\", "\\\\"); }
 
 // "mapreduce.job.x" as the name of a variable
 std::string VariableName(std::string_view key) {

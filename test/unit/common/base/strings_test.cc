@@ -126,6 +126,22 @@ TEST(Strings, ShellWord_QuotesWhatAShellWouldRead) {
   EXPECT_EQ(ShellWord("it's $HOME"), "'it'\\''s $HOME'");
 }
 
+TEST(Strings, ReplaceAll_DoesNotSearchReplacements) {
+  EXPECT_EQ(ReplaceAll("@a@", "@", "@@"), "@@a@@");
+  EXPECT_EQ(ReplaceAll("@@@@@b", "@@", "@"), "@@@b");
+}
+
+TEST(Strings, PercentDecode_KeepsAndReportsMalformedEscapes) {
+  bool is_malformed = false;
+  EXPECT_EQ(PercentDecode("a+%2541%2f%2F", &is_malformed), "a+%41//");
+  EXPECT_FALSE(is_malformed);
+  for (const char* text : {"%", "%4", "%4g", "%-1"}) {
+    is_malformed = false;
+    EXPECT_EQ(PercentDecode(text, &is_malformed), text);
+    EXPECT_TRUE(is_malformed) << text;
+  }
+}
+
 TEST(Strings, Split_KeepsEmptyParts) {
   EXPECT_EQ(Split("a,,b,", ','), (std::vector<std::string_view>{"a", "", "b", ""}));
   EXPECT_EQ(Split("", ','), (std::vector<std::string_view>{""}));
