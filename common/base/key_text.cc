@@ -38,10 +38,7 @@ KeyType TakeKeyType(std::string_view& text) {
 
 // The 16 of "int16", for the prefix "int". Returns 0 if `name` has another form.
 size_t NumberInTypeName(std::string_view name, std::string_view prefix) {
-  if (!name.starts_with(prefix)) return 0;
-  size_t number = 0;
-  const char* const end = name.data() + name.size();
-  return std::from_chars(name.data() + prefix.size(), end, number).ptr == end ? number : 0;
+  return name.starts_with(prefix) ? ParseAs<size_t>(name.substr(prefix.size())).value_or(0) : 0;
 }
 
 // Pads the number with leading zeros to at least `digits` digits.
@@ -72,9 +69,8 @@ std::string KeyRealText(Float value) {
 // Removes `digits` digits from the front of `text`.
 std::optional<uint64_t> TakeKeyDigits(std::string_view& text, size_t digits, int base = 16) {
   uint64_t number = 0;
-  if (text.size() < digits) return std::nullopt;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + digits, number, base);
-  if (error != std::errc() || end != text.data() + digits) return std::nullopt;
+  if (text.size() < digits || !ParseWhole(text.substr(0, digits), number, base))
+    return std::nullopt;
   text.remove_prefix(digits);
   return number;
 }

@@ -192,7 +192,7 @@ Status ApplyConfig(const DaemonInfo& daemon, const std::vector<DaemonOption>& ro
     const Result<ConfigTable> config = ReadConfigTable(path, daemon.table);
     // Other errors already begin with the place in the file.
     if (!config && config.error().code == ErrorCode::kNotFound)
-      return Fail(OfOption("--config", config.error()));
+      return Fail(InContext("--config", config.error()));
     if (!config) return Fail(config.error());
     MR_RETURN_IF_ERROR(AddLayer(OptionsIn(rows), *config, layers));
     MR_RETURN_IF_ERROR(SetTargets(rows, layers));
@@ -260,11 +260,6 @@ Status FinishCommand(const Tool& tool, const Flags& flags) {
 }
 
 }  // namespace
-
-Error OfOption(std::string_view option, Error error) {
-  error.text = StrCat(option, ": ", error.text);
-  return error;
-}
 
 std::vector<DaemonOption> LogOptionRows(LogOptions& log) {
   using enum OptionKind;

@@ -31,10 +31,9 @@ struct DaemonOption {
 
 // Adds the option to an error about a path or an address:
 // "--scratch: cannot create /data/tmp: Permission denied".
-Error OfOption(std::string_view option, Error error);
 template <class T>
 Result<T> OfOption(std::string_view option, Result<T> result) {
-  if (!result) return Fail(OfOption(option, std::move(result).error()));
+  if (!result) return Fail(InContext(option, std::move(result).error()));
   return result;
 }
 

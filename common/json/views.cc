@@ -18,13 +18,6 @@ int64_t SkippedRecords(const wire::Counters& counters) {
   return found == counters.end() ? 0 : found->second;
 }
 
-// JSON has no numbers for infinities and NaN.
-Json CounterJson(const CounterValue& value) {
-  const double* real = std::get_if<double>(&value);
-  if (real == nullptr) return std::get<int64_t>(value);
-  return std::isfinite(*real) ? Json(*real) : Json(CounterText(value));
-}
-
 Json ToJson(const wire::Sandbox& sandbox) {
   Json missing = Json::array();
   for (const wire::MissingMechanism& mechanism : sandbox.missing)
@@ -52,6 +45,12 @@ Json ToJson(const wire::ResourceSample& sample) {
 }
 
 }  // namespace
+
+Json CounterJson(const CounterValue& value) {
+  const double* real = std::get_if<double>(&value);
+  if (real == nullptr) return std::get<int64_t>(value);
+  return std::isfinite(*real) ? Json(*real) : Json(CounterText(value));
+}
 
 Json ToJson(const wire::Counters& counters) {
   // The names are unique, so they are appended: operator[] would search all earlier ones.

@@ -5,11 +5,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "common/base/counter_values.h"
 #include "common/json/json.h"
 #include "common/wire/control.h"
 
 namespace mr {
 
+// JSON has no numbers for infinities and NaN.
+Json CounterJson(const CounterValue& value);
 // {"user":{…},"engine":{…}}, there without the prefix "mr.".
 Json ToJson(const wire::Counters& counters);
 

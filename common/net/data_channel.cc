@@ -14,20 +14,21 @@ namespace {
 using zmq_internal::SendResult;
 
 constexpr int kMaxQueued = 64;  // messages for or from one peer
+constexpr zmq_internal::SocketLimits kDataSocketLimits{.max_message_bytes = kMaxDataAskBytes,
+                                                       .send_queue = kMaxQueued,
+                                                       .receive_queue = kMaxQueued,
+                                                       .linger_ms = 0};
 
 }  // namespace
 
 Result<std::unique_ptr<DataServer>> DataServer::Bind(NetContext& context,
                                                      const std::string& endpoint,
                                                      uint64_t max_ask_bytes) {
-  const zmq_internal::SocketLimits limits{.max_message_bytes = kMaxDataAskBytes,
-                                          .send_queue = kMaxQueued,
-                                          .receive_queue = kMaxQueued,
-                                          .linger_ms = 0};
   auto impl = std::make_unique<Impl>();
   std::vector<std::string> bound;
-  MR_ASSIGN_OR_RETURN(impl->socket, zmq_internal::MakeServerSocket(context, Domain::kPeer, limits,
-                                                                   {endpoint}, &bound));
+  MR_ASSIGN_OR_RETURN(impl->socket,
+                      zmq_internal::MakeServerSocket(context, Domain::kPeer, kDataSocketLimits,
+                                                     {endpoint}, &bound));
   impl->context = &context;
   impl->max_ask_bytes = max_ask_bytes;
   impl->endpoint = bound.front();
@@ -66,18 +67,14 @@ Result<std::unique_ptr<DataChannel>> DataChannel::Connect(NetContext& context,
                                                           const std::string& endpoint,
                                                           uint64_t max_ask_bytes,
                                                           const KeyPair* own) {
-  const zmq_internal::SocketLimits limits{.max_message_bytes = kMaxDataAskBytes,
-                                          .send_queue = kMaxQueued,
-                                          .receive_queue = kMaxQueued,
-                                          .linger_ms = 0};
   KeyedEndpoint address = SplitServerKey(endpoint);
   const Security& security = context.impl().security;
   if (address.server_key.empty() && (security.own || own != nullptr))
     address.server_key = security.server_key;
   auto impl = std::make_unique<Impl>();
-  MR_ASSIGN_OR_RETURN(impl->socket,
-                      zmq_internal::MakeClientSocket(context, zmq::socket_type::dealer, limits,
-                                                     address.endpoint, address.server_key, own));
+  MR_ASSIGN_OR_RETURN(impl->socket, zmq_internal::MakeClientSocket(
+                                        context, zmq::socket_type::dealer, kDataSocketLimits,
+                                        address.endpoint, address.server_key, own));
   MR_RETURN_IF_ERROR(impl->dialer.Start(address.endpoint));
   impl->endpoint = endpoint;
   impl->max_ask_bytes = max_ask_bytes;

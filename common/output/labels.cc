@@ -18,9 +18,4 @@ std::string LabelValue(std::string_view text) {
   return StrCat(kCut, end, hash);
 }
 
-std::string LabelOf(const Labels& labels, const std::string& name) {
-  const auto found = labels.find(name);
-  return found == labels.end() ? "" : found->second;
-}
-
 }  // namespace mr

@@ -29,7 +29,11 @@ inline constexpr char kBatchLabel[] = "mr.batch";  // of an incremental stage
 // it, so that different texts keep different values.
 std::string LabelValue(std::string_view text);
 
-// The value of a label; empty if there is none with this name.
-std::string LabelOf(const Labels& labels, const std::string& name);
+// The value of a label; empty if there is none with this name. It is inline because the coordinator
+// does not link this library.
+inline std::string LabelOf(const Labels& labels, const std::string& name) {
+  const auto found = labels.find(name);
+  return found == labels.end() ? "" : found->second;
+}
 
 }  // namespace mr

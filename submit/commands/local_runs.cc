@@ -8,9 +8,7 @@ namespace {
 // The coordinator or cluster that the command line names; empty if it names none.
 std::string GivenCluster(const Settings& settings) {
   for (const char* option : {"coordinator", "cluster"}) {
-    const auto found = settings.values().find(option);
-    if (found != settings.values().end() && found->second.origin.starts_with("--"))
-      return settings.Get(option);
+    if (settings.IsOnCommandLine(option)) return settings.Get(option);
   }
   return "";
 }

@@ -23,6 +23,10 @@ void Settings::AddLayer(std::map<std::string, Setting> layer) {
 
 bool Settings::Flag(std::string_view name) const { return MeansYes(Get(name, "false")); }
 
+bool Settings::IsOnCommandLine(const std::string& name) const {
+  return Has(name) && values().at(name).origin.starts_with("--");
+}
+
 tl::unexpected<Error> Settings::Wrong(std::string_view name, std::string_view why) const {
   const auto it = values().find(std::string(name));
   const std::string option = StrCat("--", name);

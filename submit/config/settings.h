@@ -24,6 +24,7 @@ class Settings : public OptionLayers {
   void AddLayer(std::map<std::string, Setting> layer);
 
   bool Flag(std::string_view name) const;
+  bool IsOnCommandLine(const std::string& name) const;
 
   // The converted value, or `fallback` if the option is not set. Errors (kUsage) name the option,
   // its origin and the bound.

@@ -3,6 +3,7 @@
 #include <csignal>
 #include <utility>
 
+#include "common/base/log_text.h"
 #include "common/base/strings.h"
 #include "common/io/control_group.h"
 #include "submit/local/run_directory.h"
@@ -10,7 +11,7 @@
 namespace mr::submit {
 namespace {
 
-constexpr int kTailLines = 5;
+constexpr size_t kTailLines = 5;
 constexpr uint64_t kLocalFreeBytesMin = 1u << 20;
 constexpr Duration kStopTimeout = std::chrono::seconds(5);
 // The --config of the daemons: this machine's settings are for those that serve others.
@@ -20,12 +21,7 @@ constexpr const char* kNoSettings = "/dev/null";
 std::string Tail(Env& env, const std::string& path) {
   const Result<std::string> text = ReadWholeFile(env, path, 64u << 20);
   if (!text || Trim(*text).empty()) return "";
-  const std::string_view lines = Trim(*text);
-  size_t begin = lines.size();
-  for (int count = 0; count < kTailLines && begin != std::string_view::npos && begin > 0; ++count) {
-    begin = lines.rfind('\n', begin - 1);
-  }
-  return StrCat(":\n", begin == std::string_view::npos ? lines : lines.substr(begin + 1));
+  return StrCat(":\n", LastLines(Trim(*text), kTailLines));
 }
 
 // `directory`: from MakeRunDirectory(), two levels below $TMPDIR.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/counter_values.h"
 #include "common/base/strings.h"
 #include "common/json/views.h"
 #include "submit/views/counter_text.h"
@@ -51,8 +52,7 @@ std::string HeadLine(const wire::CapsuleOrder& order, Verdict verdict, const Sty
 
 uint64_t RecordsRead(const wire::CapsuleOrder& order, const wire::Counters& counters) {
   const bool map = order.assignment.attempt.task.phase == Phase::kMap;
-  const auto found = counters.find(map ? "mr.map_input_records" : "mr.reduce_input_groups");
-  return found == counters.end() ? 0 : static_cast<uint64_t>(std::max<int64_t>(found->second, 0));
+  return CountIn(counters, map ? "mr.map_input_records" : "mr.reduce_input_groups");
 }
 
 int64_t WallMs(const wire::AttemptTimes& times) {

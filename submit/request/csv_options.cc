@@ -41,8 +41,7 @@ Status ReadCsvOptions(const Settings& settings, wire::JobConfig& config) {
   MR_RETURN_IF_ERROR(ReadJobFields(settings, "cat", config));
   config.reading.decimal_comma =
       settings.Flag("decimal-comma");  // unlike other flags, [] means off
-  if (const Result<char> separator = CsvSeparatorOf(config.reading); !separator)
-    return Fail(separator.error());
+  MR_RETURN_IF_ERROR(CsvSeparatorOf(config.reading));
   const reading::Spelling spelling{config.reading.csv_null, config.reading.decimal_comma,
                                    config.reading.date_format};
   const std::string problem = spelling.Problem();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/counter_values.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
 
@@ -34,8 +35,7 @@ std::optional<OutputFactor> FactorOfRun(const wire::JobConfig& config, JobId job
                                         const wire::JobConfig& earlier,
                                         const wire::Counters& counters) {
   const auto counter = [&](const char* name) {
-    const auto found = counters.find(name);
-    return found == counters.end() ? 0.0 : std::max(static_cast<double>(found->second), 0.0);
+    return static_cast<double>(CountIn(counters, name));
   };
   const double input_bytes = counter("mr.map_input_bytes");
   if (!RunsSameMapCode(config, earlier) || earlier.shuffle.reducers == 0 || input_bytes == 0)

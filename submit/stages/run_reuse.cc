@@ -1,5 +1,6 @@
 #include "submit/stages/run_reuse.h"
 
+#include "common/base/counter_values.h"
 #include "common/base/strings.h"
 #include "submit/pipeline/damaged_files.h"
 #include "submit/pipeline/freshness.h"
@@ -36,12 +37,10 @@ void PrintFreshness(const Console& console, const RunOptions& options, const Sto
 void ReportSkippedData(const Invocation& invocation, const RunOptions& options,
                        const StoredOutput& output) {
   const wire::Counters& counters = output.receipt.counters;
-  if (const auto skipped = counters.find("mr.skipped_records");
-      skipped != counters.end() && skipped->second > 0) {
-    invocation.console.Note(
-        StrCat("skipped ", FormatCounted(static_cast<uint64_t>(skipped->second), "bad record"),
-               ", listed in ", Printable(JoinPath(options.output, "_bad"), 4096),
-               SkippedGroupsNote(counters)));
+  if (const uint64_t skipped = CountIn(counters, "mr.skipped_records"); skipped > 0) {
+    invocation.console.Note(StrCat("skipped ", FormatCounted(skipped, "bad record"), ", listed in ",
+                                   Printable(JoinPath(options.output, "_bad"), 4096),
+                                   SkippedGroupsNote(counters)));
   }
   if (!options.config.reading.skip_damaged_files) return;
   if (const std::string damaged = DescribeDamagedFilesOf(invocation.env, output.directory);

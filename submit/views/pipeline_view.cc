@@ -14,6 +14,7 @@
 #include "submit/errors/exit_codes.h"
 #include "submit/views/counter_text.h"
 #include "submit/views/report.h"
+#include "submit/views/table.h"
 
 namespace mr::submit {
 namespace {
@@ -157,7 +158,7 @@ std::string HiddenStagesText(const std::vector<StageView>& stages,
 // ---- the summary
 
 std::string SummaryLine(std::string_view label, std::string_view text) {
-  return StrCat("  ", PadRight(std::string(label), 10), text, "\n");
+  return StrCat("  ", Padded(std::string(label), 10), text, "\n");
 }
 
 std::string SomeSummaryLines(std::string_view label, const std::vector<std::string>& texts) {
@@ -243,7 +244,7 @@ std::string OwnSummaryLines(const PipelineView& pipeline, const std::string& out
       head += StrCat("   ", SummaryEntryText(entry, 2));
       continue;
     }
-    const std::string label = PadRight(Printable(entry.label), width);
+    const std::string label = Padded(Printable(entry.label), width);
     lines += StrCat("  ", entry.label == "warning" ? style.Yellow(label) : label,
                     SummaryEntryText(entry, width + 2), "\n");
   }
@@ -287,9 +288,8 @@ void AddEndedJob(StageView& stage, const JobRole& role, const wire::JobView& job
     stage.round_counter = StrCat(Printable(role.until_zero), " ",
                                  ShownCounter(ValueOfCounter(job.counters, role.until_zero)));
   }
-  if (const auto skipped = job.counters.find("mr.skipped_records");
-      skipped != job.counters.end() && skipped->second > 0) {
-    stage.skipped_records += static_cast<uint64_t>(skipped->second);
+  if (const uint64_t skipped = CountIn(job.counters, "mr.skipped_records"); skipped > 0) {
+    stage.skipped_records += skipped;
     stage.skipped_in = job.output_dir;
     for (const char* name : {"mr.skipped_groups", "mr.skipped_group_records"})
       stage.skipped_groups[name] += static_cast<int64_t>(CountIn(job.counters, name));
@@ -358,8 +358,8 @@ std::vector<std::string> RenderPipelineFrame(const PipelineView& pipeline,
   for (const size_t i : shown) {
     const StageView& stage = stages[i];
     const bool runs = stage.state == StageView::State::kRunning;
-    lines.push_back(StrCat("  ", PadRight(StageMark(stage, style), mark_columns), " ",
-                           PadRight(CutToWidth(Printable(stage.name), name_columns), name_columns),
+    lines.push_back(StrCat("  ", Padded(StageMark(stage, style), mark_columns), " ",
+                           Padded(CutToWidth(Printable(stage.name), name_columns), name_columns),
                            "  ",
                            runs ? RunningStageText(stage, options) : StageStateText(stage, style)));
   }

@@ -7,6 +7,7 @@
 
 #include "common/base/strings.h"
 #include "common/web/api/pipeline_report.h"
+#include "submit/views/table.h"
 
 namespace mr::submit {
 namespace {
@@ -52,11 +53,11 @@ std::string PhaseLine(std::string_view name, double fraction, const std::string&
                       const wire::PhaseProgress& phase, double rate, const FrameOptions& options) {
   const Layout layout = LayoutFor(options.width);
   std::string line =
-      StrCat("  ", PadRight(std::string(name), 7), "  ", Bar(fraction, layout.bar, options.style),
-             "  ", PadLeft(Percent(fraction), 3), " %  ", PadRight(count, 12));
+      StrCat("  ", Padded(std::string(name), 7), "  ", Bar(fraction, layout.bar, options.style),
+             "  ", PadLeft(Percent(fraction), 3), " %  ", Padded(count, 12));
   if (layout.running) {
-    line += PadRight(phase.running > 0 ? StrCat(FormatCount(phase.running), " running") : "", 13);
-    line += PadRight(phase.retried > 0 ? StrCat(FormatCount(phase.retried), " retried") : "", 13);
+    line += Padded(phase.running > 0 ? StrCat(FormatCount(phase.running), " running") : "", 13);
+    line += Padded(phase.retried > 0 ? StrCat(FormatCount(phase.retried), " retried") : "", 13);
   }
   if (layout.rate) line += Rate(rate);
   const size_t end = line.find_last_not_of(' ');
@@ -108,11 +109,6 @@ std::string FootLine(const wire::JobView& job, const ProgressMeter& meter,
 std::string PadLeft(std::string text, size_t width) {
   const size_t have = DisplayWidth(text);
   return have < width ? std::string(width - have, ' ') + text : text;
-}
-
-std::string PadRight(std::string text, size_t width) {
-  const size_t have = DisplayWidth(text);
-  return have < width ? text + std::string(width - have, ' ') : text;
 }
 
 std::string WholeSeconds(double seconds) {

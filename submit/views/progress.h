@@ -30,7 +30,6 @@ std::string OutputOf(const wire::JobView& job);
 
 // With spaces up to `width` columns.
 std::string PadLeft(std::string text, size_t width);
-std::string PadRight(std::string text, size_t width);
 
 // A bar of `width` columns.
 std::string Bar(double fraction, size_t width, const Style& style);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "common/base/clock.h"
 #include "common/base/strings.h"
@@ -31,11 +32,7 @@ class Outage {
     return Verdict::kSayAndTryAgain;
   }
   // True if this answer ends an outage.
-  bool OnAnswer() {
-    const bool lasted = lasts_;
-    lasts_ = false;
-    return lasted;
-  }
+  bool OnAnswer() { return std::exchange(lasts_, false); }
   Duration Lasted(Time now) const { return lasts_ ? now - since_ : Duration::zero(); }
 
  private:

@@ -230,12 +230,9 @@ Result<wire::EventNumber> EventAfter(const Query& query) {
   const std::string text = TextIn(query, "after");
   wire::EventNumber number;
   if (text.empty()) return number;
-  const char* end = text.data() + text.size();
-  const auto epoch = std::from_chars(text.data(), end, number.epoch);
-  if (epoch.ec == std::errc() && epoch.ptr != end && *epoch.ptr == '-') {
-    const auto count = std::from_chars(epoch.ptr + 1, end, number.count);
-    if (count.ec == std::errc() && count.ptr == end) return number;
-  }
+  const std::vector<std::string_view> parts = Split(text, '-');
+  if (parts.size() == 2 && ParseWhole(parts[0], number.epoch) && ParseWhole(parts[1], number.count))
+    return number;
   return Fail(ErrorCode::kInvalidArgument,
               StrCat("after: '", text, "' is not the seq of an event, such as 3-120"));
 }

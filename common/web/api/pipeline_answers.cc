@@ -8,6 +8,7 @@
 
 #include "common/base/counter_values.h"
 #include "common/base/strings.h"
+#include "common/json/views.h"
 #include "common/options/option.h"
 
 namespace mr::api {
@@ -16,13 +17,6 @@ namespace {
 constexpr size_t kStatesOfRuns = static_cast<size_t>(RunState::kStalled) + 1;
 
 Json SecondsOfTotal(uint64_t ms) { return static_cast<double>(ms) / 1000; }
-
-// Infinities and NaN are text, as in a job's counters.
-Json LoopCounterJson(const CounterValue& value) {
-  if (const int64_t* whole = std::get_if<int64_t>(&value)) return *whole;
-  const double real = std::get<double>(value);
-  return std::isfinite(real) ? Json(real) : Json(CounterText(value));
-}
 
 double DoneShareOf(const wire::PhaseProgress& phase) {
   if (phase.total > 0 && phase.done == phase.total) return 1;
@@ -49,11 +43,11 @@ Json StageJobJson(const StageReport& stage, const wire::JobView& job, int64_t no
   json["input_files"] = job.input_files;
   json["input_bytes"] = job.input_bytes;
   json["output_bytes"] = OutputBytesOf(job);
-  if (job.labels.contains(kBatchLabel)) json["batch"] = LabelIn(job.labels, kBatchLabel);
+  if (job.labels.contains(kBatchLabel)) json["batch"] = LabelOf(job.labels, kBatchLabel);
   if (RoundOf(job) == 0) return json;
   json["round"] = RoundOf(job);
   if (!stage.counter.empty() && job.state == wire::JobState::kSucceeded)
-    json["counter"] = LoopCounterJson(ValueOfCounter(job.counters, stage.counter));
+    json["counter"] = CounterJson(ValueOfCounter(job.counters, stage.counter));
   return json;
 }
 
@@ -94,11 +88,11 @@ Json RunStageJson(const PipelineRun& run, const RunStage& stage, int64_t now_uni
 bool IsChainRun(const RunJobs& run) { return !run.jobs.back()->labels.contains(kPipelineLabel); }
 
 std::string OutputOfRun(const RunJobs& run) {
-  return LabelIn(run.jobs.back()->labels, IsChainRun(run) ? kChainOutputLabel : kPipelineLabel);
+  return LabelOf(run.jobs.back()->labels, IsChainRun(run) ? kChainOutputLabel : kPipelineLabel);
 }
 
 std::string NameOfRun(const RunJobs& run) {
-  const std::string name = LabelIn(run.jobs.back()->labels, kPipelineNameLabel);
+  const std::string name = LabelOf(run.jobs.back()->labels, kPipelineNameLabel);
   return name.empty() ? run.jobs.back()->name : name;
 }
 

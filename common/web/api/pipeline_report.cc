@@ -6,6 +6,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "common/base/counter_values.h"
 #include "common/base/hash.h"
 #include "common/base/shown_name.h"
 #include "common/base/strings.h"
@@ -142,7 +143,7 @@ struct ReportHead {
 
 // Returns zeros if kReportLabel is missing or malformed.
 ReportHead ReportHeadOf(const Labels& labels) {
-  const std::string text = LabelIn(labels, kReportLabel);
+  const std::string text = LabelOf(labels, kReportLabel);
   const std::vector<std::string_view> words = Split(text, ' ');
   ReportHead head;
   const bool is_valid = words.size() == 3 && words[0] == kReportFormat &&
@@ -214,7 +215,7 @@ std::optional<PipelineReport> DecodeReport(const Labels& labels) {
 uint64_t ReportSequenceOf(const Labels& labels) { return ReportHeadOf(labels).sequence; }
 
 std::string RunIdOf(const wire::JobView& job) {
-  const std::string run = LabelIn(job.labels, kRunLabel);
+  const std::string run = LabelOf(job.labels, kRunLabel);
   // The hash is cryptographic, because users control its input.
   return run.empty() ? "" : Sha256Hex(StrCat(job.user, "\n", run)).substr(0, 16);
 }
@@ -226,9 +227,7 @@ std::string RunPageOf(const wire::JobView& job, const std::string& job_page) {
 }
 
 uint64_t OutputBytesOf(const wire::JobView& job) {
-  const auto found = job.counters.find("mr.output_bytes");
-  return found == job.counters.end() ? 0
-                                     : static_cast<uint64_t>(std::max<int64_t>(found->second, 0));
+  return CountIn(job.counters, "mr.output_bytes");
 }
 
 }  // namespace mr::api

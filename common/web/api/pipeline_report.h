@@ -87,11 +87,6 @@ std::string RunIdOf(const wire::JobView& job);
 // Derives the URL of the run's page from the job's. Empty if the job has no page or no run.
 std::string RunPageOf(const wire::JobView& job, const std::string& job_page);
 
-// The same as LabelOf(), whose library the coordinator does not link.
-inline std::string LabelIn(const Labels& labels, const char* name) {
-  const auto found = labels.find(name);
-  return found == labels.end() ? "" : found->second;
-}
 // What the job's completed tasks have written.
 uint64_t OutputBytesOf(const wire::JobView& job);
 

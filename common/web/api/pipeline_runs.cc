@@ -35,8 +35,8 @@ PipelineReport ReportFromLabels(const JobPointers& jobs) {
       report.stages.push_back({name, std::move(after), ReportedStageState::kUnknown});
   };
   for (const wire::JobView* job : jobs) {
-    const std::string name = LabelIn(job->labels, kStageLabel);
-    const std::string earlier = LabelIn(job->labels, kAfterLabel);
+    const std::string name = LabelOf(job->labels, kStageLabel);
+    const std::string earlier = LabelOf(job->labels, kAfterLabel);
     std::set<uint64_t> after;
     for (const std::string_view each : Split(earlier, ',')) {
       if (!IsWholeStageName(each) || each == name) continue;
@@ -63,10 +63,10 @@ std::optional<PipelineReport> NewestReportOf(const JobPointers& jobs) {
 // The run's own jobs, and those of other commands to which it has attached.
 JobPointers WithAttachedJobs(JobPointers jobs, const std::set<uint64_t>& watched,
                              std::span<const wire::JobView> all) {
-  const std::string output = LabelIn(jobs.back()->labels, kPipelineLabel);
+  const std::string output = LabelOf(jobs.back()->labels, kPipelineLabel);
   if (output.empty() || watched.empty()) return jobs;
   for (const wire::JobView& job : all) {
-    if (watched.contains(job.id.value) && LabelIn(job.labels, kPipelineLabel) == output)
+    if (watched.contains(job.id.value) && LabelOf(job.labels, kPipelineLabel) == output)
       jobs.push_back(&job);
   }
   std::ranges::sort(jobs, {}, kJobNumberOf);
@@ -142,7 +142,7 @@ bool HasResult(const PipelineRun& run, const JobPointers& jobs) {
   const wire::JobView& last = *jobs.back();
   if (!run.is_reported) {
     return last.state == wire::JobState::kSucceeded &&
-           last.output_dir == LabelIn(last.labels, kPipelineLabel);
+           last.output_dir == LabelOf(last.labels, kPipelineLabel);
   }
   return run.stages_omitted == 0 && std::ranges::all_of(run.stages, [](const RunStage& stage) {
            return stage.state == RunState::kSucceeded || stage.state == RunState::kReused ||
@@ -191,13 +191,13 @@ void SettleStages(PipelineRun& run) {
 }  // namespace
 
 uint64_t RoundOf(const wire::JobView& job) {
-  return ParseAs<uint32_t>(LabelIn(job.labels, kRoundLabel)).value_or(0);
+  return ParseAs<uint32_t>(LabelOf(job.labels, kRoundLabel)).value_or(0);
 }
 
 std::vector<RunJobs> GroupRuns(std::span<const wire::JobView> jobs) {
   JobPointers members;
   for (const wire::JobView& job : jobs) {
-    if (!LabelIn(job.labels, kRunLabel).empty() || !LabelIn(job.labels, kPipelineLabel).empty())
+    if (!LabelOf(job.labels, kRunLabel).empty() || !LabelOf(job.labels, kPipelineLabel).empty())
       members.push_back(&job);
   }
   std::ranges::sort(members, {}, kJobNumberOf);
@@ -208,8 +208,8 @@ std::vector<RunJobs> GroupRuns(std::span<const wire::JobView> jobs) {
   std::map<std::string, OpenRun> open;
   std::vector<RunJobs> runs;
   for (const wire::JobView* job : members) {
-    const auto label = [&](const char* name) { return StrCat("\n", LabelIn(job->labels, name)); };
-    const bool is_named = !LabelIn(job->labels, kRunLabel).empty();
+    const auto label = [&](const char* name) { return StrCat("\n", LabelOf(job->labels, name)); };
+    const bool is_named = !LabelOf(job->labels, kRunLabel).empty();
     const std::string key = job->user + label(kRunLabel) + (is_named ? "" : label(kPipelineLabel));
     const std::string unit = label(kStageLabel) + label(kRoundLabel) + label(kBatchLabel);
     const auto [run, is_new] = open.try_emplace(key);
@@ -257,7 +257,7 @@ PipelineRun DescribeRun(const RunJobs& of, std::span<const wire::JobView> all,
   for (const wire::JobView* job : jobs) {
     run.active_unix_ms =
         std::max(run.active_unix_ms, job->submitted_unix_ms + ElapsedMs(*job, now_unix_ms));
-    const auto place = places.find(LabelIn(job->labels, kStageLabel));
+    const auto place = places.find(LabelOf(job->labels, kStageLabel));
     if (place == places.end()) continue;
     RunStage& stage = run.stages[place->second];
     stage.jobs.push_back(job);

@@ -40,20 +40,15 @@ tl::unexpected<Error> Wrong(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
 }
 
-bool IsTyped(const Settings& settings, const std::string& option) {
-  const auto found = settings.values().find(option);
-  return found != settings.values().end() && found->second.origin.starts_with("--");
-}
-
 // Applies -D, except for parameters of the plugin. Options that the command line gives under their
 // own names are stronger; defaults in files are weaker.
 void ApplyDefinitions(const HadoopDefinitions& read, Settings& settings) {
   constexpr uint64_t kSplitBytesMost = uint64_t{1} << 50;
   for (const auto& [option, value] : read.options) {
-    if (!IsTyped(settings, option)) settings.Replace(option, Setting{{value}, "-D"});
+    if (!settings.IsOnCommandLine(option)) settings.Replace(option, Setting{{value}, "-D"});
   }
   if (settings.Flag("as-hadoop")) {
-    if (!IsTyped(settings, "reducers") && !read.options.contains("reducers"))
+    if (!settings.IsOnCommandLine("reducers") && !read.options.contains("reducers"))
       settings.Replace("reducers", Setting{{"1"}, "--as-hadoop"});
     settings.AddWeaker("split-size", Setting{{"32Mi"}, "--as-hadoop"});  // its block in a file
     if (!settings.Flag("per-file"))

@@ -163,7 +163,8 @@ TEST_F(Config, CheckConfig_AlsoAsksWhetherTheOptionsFitTogether) {
 
 TEST(Options, WrongPath_NamesTheOption) {
   const Error error{ErrorCode::kIo, "cannot create /data/tmp"};
-  EXPECT_EQ(OfOption("--scratch", error).text, "--scratch: cannot create /data/tmp");
+  EXPECT_EQ(OfOption("--scratch", Status(Fail(error))).error().text,
+            "--scratch: cannot create /data/tmp");
   EXPECT_NE(Daemon().Refusal({"--config", "/missing"}).find("mrtest: --config: "),
             std::string::npos);
 }
