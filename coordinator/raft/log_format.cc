@@ -1,17 +1,14 @@
 #include "coordinator/raft/log_format.h"
 
 #include <algorithm>
-#include <bit>
-#include <cstring>
 
+#include "common/base/little_endian.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "coordinator/raft/crc32c.h"
 
 namespace mr::raft {
 namespace {
-
-static_assert(std::endian::native == std::endian::little, "the files are little-endian");
 
 constexpr std::string_view kSegmentMagic = "MRLOGSEG";
 constexpr std::string_view kMetaMagic = "MRLOGMET";
@@ -21,16 +18,9 @@ constexpr std::string_view kSnapshotMagic = "MRLOGSNP";
 constexpr std::string_view kSnapshotEnd = "PNSGOLRM";
 constexpr uint32_t kRecordMagic = 0x4352524d;  // "MRRC"
 
-template <class T>
-void Put(std::string& out, T value) {
-  char bytes[sizeof(T)];
-  std::memcpy(bytes, &value, sizeof value);
-  out.append(bytes, sizeof bytes);
-}
-
-void Put(std::string& out, const Identity& identity) {
+void AppendIdentity(std::string& out, const Identity& identity) {
   out.append(identity.cluster.data(), identity.cluster.size());
-  Put(out, identity.node.value);
+  AppendLittle(out, identity.node.value);
 }
 
 class Reader {
@@ -38,10 +28,7 @@ class Reader {
   explicit Reader(std::string_view bytes) : bytes_(bytes) {}
   template <class T>
   T Take() {
-    T value{};
-    std::memcpy(&value, bytes_.data(), sizeof value);
-    bytes_.remove_prefix(sizeof value);
-    return value;
+    return LoadLittle<T>(TakeBytes(sizeof(T)).data());
   }
   Identity TakeIdentity() {
     Identity identity;
@@ -62,14 +49,13 @@ class Reader {
 // Appends the checksum of everything in `out` so far.
 uint32_t Seal(std::string& out, uint32_t seed = 0) {
   const uint32_t crc = Crc32c(out, seed);
-  Put(out, crc);
+  AppendLittle(out, crc);
   return crc;
 }
 
 // Whether the last four bytes are the checksum of all bytes before them.
 bool IsSealed(std::string_view bytes) {
-  uint32_t crc = 0;
-  std::memcpy(&crc, bytes.data() + bytes.size() - sizeof crc, sizeof crc);
+  const auto crc = LoadLittle<uint32_t>(bytes.data() + bytes.size() - sizeof(uint32_t));
   return crc == Crc32c(bytes.substr(0, bytes.size() - sizeof crc));
 }
 
@@ -105,16 +91,16 @@ uint64_t RecordBytes(uint64_t payload_bytes) {
 
 std::string EncodeSegmentHeader(SegmentHeader& header) {
   std::string out(kSegmentMagic);
-  Put(out, kFormatVersion);
-  Put(out, uint32_t{0});
-  Put(out, header.identity);
-  Put(out, header.sequence);
-  Put(out, header.base_index.value);
-  Put(out, header.base_term.value);
-  Put(out, header.salt);
-  Put(out, header.previous);
-  Put(out, uint64_t{0});
-  Put(out, uint32_t{0});
+  AppendLittle(out, kFormatVersion);
+  AppendLittle(out, uint32_t{0});
+  AppendIdentity(out, header.identity);
+  AppendLittle(out, header.sequence);
+  AppendLittle(out, header.base_index.value);
+  AppendLittle(out, header.base_term.value);
+  AppendLittle(out, header.salt);
+  AppendLittle(out, header.previous);
+  AppendLittle(out, uint64_t{0});
+  AppendLittle(out, uint32_t{0});
   header.crc = Seal(out);
   CHECK_EQ(out.size(), kSegmentHeaderBytes);
   return out;
@@ -144,18 +130,18 @@ void AppendRecord(std::string& out, RecordHeader& header, std::string_view paylo
   header.payload_bytes = static_cast<uint32_t>(payload.size());
   header.payload_crc = Crc32c(payload, salt);
   std::string head;
-  Put(head, kRecordMagic);
-  Put(head, static_cast<uint8_t>(header.type));
-  Put(head, static_cast<uint8_t>(header.kind));
-  Put(head, uint16_t{0});
-  Put(head, header.payload_bytes);
-  Put(head, header.payload_crc);
-  Put(head, header.index.value);
-  Put(head, header.term.value);
-  Put(head, header.batch);
-  Put(head, header.synced.segment);
-  Put(head, header.synced.offset);
-  Put(head, header.previous);
+  AppendLittle(head, kRecordMagic);
+  AppendLittle(head, static_cast<uint8_t>(header.type));
+  AppendLittle(head, static_cast<uint8_t>(header.kind));
+  AppendLittle(head, uint16_t{0});
+  AppendLittle(head, header.payload_bytes);
+  AppendLittle(head, header.payload_crc);
+  AppendLittle(head, header.index.value);
+  AppendLittle(head, header.term.value);
+  AppendLittle(head, header.batch);
+  AppendLittle(head, header.synced.segment);
+  AppendLittle(head, header.synced.offset);
+  AppendLittle(head, header.previous);
   header.crc = Seal(head, salt);
   CHECK_EQ(head.size(), kRecordHeaderBytes);
   out += head;
@@ -200,8 +186,8 @@ std::optional<DecodedRecord> DecodeRecord(std::string_view bytes, uint32_t salt)
 
 std::string EncodeMeta(const Identity& identity) {
   std::string out(kMetaMagic);
-  Put(out, kFormatVersion);
-  Put(out, identity);
+  AppendLittle(out, kFormatVersion);
+  AppendIdentity(out, identity);
   Seal(out);
   return out;
 }
@@ -213,11 +199,11 @@ Result<Identity> DecodeMeta(std::string_view bytes, const std::string& path) {
 
 std::string EncodeHardState(const Identity& identity, const HardState& state, uint64_t writes) {
   std::string out(kHardStateMagic);
-  Put(out, kFormatVersion);
-  Put(out, identity);
-  Put(out, state.term.value);
-  Put(out, state.voted_for.value);
-  Put(out, writes);
+  AppendLittle(out, kFormatVersion);
+  AppendIdentity(out, identity);
+  AppendLittle(out, state.term.value);
+  AppendLittle(out, state.voted_for.value);
+  AppendLittle(out, writes);
   Seal(out);
   return out;
 }
@@ -235,9 +221,9 @@ Result<StoredHardState> DecodeHardState(std::string_view bytes, const Identity& 
 
 std::string EncodeWatermark(const Watermark& watermark) {
   std::string out(kWatermarkMagic);
-  Put(out, watermark.synced.segment);
-  Put(out, watermark.synced.offset);
-  Put(out, uint32_t{0});
+  AppendLittle(out, watermark.synced.segment);
+  AppendLittle(out, watermark.synced.offset);
+  AppendLittle(out, uint32_t{0});
   Seal(out);
   return out;
 }
@@ -255,13 +241,13 @@ std::optional<Watermark> DecodeWatermark(std::string_view bytes) {
 std::string EncodeSnapshot(const Identity& identity, const SnapshotMeta& meta,
                            std::string_view payload) {
   std::string out(kSnapshotMagic);
-  Put(out, kFormatVersion);
-  Put(out, uint32_t{0});
-  Put(out, identity);
-  Put(out, meta.index.value);
-  Put(out, meta.term.value);
-  Put(out, static_cast<uint64_t>(payload.size()));
-  Put(out, uint32_t{0});
+  AppendLittle(out, kFormatVersion);
+  AppendLittle(out, uint32_t{0});
+  AppendIdentity(out, identity);
+  AppendLittle(out, meta.index.value);
+  AppendLittle(out, meta.term.value);
+  AppendLittle(out, static_cast<uint64_t>(payload.size()));
+  AppendLittle(out, uint32_t{0});
   Seal(out);
   CHECK_EQ(out.size(), kSnapshotHeaderBytes);
   out.reserve(out.size() + payload.size() + payload.size() / 1000 + kSnapshotFootBytes + 8);
@@ -270,12 +256,12 @@ std::string EncodeSnapshot(const Identity& identity, const SnapshotMeta& meta,
     const std::string_view part = payload.substr(at, kSnapshotPartBytes);
     const uint32_t crc = Crc32c(part, whole);  // chained, to detect reordered parts
     out += part;
-    Put(out, crc);
+    AppendLittle(out, crc);
     whole = crc;
   }
   out += kSnapshotEnd;
-  Put(out, whole);
-  Put(out, Crc32c(kSnapshotEnd, whole));
+  AppendLittle(out, whole);
+  AppendLittle(out, Crc32c(kSnapshotEnd, whole));
   return out;
 }
 
@@ -311,8 +297,7 @@ Result<DecodedSnapshot> DecodeSnapshot(std::string_view bytes, const Identity& i
         std::min<uint64_t>(kSnapshotPartBytes, payload_bytes - snapshot.payload.size());
     if (rest.size() < want + sizeof(uint32_t)) return Damaged(path, "it is truncated");
     const std::string_view part = rest.substr(0, want);
-    uint32_t crc = 0;
-    std::memcpy(&crc, rest.data() + want, sizeof crc);
+    const auto crc = LoadLittle<uint32_t>(rest.data() + want);
     if (crc != Crc32c(part, whole))
       return Damaged(path, StrCat("the part at byte ", bytes.size() - rest.size(), " is damaged"));
     whole = crc;
@@ -320,8 +305,8 @@ Result<DecodedSnapshot> DecodeSnapshot(std::string_view bytes, const Identity& i
     rest.remove_prefix(want + sizeof crc);
   }
   std::string foot(kSnapshotEnd);
-  Put(foot, whole);
-  Put(foot, Crc32c(kSnapshotEnd, whole));
+  AppendLittle(foot, whole);
+  AppendLittle(foot, Crc32c(kSnapshotEnd, whole));
   if (rest != foot) return Damaged(path, "its end is damaged");
   return snapshot;
 }

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "common/base/hash.h"
+#include "common/base/little_endian.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/socket/endpoint.h"
@@ -96,8 +97,7 @@ std::string HexOf(const GroupId& id) { return ToHex(std::string_view(id.data(), 
 
 std::string EncodeReplicaSnapshot(const std::string& members, std::string_view state) {
   std::string bytes(kSnapshotMagic);
-  const auto length = static_cast<uint32_t>(members.size());
-  bytes.append(reinterpret_cast<const char*>(&length), sizeof length);
+  AppendLittle(bytes, static_cast<uint32_t>(members.size()));
   bytes += members;
   bytes += state;
   return bytes;

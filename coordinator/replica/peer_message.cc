@@ -1,21 +1,19 @@
 #include "coordinator/replica/peer_message.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstring>
 #include <memory>
 #include <optional>
 #include <type_traits>
 #include <utility>
 
+#include "common/base/little_endian.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "coordinator/raft/crc32c.h"
 
 namespace mr::coordinator {
 namespace {
-
-static_assert(std::endian::native == std::endian::little, "messages are little-endian");
 
 constexpr uint32_t kMagic = 0x4d505252;  // "RRPM"
 constexpr uint16_t kVersion = 1;
@@ -46,9 +44,7 @@ class Writer {
  public:
   template <class T>
   void Put(T value) {
-    char bytes[sizeof(T)];
-    std::memcpy(bytes, &value, sizeof value);
-    out.append(bytes, sizeof bytes);
+    AppendLittle(out, value);
   }
   void Put(raft::Index index) { Put(index.value); }
   void Put(raft::Term term) { Put(term.value); }
@@ -75,10 +71,8 @@ class Reader {
 
   template <class T>
   T Take() {
-    T value{};
-    const std::string_view raw = TakeRaw(sizeof value);
-    if (ok_) std::memcpy(&value, raw.data(), sizeof value);
-    return value;
+    const std::string_view raw = TakeRaw(sizeof(T));
+    return ok_ ? LoadLittle<T>(raw.data()) : T{};
   }
   void Take(uint64_t& value) { value = Take<uint64_t>(); }
   void Take(uint32_t& value) { value = Take<uint32_t>(); }

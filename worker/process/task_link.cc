@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "common/base/little_endian.h"
 #include "common/base/strings.h"
 #include "common/wire/control.h"
 
@@ -15,19 +16,6 @@ namespace mr::worker {
 namespace {
 
 constexpr size_t kHeaderBytes = 4;
-
-std::string Header(size_t size) {
-  std::string header(kHeaderBytes, '\0');
-  for (size_t i = 0; i < kHeaderBytes; ++i) header[i] = static_cast<char>((size >> (8 * i)) & 0xff);
-  return header;
-}
-
-uint32_t HeaderValue(std::string_view bytes) {
-  uint32_t value = 0;
-  for (size_t i = 0; i < kHeaderBytes; ++i)
-    value |= uint32_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
-  return value;
-}
 
 // ENOTSOCK: the descriptor's number already belongs to another file.
 bool IsClosedHere(int error_number) { return error_number == EBADF || error_number == ENOTSOCK; }
@@ -74,7 +62,7 @@ Status FrameSocket::Queue(std::string_view message, int descriptor) {
 }
 
 void FrameSocket::Add(std::string_view message) {
-  pending_ += Header(message.size());
+  AppendLittle(pending_, static_cast<uint32_t>(message.size()));
   pending_ += message;
 }
 
@@ -143,7 +131,7 @@ Status FrameSocket::Flush() {
 Result<std::optional<std::string>> FrameSocket::Extract() {
   const std::string_view rest = std::string_view(input_).substr(taken_);
   if (rest.size() < kHeaderBytes) return std::nullopt;
-  const uint32_t size = HeaderValue(rest);
+  const uint32_t size = LoadLittle<uint32_t>(rest.data());
   if (size > wire::kMaxMessageBytes) {
     return Fail(ErrorCode::kDataLoss, StrCat("a message on the task link claims ", size, " bytes"));
   }

@@ -7,6 +7,8 @@
 #include <cstring>
 #include <string_view>
 
+#include "common/base/little_endian.h"
+
 namespace mr::worker {
 
 static_assert(
@@ -16,17 +18,6 @@ static_assert(
 inline constexpr size_t kFrameHeaderBytes = 8;
 // The most that a plugin can emit at once (WindowSink::kMaxBytes).
 inline constexpr size_t kMaxFrameBytes = 1u << 30;
-
-template <class T>
-T LoadLittle(const char* from) {
-  T value;
-  std::memcpy(&value, from, sizeof value);
-  return value;
-}
-template <class T>
-void StoreLittle(char* to, T value) {
-  std::memcpy(to, &value, sizeof value);
-}
 
 struct Frame {
   const char* data = nullptr;

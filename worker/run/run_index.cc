@@ -5,6 +5,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/limits.h"
+#include "common/base/little_endian.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/run/buffered_file.h"
@@ -25,13 +26,6 @@ constexpr size_t kEntryBytesV1 = 32;
 
 constexpr uint64_t IndexEntryBytes(uint64_t maps) { return 16 + 24 * std::max<uint64_t>(maps, 1); }
 constexpr uint64_t MapListBytes(uint64_t maps) { return maps == 0 ? 0 : 16 + 16 * maps; }
-
-template <class T>
-void AppendLittle(std::string& out, T value) {
-  char bytes[sizeof value];
-  StoreLittle(bytes, value);
-  out.append(bytes, sizeof bytes);
-}
 
 // `covered`: the list of maps, or the footer of version 1.
 uint64_t TrailerChecksum(std::string_view covered, const char* trailer) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/base/little_endian.h"
 #include "common/base/logging.h"
 #include "common/wire/codec.h"
 #include "coordinator/core/state/describe.h"
@@ -21,14 +22,6 @@
 
 namespace mr::coordinator {
 namespace {
-
-// The snapshot: last_job u64, then each record with its length u32 before it; little-endian.
-template <class T>
-void Put(std::string& out, T value) {
-  char bytes[sizeof(T)];
-  std::memcpy(bytes, &value, sizeof value);
-  out.append(bytes, sizeof bytes);
-}
 
 template <class T>
 bool Take(std::string_view& bytes, T& value) {
@@ -103,7 +96,7 @@ std::string Brief(const wire::Record& record) {
 
 void SnapshotWriter::Add(const wire::Record& record) {
   const size_t head = out_.size();
-  Put(out_, uint32_t{0});
+  AppendLittle(out_, uint32_t{0});
   wire::EncodeTo(record, out_);
   const auto size = static_cast<uint32_t>(out_.size() - head - sizeof(uint32_t));
   std::memcpy(out_.data() + head, &size, sizeof size);
@@ -120,9 +113,10 @@ void SnapshotWriter::AddMapCompleted(const Completion& won) {
   Add(map_completed_);
 }
 
+// The snapshot: last_job u64, then each record with its length u32 before it; little-endian.
 std::string EncodeState(const State& state) {
   std::string out;
-  Put(out, state.last_job);
+  AppendLittle(out, state.last_job);
   SnapshotWriter snapshot(out);
   Rules<wire::VersionRaised>::Save(state, snapshot);
   Rules<wire::PluginStored>::Save(state, snapshot);
