@@ -249,16 +249,15 @@ Status CheckWorkerOptions(const WorkerOptions& o) {
   if (!o.run_as.empty() && ::geteuid() != 0)
     return Wrong("--run-as needs a worker that runs as root: only root can become other users");
   MR_RETURN_IF_ERROR(CheckLabels("--labels: the text", o.labels));
-  if (auto slots = ParseSlots(o.slots); !slots) return Fail(slots.error());
-  if (auto gpus = ParseGpus(o.gpus); !gpus) return Fail(gpus.error());
+  MR_RETURN_IF_ERROR(ParseSlots(o.slots));
+  MR_RETURN_IF_ERROR(ParseGpus(o.gpus));
   if (!o.scratch.empty()) {
-    if (auto roots = ParseScratch(o.scratch); !roots) return Fail(roots.error());
+    MR_RETURN_IF_ERROR(ParseScratch(o.scratch));
   }
-  if (auto memory = ParseShare("--memory", o.memory, 1); !memory) return Fail(memory.error());
-  if (auto memory = ParseMapMemory(o.map_memory, 1); !memory) return Fail(memory.error());
-  if (auto reserve = ParseShare("--scratch-reserve", o.scratch_reserve, 1); !reserve)
-    return Fail(reserve.error());
-  if (auto timeout = ParseDeathTimeout(o.death_timeout); !timeout) return Fail(timeout.error());
+  MR_RETURN_IF_ERROR(ParseShare("--memory", o.memory, 1));
+  MR_RETURN_IF_ERROR(ParseMapMemory(o.map_memory, 1));
+  MR_RETURN_IF_ERROR(ParseShare("--scratch-reserve", o.scratch_reserve, 1));
+  MR_RETURN_IF_ERROR(ParseDeathTimeout(o.death_timeout));
   const LogBounds max;
   if (o.task_log.head_bytes > max.head_bytes || o.task_log.tail_bytes > max.tail_bytes) {
     return Wrong(StrCat("--log-head can be at most ", FormatSize(max.head_bytes),

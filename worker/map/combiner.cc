@@ -15,10 +15,6 @@ Combiner::Combiner(UserJob& job, AttemptContext& context)
       context_(context),
       sink_(context.black_box, [this](std::string_view frames) { return Consume(frames); }) {}
 
-void Combiner::Count(const char* name, uint64_t count) {
-  context_.counters[name] += static_cast<int64_t>(count);
-}
-
 tl::unexpected<wire::Failure> Combiner::Refuse(std::string message, std::string_view type,
                                                std::string_view key) {
   wire::Failure failure = FailureOf(wire::FailureCause::kBadOutput, std::move(message));

@@ -30,8 +30,9 @@ class Combiner {
     uint64_t records = 0;
     Attempted<void> result = CombineGroups(source, records);
     input_records_ += records;
-    Count("mr.combine_input_records", input_records_ - std::exchange(counted_, input_records_));
-    Count("mr.combine_output_records", output_records_ - written_before);
+    context_.Count("mr.combine_input_records",
+                   input_records_ - std::exchange(counted_, input_records_));
+    context_.Count("mr.combine_output_records", output_records_ - written_before);
     return result;
   }
 
@@ -77,7 +78,6 @@ class Combiner {
   // `type`: of `key`, which may be a group.
   static tl::unexpected<wire::Failure> Refuse(std::string message, std::string_view type,
                                               std::string_view key);
-  void Count(const char* name, uint64_t count);
 
   UserJob& job_;
   AttemptContext& context_;

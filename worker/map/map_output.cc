@@ -70,7 +70,7 @@ Attempted<void> MapOutputBase::AddSpill(const std::string& path, RunWriter& run)
   if (auto finished = run.Finish(); !finished) return tl::unexpected(FailureOf(finished.error()));
   spills_.push_back({path, nullptr, run.extents()});
   ++context_.counters["mr.spills"];
-  context_.counters["mr.spilled_records"] += static_cast<int64_t>(run.records());
+  context_.Count("mr.spilled_records", run.records());
   context_.black_box.Beat();
   return {};
 }
@@ -119,8 +119,7 @@ Attempted<void> MapOutputBase::MergeSpills(RunWriter& run, bool combines) {
       written = Copy(merger, run);
     }
     if (!written) return written;
-    if (merger.scratch_runs() > 0)
-      context_.counters["mr.extra_merges"] += static_cast<int64_t>(merger.scratch_runs());
+    if (merger.scratch_runs() > 0) context_.Count("mr.extra_merges", merger.scratch_runs());
   }
   return {};
 }
@@ -170,7 +169,7 @@ wire::MapResult MapOutputBase::Describe(const RunWriter& run) {
   result.groups = run.groups();
   DCHECK_EQ(result.partition_bytes.size(), partitions_)
       << "the coordinator would refuse the result";
-  context_.counters["mr.map_materialized_bytes"] += static_cast<int64_t>(run.size_bytes());
+  context_.Count("mr.map_materialized_bytes", run.size_bytes());
   return result;
 }
 

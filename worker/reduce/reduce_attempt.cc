@@ -113,10 +113,10 @@ Attempted<void> Conclude(AttemptContext& context, UserJob& job, OutputSinks& sin
   box.bytes_done.store(box.bytes_total.load(std::memory_order_relaxed), std::memory_order_relaxed);
   box.excerpt_size = 0;
   auto finished = job.Finish(sinks.main());
-  if (auto sound = sinks.Check(); !sound) return sound;
+  MR_RETURN_IF_ERROR(sinks.Check());
   if (!finished) return finished;
-  context.counters["mr.reduce_input_groups"] += static_cast<int64_t>(groups);
-  context.counters["mr.reduce_input_records"] += static_cast<int64_t>(records);
+  context.Count("mr.reduce_input_groups", groups);
+  context.Count("mr.reduce_input_records", records);
   return sinks.Finish(groups);
 }
 
@@ -190,7 +190,7 @@ Attempted<std::vector<wire::BadRecord>> ReduceGroups(AttemptContext& context, Us
   if (groups.failed()) return tl::unexpected(MergeFailure(merger));
   if (!skipped.empty()) {
     for (const char* name : {"mr.skipped_records", "mr.skipped_groups"})
-      context.counters[name] += static_cast<int64_t>(skipped.size());
+      context.Count(name, skipped.size());
   }
   auto concluded =
       Conclude(context, job, sinks, groups.groups() - skipped.size(), groups.records());
@@ -203,10 +203,6 @@ Attempted<std::vector<wire::BadRecord>> ReduceGroups(AttemptContext& context, Us
                                                      Source& source, OutputSinks& sinks) {
   return context.gate == nullptr ? ReduceGroups(context, job, source, sinks, NoGate())
                                  : ReduceGroups(context, job, source, sinks, *context.gate);
-}
-
-void CountIfAny(AttemptContext& context, const char* name, uint64_t count) {
-  if (count > 0) context.counters[name] += static_cast<int64_t>(count);
 }
 
 Attempted<std::vector<wire::BadRecord>> ReduceSorted(AttemptContext& context, UserJob& job,
@@ -230,7 +226,7 @@ Attempted<std::vector<wire::BadRecord>> ReduceSorted(AttemptContext& context, Us
   DCHECK(!skipped || merger.scratch_runs() > 0 ||
          merger.bytes_read() == context.black_box.bytes_total.load())
       << "only " << merger.bytes_read() << " bytes were reduced";
-  CountIfAny(context, "mr.extra_merges", merger.scratch_runs());
+  context.CountIfAny("mr.extra_merges", merger.scratch_runs());
   return skipped;
 }
 
@@ -252,9 +248,9 @@ Attempted<std::vector<wire::BadRecord>> ReducePacked(AttemptContext& context, Us
     records.Prepare();
   }
   auto skipped = ReduceGroups(context, job, records, sinks);
-  CountIfAny(context, "mr.reduce_input_records", records.folded_records());
-  CountIfAny(context, "mr.reduce_spills", records.spills());
-  CountIfAny(context, "mr.extra_merges", records.scratch_runs());
+  context.CountIfAny("mr.reduce_input_records", records.folded_records());
+  context.CountIfAny("mr.reduce_spills", records.spills());
+  context.CountIfAny("mr.extra_merges", records.scratch_runs());
   return skipped;
 }
 
@@ -284,16 +280,15 @@ Attempted<wire::ReduceResult> ReduceSegments(AttemptContext& context, const mr_j
                                              const std::vector<Segment>& segments) {
   uint64_t bytes = 0;
   for (const Segment& segment : segments) bytes += segment.bytes;
-  context.counters["mr.shuffle_bytes"] += static_cast<int64_t>(bytes);
+  context.Count("mr.shuffle_bytes", bytes);
   context.black_box.bytes_total.store(bytes, std::memory_order_relaxed);
 
   auto writer = OutputWriter::Create(context.outputs(), context.assignment.config,
                                      context.assignment.attempt);
   if (!writer) return tl::unexpected(FailureOfOutput(writer.error()));
   OutputSinks sinks(**writer, context, def);
-  if (auto sound = sinks.Check(); !sound) return tl::unexpected(std::move(sound).error());
-  auto job = UserJob::Create(def, context);
-  if (!job) return tl::unexpected(std::move(job).error());
+  MR_RETURN_IF_ERROR(sinks.Check());
+  MR_ASSIGN_OR_RETURN(std::unique_ptr<UserJob> job, UserJob::Create(def, context));
   wire::ReduceResult result;
   {
     const StageScope reducing(context.stages, wire::Stage::kReduce);
@@ -301,19 +296,12 @@ Attempted<wire::ReduceResult> ReduceSegments(AttemptContext& context, const mr_j
     const auto reduce =
         std::ranges::any_of(inputs, &SegmentInput::is_packed) ? ReducePacked : ReduceSorted;
     auto skipped =
-        reduce(context, **job, std::move(inputs), MergeOptionsOf(context, segments), sinks);
+        reduce(context, *job, std::move(inputs), MergeOptionsOf(context, segments), sinks);
     if (!skipped) return BlameItsFile(std::move(skipped).error(), segments);
     result.skipped = std::move(*skipped);
   }
-  (*job)->CollectCounters();
-  job->reset();  // its destructor is user code too: let it fail before anything is published
-  const StageScope writing(context.stages, wire::Stage::kWrite);
-  Status status = (*writer)->Finish();
-  if (status) status = context.wait_for_commit();
-  if (!status) return tl::unexpected(FailureOf(status.error()));
-  auto files = (*writer)->Publish();
-  if (!files) return tl::unexpected(FailureOfOutput(files.error()));
-  result.files = std::move(*files);
+  MR_ASSIGN_OR_RETURN(result.files,
+                      CommitOutput(context, std::move(job), **writer, /*defers=*/false));
   return result;
 }
 

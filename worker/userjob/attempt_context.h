@@ -18,6 +18,13 @@
 #include "worker/userjob/black_box.h"
 #include "worker/userjob/stage_clock.h"
 
+namespace mr {
+// Lets MR_RETURN_IF_ERROR and MR_ASSIGN_OR_RETURN propagate the failure of an Attempted<T>.
+inline tl::unexpected<wire::Failure> Fail(wire::Failure failure) {
+  return tl::unexpected(std::move(failure));
+}
+}  // namespace mr
+
 namespace mr::worker {
 
 // Failure::type if a file of the engine has failed with this errno. User code is the likely cause.
@@ -81,6 +88,11 @@ struct AttemptContext {
   uint32_t run_version = kRunVersion;  // of the map's run file: one that its worker can serve
 
   Env& outputs() const { return output_env != nullptr ? *output_env : env; }
+  void Count(const char* name, uint64_t count) { counters[name] += static_cast<int64_t>(count); }
+  // Unlike Count(), does not create a counter for a count of 0.
+  void CountIfAny(const char* name, uint64_t count) {
+    if (count > 0) Count(name, count);
+  }
 };
 
 // The cause of a failure that user code has reported. `kind`: MR_FAIL_*.

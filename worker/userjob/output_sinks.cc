@@ -470,12 +470,24 @@ Attempted<void> OutputSinks::Finish(uint64_t raw_records) {
     main_.file->CountRecords(raw_records);
     records_ += raw_records;
   }
-  if (replaced > 0) context_.counters["mr.output_replaced_utf8"] += static_cast<int64_t>(replaced);
+  context_.CountIfAny("mr.output_replaced_utf8", replaced);
   if (broken > 0 && count_lines_)
-    context_.counters["mr.output_broken_rows"] += static_cast<int64_t>(std::min(broken, records_));
-  context_.counters["mr.output_records"] += static_cast<int64_t>(records_);
-  context_.counters["mr.output_bytes"] += static_cast<int64_t>(bytes_);
+    context_.Count("mr.output_broken_rows", std::min(broken, records_));
+  context_.Count("mr.output_records", records_);
+  context_.Count("mr.output_bytes", bytes_);
   return {};
+}
+
+Attempted<std::vector<wire::OutputFile>> CommitOutput(AttemptContext& context,
+                                                      std::unique_ptr<UserJob> job,
+                                                      OutputWriter& writer, bool defers) {
+  job->CollectCounters();
+  job.reset();  // its destructor is user code too: let it fail before anything is published
+  const StageScope writing(context.stages, wire::Stage::kWrite);
+  Status status = writer.Finish();
+  if (status) status = context.wait_for_commit();
+  if (!status) return Fail(FailureOf(status.error()));
+  return (defers ? writer.Defer() : writer.Publish()).map_error(FailureOfOutput);
 }
 
 }  // namespace mr::worker

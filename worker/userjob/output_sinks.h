@@ -8,10 +8,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "worker/output/output_writer.h"
 #include "worker/output/row_writer.h"
 #include "worker/table/source_rows.h"
+#include "worker/userjob/user_job.h"
 #include "worker/userjob/window_sink.h"
 
 namespace mr::worker {
@@ -94,5 +96,11 @@ class OutputSinks {
   Output main_;
   std::map<std::string, Output, std::less<>> named_;
 };
+
+// Destroys `job`, finishes the files, and waits for permission to commit. Then publishes the files,
+// or calls OutputWriter::Defer() if `defers` is set.
+Attempted<std::vector<wire::OutputFile>> CommitOutput(AttemptContext& context,
+                                                      std::unique_ptr<UserJob> job,
+                                                      OutputWriter& writer, bool defers);
 
 }  // namespace mr::worker

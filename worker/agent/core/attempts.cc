@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "common/wire/python_jobs.h"
 #include "worker/process/limits.h"
+#include "worker/userjob/attempt_context.h"
 
 namespace mr::worker {
 namespace {
@@ -16,13 +17,6 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int64_t kMostCpuMs = 1'000'000'000'000;  // 30 years
-
-wire::Failure MakeFailure(wire::FailureCause cause, std::string message) {
-  wire::Failure failure;
-  failure.cause = cause;
-  failure.message = std::move(message);
-  return failure;
-}
 
 // An outcome that no report has room for becomes a failure. Returns what it takes in a message.
 uint64_t Bound(wire::AttemptOutcome& outcome) {
@@ -32,9 +26,9 @@ uint64_t Bound(wire::AttemptOutcome& outcome) {
   failed.attempt = outcome.attempt;
   failed.times = outcome.times;
   failed.failure =
-      MakeFailure(wire::FailureCause::kFatal,
-                  StrCat("what the task reports takes ", FormatSize(bytes), "; the limit is ",
-                         FormatSize(kMaxOutcomeBytes), ". Use fewer counters and output files"));
+      FailureOf(wire::FailureCause::kFatal,
+                StrCat("what the task reports takes ", FormatSize(bytes), "; the limit is ",
+                       FormatSize(kMaxOutcomeBytes), ". Use fewer counters and output files"));
   outcome = std::move(failed);
   return wire::RoomFor(outcome);
 }
@@ -183,7 +177,7 @@ void Attempts::Conclude(uint32_t index, wire::AttemptOutcome outcome) {
   CHECK(slot.assignment) << "slot " << index << " has no attempt to end";
   DCHECK(slot.assignment->attempt == outcome.attempt) << ToString(outcome.attempt);
   if (excuses_failures_ && outcome.failure && MayComeFromASignal(outcome.failure->cause)) {
-    outcome.failure = MakeFailure(
+    outcome.failure = FailureOf(
         wire::FailureCause::kWorkerStopping,
         StrCat("the worker is stopping, so this does not count: ", outcome.failure->message));
   }
@@ -210,7 +204,7 @@ void Attempts::Kill(uint32_t index, KillReason reason, bool with_stack) {
   if (slot.stage == Stage::kFetching) {  // the attempt has no process yet
     wire::AttemptOutcome outcome;
     outcome.attempt = slot.assignment->attempt;
-    outcome.failure = MakeFailure(reason.cause, reason.message);
+    outcome.failure = FailureOf(reason.cause, reason.message);
     slot.stage = Stage::kIdle;
     return Conclude(index, std::move(outcome));
   }
@@ -376,7 +370,7 @@ void Attempts::On(const TaskDied& event) {
     outcome.times.cpu_ms = std::max<int64_t>(event.death.cpu_ms - slot.process_cpu_ms, 0);
     outcome.times.peak_memory_bytes = event.death.peak_memory_bytes;
     if (!event.spawn_error.empty() && !slot.kill_reason) {
-      outcome.failure = MakeFailure(wire::FailureCause::kIo, event.spawn_error);
+      outcome.failure = FailureOf(wire::FailureCause::kIo, event.spawn_error);
     } else {
       DeathReport death = event.death;
       death.memory_limit_bytes = slot.memory_limit_bytes;

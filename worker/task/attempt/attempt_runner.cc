@@ -357,8 +357,7 @@ Attempted<const mr_job_def*> AttemptRunner::FindJob(const AttemptContext& contex
     return tl::unexpected(std::move(failure));
   };
   if (!app_) {
-    if (auto ready = EnterSandboxOf(context.assignment.config); !ready)
-      return tl::unexpected(std::move(ready).error());
+    MR_RETURN_IF_ERROR(EnterSandboxOf(context.assignment.config));
     auto loaded = Load(context);
     if (!loaded) return bad_plugin(loaded.error());
     app_ = std::move(*loaded);
@@ -383,7 +382,7 @@ Attempted<void> AttemptRunner::FindOutput(const AttemptContext& context) {
 
 Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
   const wire::Assignment& assignment = context.assignment;
-  if (auto found = FindOutput(context); !found) return tl::unexpected(std::move(found).error());
+  MR_RETURN_IF_ERROR(FindOutput(context));
   if (const auto* finish = std::get_if<wire::FinishWork>(&assignment.work)) {
     const Status same = finish->success ? CheckSideStamp(context.env, assignment.config) : Status();
     if (!same) {
