@@ -36,7 +36,6 @@ class PluginExchange {
   static constexpr Duration kKept = std::chrono::minutes(1);
   // Repeats unanswered messages and deletes removed plugins that are due.
   void Tick(Time now);
-  bool busy() const { return !wanted_.empty() || !offered_.empty(); }
 
  private:
   struct Wanted {

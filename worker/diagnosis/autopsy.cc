@@ -179,10 +179,9 @@ std::string PlainFrame(const std::string& frame, const std::string& plugin_name)
 
 Status ServeAutopsy(Env& env, FrameSocket& link) {
   LimitAutopsy();
-  MR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, link.Receive());
-  if (!bytes) return {};
-  MR_ASSIGN_OR_RETURN(const wire::ToTaskMessage message, wire::Decode<wire::ToTaskMessage>(*bytes));
-  const auto* request = std::get_if<wire::AutopsyRequest>(&message.body);
+  MR_ASSIGN_OR_RETURN(const std::optional<wire::ToTask> message, ReceiveFromWorker(link));
+  if (!message) return {};
+  const auto* request = std::get_if<wire::AutopsyRequest>(&*message);
   if (request == nullptr)
     return Fail(ErrorCode::kInvalidArgument,
                 "the worker sent something other than an autopsy request");

@@ -44,10 +44,9 @@ Result<Segment> Fetch(Env& env, const wire::TaskHello& worker, const wire::MapCo
 // Returns nothing if the worker has closed the link.
 template <class Message>
 Result<std::optional<Message>> ReceiveOrder(FrameSocket& link) {
-  MR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, link.Receive());
-  if (!bytes) return std::nullopt;
-  MR_ASSIGN_OR_RETURN(wire::ToTaskMessage message, wire::Decode<wire::ToTaskMessage>(*bytes));
-  if (auto* order = std::get_if<Message>(&message.body)) return std::move(*order);
+  MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> message, ReceiveFromWorker(link));
+  if (!message) return std::nullopt;
+  if (auto* order = std::get_if<Message>(&*message)) return std::move(*order);
   return Fail(ErrorCode::kInvalidArgument, "the worker sent something other than a comparison");
 }
 

@@ -1,6 +1,7 @@
 #include "worker/diagnosis/death.h"
 
 #include <algorithm>
+#include <charconv>
 #include <csignal>
 #include <cstring>
 
@@ -19,15 +20,6 @@
 
 namespace mr::worker {
 namespace {
-
-std::string Hex(uint64_t value) {
-  std::string digits;
-  do {
-    digits.insert(digits.begin(), "0123456789abcdef"[value & 15]);
-    value >>= 4;
-  } while (value != 0);
-  return "0x" + digits;
-}
 
 // Names the code that was running, as the end of a sentence.
 std::string Place(const DeathReport& death) {
@@ -53,8 +45,8 @@ std::string CrashMessage(const DeathReport& death, int signal_number) {
   const std::string name = SignalName(signal_number);
   const bool memory_access = signal_number == SIGSEGV || signal_number == SIGBUS;
   if (death.handler_ran && memory_access) {
-    return StrCat(name, ", ", AccessText(death.fault_access), " address ", Hex(death.fault_address),
-                  Place(death));
+    return StrCat(name, ", ", AccessText(death.fault_access), " address ",
+                  HexAddress(death.fault_address), Place(death));
   }
   if (signal_number == SIGABRT)
     return StrCat(name, ", abort() or a failed assertion", Place(death));
@@ -164,6 +156,12 @@ void DropExitFrames(std::vector<std::string>& stack) {
 }
 
 }  // namespace
+
+std::string HexAddress(uint64_t value) {
+  char digits[20];
+  const auto [end, error] = std::to_chars(digits, digits + sizeof digits, value, 16);
+  return StrCat("0x", std::string(digits, end));
+}
 
 std::string SignalName(int signal_number) {
   const char* name = mr::detail::NameOfSignal(signal_number);

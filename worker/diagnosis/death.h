@@ -66,6 +66,7 @@ inline constexpr std::string_view kClosedDescriptors =
     "user code closed Millrace's descriptors: it may close only those that it opened";
 
 std::string SignalName(int signal_number);  // "SIGSEGV"
+std::string HexAddress(uint64_t value);     // "0x7f3a"
 
 // For an attempt that failed after it could not start more processes and threads than `max`.
 void BlameProcesses(uint64_t max, wire::Failure& failure);

@@ -10,6 +10,7 @@
 
 #include "common/base/little_endian.h"
 #include "common/base/strings.h"
+#include "common/wire/codec.h"
 #include "common/wire/control.h"
 
 namespace mr::worker {
@@ -204,6 +205,13 @@ Result<std::optional<std::string>> FrameSocket::Next() {
     MR_ASSIGN_OR_RETURN(const bool more, Fill(false));
     if (!more && !closed_) return std::nullopt;
   }
+}
+
+Result<std::optional<wire::ToTask>> ReceiveFromWorker(FrameSocket& link) {
+  MR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, link.Receive());
+  if (!bytes) return std::nullopt;
+  MR_ASSIGN_OR_RETURN(wire::ToTaskMessage message, wire::Decode<wire::ToTaskMessage>(*bytes));
+  return std::move(message.body);
 }
 
 }  // namespace mr::worker

@@ -14,6 +14,7 @@
 
 #include "common/base/descriptor.h"
 #include "common/base/result.h"
+#include "common/wire/task_link.h"
 
 namespace mr::worker {
 
@@ -80,5 +81,8 @@ class FrameSocket {
   int received_ = -1;
   bool closed_ = false;
 };
+
+// Waits for a message and decodes it. Returns nothing if the worker has closed the link.
+Result<std::optional<wire::ToTask>> ReceiveFromWorker(FrameSocket& link);
 
 }  // namespace mr::worker

@@ -1,7 +1,5 @@
 #include "worker/userjob/user_job.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstring>
 #include <map>
@@ -14,6 +12,7 @@
 #include "common/base/key_text.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/io/control_group.h"
 #include "common/wire/broadcast.h"
 #include "common/wire/key_types.h"
 #include "worker/userjob/fork_guard.h"
@@ -47,10 +46,6 @@ mr_bytes Find(const std::map<std::string, std::string>& values, mr_bytes name) {
 uint64_t SeedOf(const wire::Assignment& assignment) {
   const TaskId& task = assignment.attempt.task;
   return Hash64(StrCat(PhaseName(task.phase), " ", task.index), assignment.config.code.seed);
-}
-
-uint64_t PhysicalMemoryBytes() {
-  return static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::getpagesize());
 }
 
 }  // namespace

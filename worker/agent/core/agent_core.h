@@ -43,7 +43,6 @@ class AgentCore {
   bool registered() const { return registered_; }
   bool draining() const { return draining_; }
   Duration heartbeat() const { return heartbeat_; }
-  Duration lease() const { return lease_; }
   Time last_contact() const { return last_contact_; }
   uint32_t busy_slots() const { return attempts_.busy_slots(); }
   // No task needs an answer soon: events may wait for a moment, to be handled together.

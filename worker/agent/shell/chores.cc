@@ -6,10 +6,7 @@ namespace mr::worker {
 
 Result<std::unique_ptr<Chores>> Chores::Start() {
   MR_ASSIGN_OR_RETURN(auto waker, net::Waker::Create());
-  struct Access : Chores {
-    explicit Access(std::unique_ptr<net::Waker> waker) : Chores(std::move(waker)) {}
-  };
-  return std::make_unique<Access>(std::move(waker));
+  return std::unique_ptr<Chores>(new Chores(std::move(waker)));
 }
 
 Chores::Chores(std::unique_ptr<net::Waker> waker) : waker_(std::move(waker)) {

@@ -16,8 +16,7 @@ namespace mr::worker {
 namespace {
 
 constexpr Duration kLimitsLast = std::chrono::minutes(1);
-constexpr size_t kMaxTreeProcesses = 10'000;  // tasks may start them faster than they are listed
-constexpr uint64_t kSectorBytes = 512;        // in /proc/diskstats, whatever the disk has
+constexpr uint64_t kSectorBytes = 512;  // in /proc/diskstats, whatever the disk has
 
 // The fields of a line, which runs of spaces separate.
 class KernelFields {
@@ -47,14 +46,7 @@ void AddRate(std::optional<uint64_t>& sum, std::optional<uint64_t> rate) {
 
 }  // namespace
 
-std::vector<int> OwnProcessTree() {
-  std::vector<int> tree = {::getpid()};
-  for (size_t next = 0; next < tree.size() && tree.size() < kMaxTreeProcesses; ++next) {
-    const std::vector<int> children = ChildrenOf(tree[next]);
-    tree.insert(tree.end(), children.begin(), children.end());
-  }
-  return tree;
-}
+std::vector<int> OwnProcessTree() { return WithDescendants({::getpid()}); }
 
 wire::ResourceSample ResourceReader::Read(Time now) {
   seconds_ = std::chrono::duration<double>(now - read_at_.value_or(now)).count();

@@ -8,6 +8,7 @@
 #include "common/base/ids.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
+#include "common/io/paths.h"
 #include "common/io/process_use.h"
 
 namespace mr::worker {
@@ -15,10 +16,6 @@ namespace {
 
 tl::unexpected<Error> Reject(const std::string& text, std::string why) {
   return Fail(ErrorCode::kInvalidArgument, StrCat("--scratch ", text, ": ", std::move(why)));
-}
-
-bool IsInside(const std::string& path, const std::string& directory) {
-  return path.starts_with(directory.ends_with('/') ? directory : directory + "/");
 }
 
 // "j42-00000000000000ab-m0.0@7.run", "…-m0.0@7", "…-workdir": the job, then an attempt or the job's
@@ -87,10 +84,10 @@ Result<std::vector<std::string>> ParseScratch(const std::string& text) {
     for (const std::string& other : roots) {
       if (path == other)
         return Reject(text, StrCat(part, " is named twice; name each directory once"));
-      if (IsInside(path, other) || IsInside(other, path)) {
+      if (IsWithin(path, other) || IsWithin(other, path)) {
         return Reject(text,
-                      StrCat(IsInside(path, other) ? path : other, " is inside ",
-                             IsInside(path, other) ? other : path, "; name separate directories"));
+                      StrCat(IsWithin(path, other) ? path : other, " is inside ",
+                             IsWithin(path, other) ? other : path, "; name separate directories"));
       }
     }
     roots.push_back(path);

@@ -22,7 +22,6 @@ constexpr Duration kShortestPause = std::chrono::milliseconds(10);
 constexpr Duration kLongestPause = std::chrono::seconds(1);
 // To measure exactly, the kernel walks through all pages. This takes at most 1/20 of the time.
 constexpr int kPausePerWork = 20;
-constexpr size_t kProcessesMax = 10'000;  // a task may start them faster than this reads them
 
 // A file in /proc/PID. Empty if the process has gone or keeps it secret.
 std::string ReadOf(int pid, std::string_view name) {
@@ -38,12 +37,7 @@ uint64_t ResidentBytesOf(int pid) {
 // The keeper adopts the orphans of its task, so all that the task has started is below the keeper.
 std::vector<int> ProcessesOf(int task) {
   const int keeper = ParentOf(task);
-  std::vector<int> processes = keeper == 0 ? std::vector<int>() : ChildrenOf(keeper);
-  for (size_t next = 0; next < processes.size() && processes.size() < kProcessesMax; ++next) {
-    const std::vector<int> more = ChildrenOf(processes[next]);
-    processes.insert(processes.end(), more.begin(), more.end());
-  }
-  return processes;
+  return keeper == 0 ? std::vector<int>() : WithDescendants(ChildrenOf(keeper));
 }
 
 // Whether it is the first process of a namespace, which each task in a full sandbox has. User code

@@ -11,6 +11,7 @@
 #include "common/base/strings.h"
 #include "common/io/process_use.h"
 #include "common/io/sealed_file.h"
+#include "worker/diagnosis/death.h"
 #include "worker/diagnosis/examine_death.h"
 #include "worker/process/log_mark.h"
 #include "worker/sandbox/off_limits.h"
@@ -20,12 +21,6 @@ namespace {
 
 constexpr size_t kFramesShown = 24;
 constexpr LogBounds kEndOfLogBounds{0, 64u << 10};  // a sanitizer's report is long
-
-std::string HexAddress(uint64_t value) {
-  char digits[20];
-  const auto [end, error] = std::to_chars(digits, digits + sizeof digits, value, 16);
-  return StrCat("0x", std::string(digits, end));
-}
 
 }  // namespace
 
@@ -39,10 +34,7 @@ Result<std::unique_ptr<TaskProcess>> TaskProcess::Adopt(const Spawned& spawned) 
     ::close(spawned.log_fd);
     return FailErrno(saved, "cannot map a task's black box");
   }
-  struct Access : TaskProcess {
-    Access(const Spawned& spawned, BlackBox* box) : TaskProcess(spawned, box) {}
-  };
-  return std::make_unique<Access>(spawned, static_cast<BlackBox*>(memory));
+  return std::unique_ptr<TaskProcess>(new TaskProcess(spawned, static_cast<BlackBox*>(memory)));
 }
 
 TaskProcess::TaskProcess(const Spawned& spawned, BlackBox* black_box)

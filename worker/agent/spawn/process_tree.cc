@@ -41,4 +41,13 @@ std::vector<int> ChildrenOf(int pid) {
   return listed || error ? children : SearchChildrenOf(pid);
 }
 
+std::vector<int> WithDescendants(std::vector<int> processes) {
+  constexpr size_t kProcessesMax = 10'000;  // a task may start them faster than this reads them
+  for (size_t next = 0; next < processes.size() && processes.size() < kProcessesMax; ++next) {
+    const std::vector<int> more = ChildrenOf(processes[next]);
+    processes.insert(processes.end(), more.begin(), more.end());
+  }
+  return processes;
+}
+
 }  // namespace mr::worker

@@ -30,18 +30,10 @@ void PreloadTls() {
   [[maybe_unused]] const Status loaded = net::LoadTls();  // a connection reports the failure
 }
 
-// Returns nothing if the link has closed.
-Result<std::optional<wire::ToTask>> NextMessage(FrameSocket& link) {
-  MR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, link.Receive());
-  if (!bytes) return std::nullopt;
-  MR_ASSIGN_OR_RETURN(wire::ToTaskMessage message, wire::Decode<wire::ToTaskMessage>(*bytes));
-  return std::move(message.body);
-}
-
 // Skips updates about map outputs. They can arrive at any time, but only a fetch uses them.
 Result<std::optional<wire::ToTask>> NextOrder(FrameSocket& link) {
   for (;;) {
-    MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> message, NextMessage(link));
+    MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> message, ReceiveFromWorker(link));
     if (!message || !std::holds_alternative<wire::SourceUpdate>(*message)) return message;
   }
 }
@@ -120,7 +112,7 @@ Result<BlackBox*> MapBlackBox(int descriptor) {
 
 Status ServeAttempts(Env& env, const Clock& clock, FrameSocket& link, BlackBox& black_box,
                      const UserRules& users) {
-  MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> first, NextMessage(link));
+  MR_ASSIGN_OR_RETURN(std::optional<wire::ToTask> first, ReceiveFromWorker(link));
   if (!first) return {};
   auto* hello = std::get_if<wire::TaskHello>(&*first);
   if (hello == nullptr)

@@ -150,10 +150,7 @@ Result<std::unique_ptr<ForkedProcess>> ForkedProcess::Make() {
   void* memory =
       ::mmap(nullptr, sizeof(BlackBox), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) return FailErrno(errno, "cannot map a black box");
-  struct Access : ForkedProcess {
-    explicit Access(BlackBox* box) : ForkedProcess(box) {}
-  };
-  return std::make_unique<Access>(static_cast<BlackBox*>(memory));
+  return std::unique_ptr<ForkedProcess>(new ForkedProcess(static_cast<BlackBox*>(memory)));
 }
 
 ForkedProcess::~ForkedProcess() { ::munmap(black_box_, sizeof(BlackBox)); }
