@@ -48,12 +48,9 @@ Result<std::string> KeyToGrant(const Settings& settings, const net::Security& co
 std::string KeysJson(const Owners& owners) {
   Json keys = Json::array();
   for (const auto& [key, owner] : owners) {
-    Json roles = Json::array();
-    for (const std::string_view role :
-         Split(std::string_view(ToString(owner.principal.roles)), ','))
-      roles.push_back(role);
+    const std::string roles = ToString(owner.principal.roles);
     keys.push_back({{"name", owner.principal.name},
-                    {"roles", roles},
+                    {"roles", Split(roles, ',')},
                     {"until_at", JsonTime(owner.until_unix_ms)},
                     {"public_key", key}});
   }

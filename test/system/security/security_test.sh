@@ -186,6 +186,10 @@ case_grant_and_revoke_while_running() {
   expect 0 mr --key-file alice.key ls
   expect 0 mr config keys cluster.key
   grep -qE '^alice +submit +-' out.txt || fail "alice is not listed: $(cat out.txt)"
+  expect 0 mr config grant cluster.key admin operate,worker,member --new admin.key
+  expect 0 mr config keys cluster.key --json
+  jq -e '.keys[] | select(.name == "admin") | ["operate", "worker", "member"] - .roles == []' out.txt ||
+    fail "wrong roles: $(cat out.txt)"
   expect 0 mr config revoke cluster.key alice
   reload_keys
   expect 8 mr --key-file alice.key ls
