@@ -44,6 +44,8 @@ Status CheckValue(const Option& option, const std::string& text) {
       return wrong(StrCat("'", text, "' is not ", option.value));
   }
   if (IsChoice(option.choices, text)) return {};
+  if (wire::JobConfig config; row != nullptr && text.ends_with('%') && NumberOf(*row, config))
+    return as_given(SetNumber(*row, text, config));
   if (option.range.unit != Unit::kNone) return as_given(ParseNumber(option.range, text));
   return option.choices.empty() ? Status() : as_given(CheckChoice(option.choices, text));
 }

@@ -381,6 +381,8 @@ case_config_set_changes_one_entry() {
   printf 'to be or not to be\n' >in.txt
   expect 0 mr run --local=1 "$plugins/wordcount.so" in.txt -o out
   says ' 3 reduce tasks'
+  expect 0 mr config set skip-bad-records 5%
+  expect 0 mr config unset skip-bad-records
   expect 2 mr config set reducers many
   # A file with a mistake stays as it is.
   printf '[defaults]\nreducers = \n' >mr.toml

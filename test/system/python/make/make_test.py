@@ -102,6 +102,12 @@ class MakeTest(unittest.TestCase):
             )
         self.assertEqual(os.listdir("spare"), [])
 
+    def test_audit_as_a_switch(self):
+        for wanted, word in (True, "warn"), (False, "off"):
+            job = make(Words, output=f"out-{wanted}", audit=wanted).job
+            shown = json.loads(subprocess.check_output(["mrsubmit", "describe", job, "--json"]))
+            self.assertEqual(shown["audit"], word)
+
     def test_result_is_an_input(self):
         words = make(Words, output="words", output_format="jsonl", wait=False)
         doubled = make(Doubled, [words], Path("doubled"))

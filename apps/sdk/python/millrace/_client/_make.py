@@ -23,7 +23,7 @@ Path = Union[str, "os.PathLike[str]"]
 Paths = Union[Path, Iterable[Path]]
 
 # The options for which False means "off", not the default, and what True means for each.
-_SWITCHES = {"audit": "auto", "backup": "auto", "combiner": "auto", "copy_maps": "on"}
+_SWITCHES = {"audit": "warn", "backup": "auto", "combiner": "auto", "copy_maps": "on"}
 _NOT_FOR_MAKE = {
     "detach": "use wait=False",
     "json": "make() returns a Result instead",
