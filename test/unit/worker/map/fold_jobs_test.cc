@@ -98,11 +98,11 @@ INSTANTIATE_TEST_SUITE_P(Sdk, FoldJobTest,
                                            "own"),
                          [](const auto& test) { return test.param; });
 
-// The SDK's cache of structs takes 64 keys of up to 23 bytes.
-TEST(FoldJobs, Structs_KeepTheirOrderAndCountersWhenTheCacheCloses) {
+// The SDK's table takes keys of up to 4 KiB. Longer ones bypass it.
+TEST(FoldJobs, Structs_KeepTheirOrderAndCountersAroundLongKeys) {
   const std::string few = NumberLines(3000, 4, /*quarters=*/false);
   for (const std::string& middle :
-       {std::string(), std::string(23, 'k') + "\t1\n", std::string(24, 'k') + "\t1\n",
+       {std::string(), std::string(2000, 'k') + "\t1\n", std::string(5000, 'k') + "\t1\n",
         NumberLines(500, 200, /*quarters=*/false)}) {
     const std::string text = StrCat(few, middle, few);
     FoldResult plain = RunFoldJob("struct", text, {.combine = false});
