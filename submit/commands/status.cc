@@ -4,6 +4,7 @@
 
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
+#include "common/wire/python_jobs.h"
 #include "submit/commands/commands.h"
 #include "submit/doctor/cluster_checks.h"
 #include "submit/views/json_views.h"
@@ -141,6 +142,7 @@ Result<std::string> JobStatus(Cluster& cluster, const Console& console, wire::Jo
   context.output = job.output_dir.empty() ? "-" : job.output_dir;
   context.local = job.id.local();
   context.slots = job.slots_total;
+  context.is_python = wire::IsPythonPlugin(job.plugin_name);
   if (wire::IsEnded(job.state)) return text + EndReport(job, context);
   if (job.state == wire::JobState::kPaused) return text + PausedReport(job, context);
   FrameOptions frame;

@@ -135,6 +135,7 @@ ReportContext ReportContextOf(const Console& console, const wire::JobConfig& con
   report.keeps_work = !config.plan.kept_name.empty();
   report.skip_limit = config.faults.skip_bad_records;
   report.maps_batches = wire::MapsBatches(config.code);
+  report.is_python = wire::IsPythonJob(config.code);
   report.output = config.writing.output_dir;
   report.hints = console.err_is_terminal();
   return report;

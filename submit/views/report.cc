@@ -294,9 +294,8 @@ std::string WhereLine(const wire::JobView& job, const wire::Failure& failure,
   if (!failure.function.empty()) {
     // One plugin runs all Python jobs, so its names and its build say nothing to their authors.
     const std::string owner =
-        wire::IsPythonPlugin(job.plugin_name)
-            ? StrCat(job.name, ", in Python")
-            : StrCat(job.job_name, ", ", job.plugin_name, BuildNote(context.build));
+        context.is_python ? StrCat(job.name, ", in Python")
+                          : StrCat(job.job_name, ", ", job.plugin_name, BuildNote(context.build));
     text = StrCat(Label("in"), wire::ShownFunction(failure.function, context.maps_batches),
                   "() of job ", owner, "\n");
   }
@@ -351,14 +350,14 @@ std::string SkipOption(const wire::FailureReport& report, const ReportContext& c
 }
 
 // Empty if a replay would not show the failure.
-std::string ReplayLine(const wire::JobView& job) {
+std::string ReplayLine(const wire::JobView& job, const ReportContext& context) {
   const wire::Failure& failure = job.failure->failure;
   const TaskId& task = job.failure->attempt.task;
   if (!wire::IsFromUserCode(failure.cause)) return "";
   const bool reduce = task.phase == Phase::kReduce;
   std::string text = StrCat("mrsubmit replay ", ToString(task), "    repeat the failure here");
   // gdb would not follow into the child of a Python job, or into the commands of a streaming job.
-  if (wire::IsPythonPlugin(job.plugin_name))
+  if (context.is_python)
     text += "; --pdb stops at an exception";
   else if (!wire::IsStreamingJob(job.job_name))
     text += failure.at_record ? "; --gdb stops before it" : "; add --gdb to debug it";
@@ -376,7 +375,7 @@ std::string SaveLine(const wire::JobView& job) {
 
 std::string TryLines(const wire::JobView& job, const ReportContext& context) {
   const std::string task = ToString(job.failure->attempt.task);
-  std::string replay = context.kept ? ReplayLine(job) : "";
+  std::string replay = context.kept ? ReplayLine(job, context) : "";
   if (!replay.empty()) replay += kIndent;
   const std::string skip = SkipOption(*job.failure, context);
   const bool is_refused = job.failure->failure.cause == wire::FailureCause::kBadRecord;
@@ -407,7 +406,7 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
                          reduce ? " -P reduce=" : " -P map=", "COMMAND -o ", OutputOf(job),
                          "    again, with a fixed command\n");
   }
-  if (wire::IsPythonPlugin(job.plugin_name)) {
+  if (context.is_python) {
     text += "after a fix, run the script or the cell again\n";
   } else {
     text += job.kept_maps > 0 ? ResumeLine(job, " PLUGIN")
@@ -473,6 +472,7 @@ std::string FailureBody(const wire::JobConfig& config, const wire::Failure& fail
   job.failure.emplace().failure = failure;
   ReportContext context;
   context.maps_batches = wire::MapsBatches(config.code);
+  context.is_python = wire::IsPythonJob(config.code);
   context.style = style;
   context.build = config.code.plugin_build;
   return FailureBody(job, context);

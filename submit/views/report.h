@@ -26,6 +26,7 @@ struct ReportContext {
   uint32_t skip_limit = 0;       // FaultPolicy::skip_bad_records
   bool keeps_work = false;       // its finished tasks stay in the output directory
   bool maps_batches = false;     // wire::MapsBatches()
+  bool is_python = false;        // wire::IsPythonJob()
 };
 
 // Several lines, each with its newline.
