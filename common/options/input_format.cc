@@ -1,7 +1,6 @@
 #include "common/options/input_format.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 #include "common/base/content.h"
@@ -13,28 +12,10 @@ namespace mr {
 namespace {
 
 using wire::InputFormat;
-using Records = InputFormatRow::Records;
-using End = InputFormatRow::End;
-using Cuts = InputFormatRow::Cuts;
+using End = wire::Format::End;
+using Cuts = wire::Format::Cuts;
 
-// In the order in which messages list the formats.
-constexpr auto kFormats = [] {
-  using enum InputFormat;
-  return std::to_array<InputFormatRow>({
-      {kLines, "lines", Records::kText, End::kLineEnd, Cuts::kCompressed, kLines},
-      {kBlocks, "blocks", Records::kText, End::kLineEnd, Cuts::kCompressed, kLines},
-      {kCsv, "csv", Records::kText, End::kLineEnd, Cuts::kGuessed, kCsv},
-      {kStanzas, "stanzas", Records::kText, End::kBlankLine, Cuts::kPlain, kStanzas},
-      {kDelimited, "delimited:SEP", Records::kText, End::kDelimiter, Cuts::kPlain, kDelimited},
-      {kWhole, "whole", Records::kNone, End::kNone, Cuts::kNever, kWhole},
-      {kFixed, "fixed:N", Records::kBinary, End::kFixedSize, Cuts::kPlain, kFixed},
-      {kFile, "file", Records::kNone, End::kNone, Cuts::kByCount, kWhole},
-      {kRows, "rows", Records::kText, End::kLineEnd, Cuts::kCompressed, kLines},
-  });
-}();
-static_assert(kFormats.size() == wire::kInputFormatCount);
-
-constexpr std::string_view kFilesAsRows = "files";
+constexpr std::string_view kFilesAsRows = FormatRow(wire::FileFormat::kWholeFile).name;
 constexpr size_t kDelimiterBytesMax = 16;
 constexpr std::string_view kEscapes = "0tnr\\";
 constexpr std::string_view kEscaped("\0\t\n\r\\", 5);
@@ -107,10 +88,10 @@ Status CheckDelimiter(std::string_view delimiter) {
   return {};
 }
 
-bool CanBeCutAs(InputFormat format, const wire::JobConfig& config, wire::Compression compression,
-                bool has_data_begin) {
+bool CanBeCutAs(const wire::Format& format, const wire::JobConfig& config,
+                wire::Compression compression, bool has_data_begin) {
   if (config.splits.per_file || !IsCuttable(compression, format)) return false;
-  const Cuts cuts = FormatRow(format).cuts;
+  const Cuts cuts = format.cuts;
   if (cuts == Cuts::kGuessed) return config.plan.split_csv && MaySplitCsv(config);
   // Only the task that reads the header would know where the data begins. But the first line of a
   // compressed file belongs to the first split, however small that is.
@@ -122,27 +103,19 @@ bool CanBeCutAs(InputFormat format, const wire::JobConfig& config, wire::Compres
 
 }  // namespace
 
-const InputFormatRow& FormatRow(InputFormat format) {
-  static constexpr InputFormatRow kUnknown{};
-  const auto row = std::ranges::find(kFormats, format, &InputFormatRow::format);
-  return row == kFormats.end() ? kUnknown : *row;
-}
-
 Status ParseInputFormat(std::string_view text, wire::ReadingConfig& reading) {
   reading.files_as_rows = text == kFilesAsRows;
-  if (reading.files_as_rows) text = FormatRow(InputFormat::kRows).syntax;
+  if (reading.files_as_rows) text = FormatRow(InputFormat::kRows).name;
   const std::string_view name = WithoutValue(text), value = text.substr(name.size());
   const auto row = std::ranges::find_if(
-      kFormats, [&](const InputFormatRow& known) { return WithoutValue(known.syntax) == name; });
+      wire::kRecordFormats, [&](const auto& known) { return WithoutValue(known.name) == name; });
   const Result<uint64_t> bytes = ParseSize(value);
-  const bool fixed = row != kFormats.end() && row->end == End::kFixedSize;
-  if (row == kFormats.end() || (fixed && (!bytes || *bytes == 0))) {
-    std::string all;
-    for (const InputFormatRow& known : kFormats)
-      all += StrCat(all.empty() ? "" : ", ", known.syntax);
-    return WrongFormat(StrCat("'", text, "' is not one of ", all, ", ", kFilesAsRows));
+  const bool fixed = row != wire::kRecordFormats.end() && row->end == End::kFixedSize;
+  if (row == wire::kRecordFormats.end() || (fixed && (!bytes || *bytes == 0))) {
+    constexpr auto kAll = ListRecordFormats("", ", ", ", ");
+    return WrongFormat(StrCat("'", text, "' is not one of ", kAll.data(), kFilesAsRows));
   }
-  reading.input_format = row->format;
+  reading.input_format = std::get<InputFormat>(row->id);
   reading.record_bytes = fixed ? *bytes : 0;
   reading.delimiter.clear();
   if (row->end != End::kDelimiter) return {};
@@ -151,10 +124,10 @@ Status ParseInputFormat(std::string_view text, wire::ReadingConfig& reading) {
 }
 
 std::string InputFormatText(const wire::ReadingConfig& reading) {
-  const InputFormatRow& row = FormatRow(reading.input_format);
-  if (row.syntax.empty()) return "";
+  const wire::Format& row = FormatRow(reading.input_format);
+  if (row.name.empty()) return "";
   if (wire::ReadsFilesAsRows(reading)) return std::string(kFilesAsRows);
-  std::string text(WithoutValue(row.syntax));
+  std::string text(WithoutValue(row.name));
   if (row.end == End::kFixedSize) text += StrCat(reading.record_bytes);
   return text + Escape(reading.delimiter);
 }
@@ -173,8 +146,8 @@ Result<char> CsvSeparatorOf(const wire::ReadingConfig& reading) {
 
 Status CheckInputFormat(const wire::ReadingConfig& reading) {
   const InputFormat format = reading.input_format;
-  const InputFormatRow& row = FormatRow(format);
-  if (row.syntax.empty())
+  const wire::Format& row = FormatRow(format);
+  if (row.name.empty())
     return WrongFormat(StrCat("this version does not know format ", static_cast<int>(format)));
   if (row.end == End::kFixedSize && reading.record_bytes == 0)
     return WrongFormat("the size of fixed-size records must be at least 1 byte");
@@ -203,29 +176,29 @@ std::vector<std::string> RecordEnds(const wire::ReadingConfig& reading) {
   return {};
 }
 
-bool IsCuttable(wire::Compression compression, InputFormat format) {
+bool IsCuttable(wire::Compression compression, const wire::Format& format) {
   return compression == wire::Compression::kNone ||
-         (wire::HasBlocks(compression) && FormatRow(format).cuts == Cuts::kCompressed);
+         (wire::HasBlocks(compression) && format.cuts == Cuts::kCompressed);
 }
 
-InputFormat FormatOfFile(const wire::ReadingConfig& reading, std::string_view path) {
-  if (!wire::ReadsTables(reading)) return reading.input_format;
-  // The content decides how a table is read, but splits are planned without it.
-  const std::optional<wire::FileFormat> format = wire::ExpectedFormat(reading, path);
-  if (format == wire::FileFormat::kWholeFile || wire::IsStream(format)) return InputFormat::kWhole;
-  return format == wire::FileFormat::kCsv ? InputFormat::kCsv : reading.input_format;
+const wire::Format& FormatOfFile(const wire::ReadingConfig& reading, std::string_view path) {
+  const auto format = ReadsTables(reading) ? ExpectedFormat(reading, path) : std::nullopt;
+  // The content tells Parquet from JSON lines, but splits are planned without it.
+  if (!format || format == wire::FileFormat::kParquet || format == wire::FileFormat::kJsonLines)
+    return FormatRow(reading.input_format);
+  return FormatRow(*format);
 }
 
 // Each task confirms the first row of the next one. So none may be given up, and their numbers must
 // follow the file, which those of Hadoop do not.
 bool MaySplitCsv(const wire::JobConfig& config) {
-  return (config.reading.input_format == InputFormat::kCsv || wire::ReadsTables(config.reading)) &&
+  return (FormatRow(config.reading.input_format).guesses_cuts() || ReadsTables(config.reading)) &&
          config.faults.max_failed_permille == 0 && !config.splits.task_per_split &&
          (config.splits.split_lines == 0 || wire::SplitsByRows(config));
 }
 
 bool CanBeCut(const wire::JobConfig& config, wire::Compression compression, bool has_data_begin) {
-  return CanBeCutAs(config.reading.input_format, config, compression, has_data_begin);
+  return CanBeCutAs(FormatRow(config.reading.input_format), config, compression, has_data_begin);
 }
 
 bool CanBeCut(const wire::JobConfig& config, const wire::InputFile& file) {

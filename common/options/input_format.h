@@ -11,38 +11,25 @@
 
 namespace mr {
 
-// What the engine knows about a format without reading a file. worker/input/formats.h has the
-// readers, and common/wire/table_formats.h the file formats behind kRows.
-struct InputFormatRow {
-  enum class Records : uint8_t {
-    kNone,  // one call of map() gets the file
-    kBinary,
-    kText,  // the content is checked before it is read, and messages give line numbers
-  };
-  // How the end of a record is found.
-  enum class End : uint8_t { kNone, kLineEnd, kBlankLine, kDelimiter, kFixedSize };
-  // Which files may be cut into several splits.
-  enum class Cuts : uint8_t {
-    kNever,
-    kPlain,       // uncompressed files
-    kCompressed,  // also bgzf and bzip2 files
-    kByCount,     // uncompressed files, into SplitConfig::splits_per_file parts
-    kGuessed,     // uncompressed files, if PlanResults::split_csv is set
-  };
+// The names of the record formats between `prefix` and `suffix`, as a NUL-terminated string.
+// `with_values`: also names such as "fixed:N".
+consteval std::array<char, 512> ListRecordFormats(std::string_view prefix,
+                                                  std::string_view separator,
+                                                  std::string_view suffix,
+                                                  bool with_values = true) {
+  std::array<char, 512> text{};
+  char* end = text.data();
+  for (const wire::Format& row : wire::kRecordFormats) {
+    if (!with_values && std::ranges::count(row.name, ':') > 0) continue;
+    for (const std::string_view part : {prefix, row.name}) end = std::ranges::copy(part, end).out;
+    prefix = separator;
+  }
+  std::ranges::copy(suffix, end);
+  return text;
+}
 
-  wire::InputFormat format;
-  std::string_view syntax;  // the name, or "name:VALUE"
-  Records records;
-  End end;
-  Cuts cuts;
-  wire::InputFormat sampled_as;  // the format whose reader takes samples for the law checks
-};
-// A format that this version does not know gets a row with an empty syntax.
-const InputFormatRow& FormatRow(wire::InputFormat format);
-
-// Sets input_format, record_bytes and delimiter from "lines", "blocks", "csv", "stanzas",
-// "delimited:SEP", "whole", "fixed:N", "file", "rows" or "files" (kRows with files_as_rows). SEP
-// may contain \0 \t \n \r \\ and \xHH. Errors: kInvalidArgument.
+// Sets input_format, record_bytes and delimiter from a name in wire::kRecordFormats, or "files"
+// (kRows with files_as_rows). SEP may contain \0 \t \n \r \\ and \xHH. Errors: kInvalidArgument.
 Status ParseInputFormat(std::string_view text, wire::ReadingConfig& reading);
 // The reverse. Empty if this version does not know the format.
 std::string InputFormatText(const wire::ReadingConfig& reading);
@@ -53,11 +40,11 @@ Result<char> CsvSeparatorOf(const wire::ReadingConfig& reading);
 // Checks that the format and the options for it fit together. Errors: kInvalidArgument.
 Status CheckInputFormat(const wire::ReadingConfig& reading);
 
-inline bool HasRecords(wire::InputFormat format) {
-  return FormatRow(format).records != InputFormatRow::Records::kNone;
-}
 inline bool IsText(wire::InputFormat format) {
-  return FormatRow(format).records == InputFormatRow::Records::kText;
+  return FormatRow(format).records == wire::Format::Records::kText;
+}
+inline bool HasRecords(wire::InputFormat format) {
+  return IsText(format) || FormatRow(format).records == wire::Format::Records::kBinary;
 }
 // Whether the job gets plain lines, so that --columns and --split-lines apply.
 inline bool IsLineFormat(wire::InputFormat format) {
@@ -70,10 +57,10 @@ std::vector<std::string> RecordEnds(const wire::ReadingConfig& reading);
 inline constexpr uint64_t kHeaderBytesMax = 1u << 20;
 
 // Whether this compression lets several splits share a file of this format.
-bool IsCuttable(wire::Compression compression, wire::InputFormat format);
+bool IsCuttable(wire::Compression compression, const wire::Format& format);
 
-// kCsv for a table in CSV, kWhole for one that cannot be cut; otherwise the job's format.
-wire::InputFormat FormatOfFile(const wire::ReadingConfig& reading, std::string_view path);
+// The format by which the file's splits are planned.
+const wire::Format& FormatOfFile(const wire::ReadingConfig& reading, std::string_view path);
 
 // Whether the job reads CSV or tables, and its options allow PlanResults::split_csv.
 bool MaySplitCsv(const wire::JobConfig& config);

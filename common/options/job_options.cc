@@ -50,6 +50,12 @@ constexpr std::string_view kAlsoAttach = "run|stream|make|attach";
 constexpr std::string_view kAlsoTest = "run|stream|make|test";
 constexpr std::string_view kTableCommands = "run|stream|make|test|cat|describe";
 
+constexpr auto kInputFormatChoices = ListRecordFormats("", "|", "|files", /*with_values=*/false);
+constexpr auto kInputFormatHelp = ListRecordFormats(
+    "how to divide input files into records: ", ", ",
+    " or files. With csv, tables are CSV whatever their names; with files, each file is a row with "
+    "the columns path and content (default: the plugin's)");
+
 constexpr ProtocolNeed kHadoopSplits{1, "Hadoop's way of splitting inputs"};
 
 template <class T>
@@ -119,11 +125,7 @@ constexpr JobOption kJobOptions[] = {
      {kNoEffect, kNaming, kNotInherited, FIELD(config.name), "name"},
      {.make_help = "name under which the pipeline is listed (default: that of its file)"}},
     // Sets several fields: see ParseInputFormat().
-    {{"input-format", 0, kValue, "FORMAT",
-      "how to divide input files into records: lines, blocks, csv, stanzas, delimited:SEP, whole, "
-      "fixed:N, file, rows or files. With csv, tables are CSV whatever their names; with files, "
-      "each file is a row with the columns path and content (default: the plugin's)",
-      "", "lines|blocks|csv|stanzas|whole|file|rows|files"},
+    {{"input-format", 0, kValue, "FORMAT", kInputFormatHelp.data(), "", kInputFormatChoices.data()},
      {kMapsAndResult, kInput, kFormatStages, nullptr, "input_format"}},
     {{"columns", 0, kValue, "NAME",
       "for a job that reads lines: take each value of this text column as a record, from Parquet, "

@@ -9,25 +9,11 @@
 
 #include "common/base/ids.h"
 #include "common/wire/fields.h"
+#include "common/wire/formats.h"
 #include "common/wire/sandbox.h"
 #include "common/wire/store.h"
 
 namespace mr::wire {
-
-// How input bytes become records.
-enum class InputFormat : uint8_t {
-  kLines = 0,   // one record per line, without its line end ("\n" or "\r\n")
-  kBlocks = 1,  // one record per block of whole lines, including line ends
-  kWhole = 2,   // one record per file
-  kFixed = 3,   // record_bytes each; a shorter last record is an error
-  // one record per row of comma-separated values, whose quoted fields may contain line ends
-  kCsv = 4,
-  kDelimited = 5,  // one record between two occurrences of ReadingConfig::delimiter
-  kStanzas = 6,    // one record per group of lines; blank lines separate the groups
-  kFile = 7,       // no records: the plugin reads the file itself, wherever it wants
-  kRows = 8,       // typed rows of Parquet, JSON lines or CSV files (common/wire/tables.h)
-};
-inline constexpr unsigned kInputFormatCount = 9;
 
 // kAuto is valid only as shuffle codec. It means no compression for scratch runs. For map outputs
 // it means no compression while all workers share a host, and lz4 otherwise.

@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "common/base/content.h"
+#include "common/base/strings.h"
 
 namespace mr::wire {
 namespace {
@@ -33,23 +34,33 @@ std::string_view MatchSuffix(std::string_view path, const auto& suffixes) {
 }  // namespace
 
 std::string_view CsvSuffixOf(std::string_view path) {
-  return MatchSuffix(WithoutCompressionSuffix(path), TraitsOf(FileFormat::kCsv).suffixes);
+  return MatchSuffix(WithoutCompressionSuffix(path), FormatRow(FileFormat::kCsv).suffixes);
 }
 
 std::optional<FileFormat> FormatByName(std::string_view path) {
   path = WithoutCompressionSuffix(path);
-  for (const TableFormat& row : kTableFormats) {
+  for (const Format& row : kTableFormats) {
     if (!MatchSuffix(path, row.suffixes).empty() || !MatchSuffix(path, row.weak_suffixes).empty())
-      return row.format;
+      return std::get<FileFormat>(row.id);
   }
   return std::nullopt;
 }
 
 std::optional<FileFormat> StreamFormatOf(std::string_view head) {
-  for (const TableFormat& row : kTableFormats) {
-    if (IsStream(row.format) && head.starts_with(row.magic)) return row.format;
+  for (const Format& row : kTableFormats) {
+    if (!row.magic.empty() && head.starts_with(row.magic)) return std::get<FileFormat>(row.id);
   }
   return std::nullopt;
+}
+
+std::string ListTableFormats(std::string_view conjunction, std::optional<FileFormat> except) {
+  std::vector<std::string> titles;
+  for (const Format& row : kTableFormats) {
+    if (!row.suffixes[0].empty() && std::get<FileFormat>(row.id) != except)
+      titles.emplace_back(row.title);
+  }
+  return StrCat(Join({titles.begin(), titles.end() - 1}, ", "), " ", conjunction, " ",
+                titles.back());
 }
 
 }  // namespace mr::wire

@@ -7,7 +7,6 @@
 
 #include "common/wire/job.h"
 #include "common/wire/partition_path.h"
-#include "common/wire/table_formats.h"
 
 namespace mr::wire {
 
@@ -32,8 +31,10 @@ std::string_view CsvSuffixOf(std::string_view path);
 
 // The format that has the name's suffix, which is found in the same way.
 std::optional<FileFormat> FormatByName(std::string_view path);
-// The format with RowLayout::kStream whose magic bytes begin `head`.
+// The format whose magic bytes begin `head`.
 std::optional<FileFormat> StreamFormatOf(std::string_view head);
+// For messages: "Parquet, JSON lines, CSV or WARC" if `conjunction` is "or".
+std::string ListTableFormats(std::string_view conjunction, std::optional<FileFormat> except = {});
 
 // The format of a table according to the job's options, or else to its name. kCsv and kWholeFile
 // are final; otherwise the content decides when the file is opened.

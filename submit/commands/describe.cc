@@ -143,13 +143,14 @@ bool NamesTables(const Invocation& invocation, const std::string& text) {
 
 // `described`: an element of DescribeTables().
 std::string DescribedTableText(const Json& described) {
-  const auto* const row = std::ranges::find(wire::kTableFormats, described.value("format", ""),
-                                            &wire::TableFormat::name);
-  const auto format = row != wire::kTableFormats.end() ? row->format : wire::FileFormat::kJsonLines;
+  const auto row =
+      std::ranges::find(wire::kTableFormats, described.value("format", ""), &wire::Format::name);
+  const auto format = row != wire::kTableFormats.end() ? std::get<wire::FileFormat>(row->id)
+                                                       : wire::FileFormat::kJsonLines;
   const auto files = described.value("files", uint64_t{1});
   std::string text = StrCat(Printable(described.value("path", ""), 4096),
                             files > 1 ? StrCat(" and ", FormatCounted(files - 1, "more file")) : "",
-                            ": ", wire::TraitsOf(format).title);
+                            ": ", wire::FormatRow(format).title);
   if (const Json& rows = described["rows"]; rows.is_number())
     text += StrCat(", ", FormatCounted(rows.get<uint64_t>(), "row"));
   if (const Json& groups = described["row_groups"]; groups.is_number())
@@ -185,10 +186,10 @@ Result<Json> FindTables(const Invocation& invocation, const std::string& text) {
   spec.config.name = BaseName(path).substr(0, BaseName(path).find('.'));
   MR_ASSIGN_OR_RETURN(Json tables, DescribeTables(spec));
   if (!tables.empty()) return tables;
-  return Fail(ErrorCode::kInvalidArgument,
-              StrCat(text,
-                     " has no files of Parquet, JSON lines, CSV or WARC. For CSV files whose names "
-                     "do not end with .csv or .tsv, add --input-format csv"));
+  return Fail(
+      ErrorCode::kInvalidArgument,
+      StrCat(text, " has no files of ", wire::ListTableFormats("or"),
+             ". For CSV files whose names do not end with .csv or .tsv, add --input-format csv"));
 }
 
 int DescribeTableInputs(Invocation& invocation, const std::string& text) {

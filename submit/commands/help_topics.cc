@@ -2,9 +2,11 @@
 #include <functional>
 
 #include "common/base/strings.h"
+#include "common/wire/tables.h"
 #include "submit/commands/commands.h"
 #include "submit/errors/error_codes.h"
 #include "submit/errors/finding_pages.h"
+#include "submit/views/table.h"
 
 namespace mr::submit {
 namespace {
@@ -72,17 +74,6 @@ constexpr const char* kConfigText =
     "  mrsubmit config unset reducers\n";
 
 constexpr const char* kFormatsText =
-    "input formats (--input-format; the plugin's job has its own default)\n\n"
-    "  lines          one record per line, without the line ending (\\n or \\r\\n)\n"
-    "  blocks         one record per block of whole lines\n"
-    "  csv            one record per row; quoted fields may contain line breaks\n"
-    "  stanzas        one record per group of lines; blank lines separate the groups\n"
-    "  delimited:SEP  records with SEP between them: delimited:';', 'delimited:\\0'\n"
-    "                 (\\0 \\t \\n \\r \\\\ \\xHH; up to 16 bytes)\n"
-    "  whole          one record per file\n"
-    "  fixed:N        records of N bytes\n"
-    "  file           no records: the job reads the file itself\n"
-    "  rows           typed rows of Parquet, JSON lines, CSV or WARC: see mrsubmit help tables\n\n"
     "--skip-header 1 leaves out the first record of each file.\n"
     "--csv-separator ';' (or tab) sets the separator of CSV; without it, , ; | and tab are "
     "detected.\n"
@@ -107,8 +98,17 @@ constexpr const char* kFormatsText =
     "adds .gz or .zst; with bgzf, the next job can split the files.\n"
     "`mrsubmit cat OUTPUT` prints all parts in order, decompressed, and Parquet as JSON lines.\n";
 
-constexpr const char* kTablesText =
-    R"(tables: Parquet, JSON lines, CSV and WARC
+std::string FormatsText() {
+  std::string text = "input formats (--input-format; the plugin's job has its own default)\n";
+  for (const wire::Format& row : wire::kRecordFormats) {
+    text += StrCat("\n  ", Padded(StrCat(row.name, " "), 15), row.title);
+    if (row.name == "rows")
+      text += StrCat(" of ", wire::ListTableFormats("or"), ": see mrsubmit help tables");
+  }
+  return StrCat(text, "\n\n", kFormatsText);
+}
+
+constexpr const char* kTablesText = R"(
 
   mrsubmit describe sales.parquet                   rows, columns, and a struct to paste
   mrsubmit run traffic.so logs/ old/*.jsonl.gz -o out    a job with mr::Rows finds its columns
@@ -243,13 +243,14 @@ struct Topic {
 
 const std::vector<Topic>& Topics() {
   const auto fixed = [](const char* text) { return [text] { return std::string(text); }; };
+  const auto tables = [] { return StrCat("tables: ", wire::ListTableFormats("and"), kTablesText); };
   static const std::vector<Topic> topics = {
       {"exit-codes", ExitCodesText},    {"errors", ErrorCodesText},
       {"api", fixed(kApiText)},         {"config", fixed(kConfigText)},
-      {"findings", FindingsText},       {"formats", fixed(kFormatsText)},
+      {"findings", FindingsText},       {"formats", FormatsText},
       {"json", fixed(kJsonText)},       {"keys", fixed(kKeysText)},
       {"local", fixed(kLocalText)},     {"metrics", fixed(kMetricsText)},
-      {"signals", fixed(kSignalsText)}, {"tables", fixed(kTablesText)}};
+      {"signals", fixed(kSignalsText)}, {"tables", tables}};
   return topics;
 }
 

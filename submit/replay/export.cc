@@ -39,7 +39,7 @@ struct InputRange {
 
 // Whether a part of the file is enough. Records end with their line, or have a fixed size.
 bool IsCut(const wire::Split& split, const wire::JobConfig& config) {
-  using End = InputFormatRow::End;
+  using End = wire::Format::End;
   const End end = FormatRow(config.reading.input_format).end;
   return (end == End::kLineEnd || end == End::kFixedSize) &&
          split.file.compression == wire::Compression::kNone;
@@ -79,7 +79,7 @@ Result<InputRange> NeededBytes(Env& env, const wire::CapsuleOrder& order,
                                  IsStreamTable(env, split.file.path, split.file.compression))))
     return InputRange{0, split.file.size_bytes};
   // CSV needs the layout from the beginning of the file, and a row may end in any later line.
-  const bool is_csv = FormatOfFile(config.reading, split.file.path) == wire::InputFormat::kCsv;
+  const bool is_csv = FormatOfFile(config.reading, split.file.path).guesses_cuts();
   uint64_t end = is_csv ? split.file.size_bytes : split.end;
   // The size of a column's value says nothing about the end of its row.
   if (config.reading.column.empty()) end = EndOfLastRecord(order, split).value_or(end);

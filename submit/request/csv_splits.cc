@@ -41,7 +41,7 @@ Result<UnsplitCsv> DecideCsvSplits(Env& env, bool reads_header, bool has_own_siz
   config.plan.split_csv = false;
   const bool reads_tables = wire::ReadsTables(config.reading);
   if (config.splits.per_file ||
-      (config.reading.input_format != wire::InputFormat::kCsv && !reads_tables))
+      (!FormatRow(config.reading.input_format).guesses_cuts() && !reads_tables))
     return UnsplitCsv();
   std::string why;
   if (!MaySplitCsv(config)) why = "the job has --max-failed-tasks or --task-per-split";
@@ -56,7 +56,7 @@ Result<UnsplitCsv> DecideCsvSplits(Env& env, bool reads_header, bool has_own_siz
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const wire::InputFile& file = spec.inputs[i];
     if (file.compression != wire::Compression::kNone || file.size_bytes <= whole_bytes) continue;
-    if (FormatOfFile(config.reading, file.path) != wire::InputFormat::kCsv) continue;
+    if (!FormatOfFile(config.reading, file.path).guesses_cuts()) continue;
     if (largest == nullptr || file.size_bytes > largest->size_bytes) largest = &file;
     if (why.empty() && !is_safe && inspected.size() < kInspectedCsvFiles) inspected.push_back(i);
   }

@@ -56,7 +56,7 @@ Status SetOutputFormat(const RunOptions& options, const PluginJob& job, wire::Jo
 // Jobs that read files themselves have no use for records, and others have none for files.
 Status CheckFileAccess(const PluginJob& job, const wire::JobConfig& config) {
   const bool reads_files = job.input_format == "file";
-  if (reads_files != (config.reading.input_format == wire::InputFormat::kFile)) {
+  if (reads_files != IsReadByPlugin(config.reading.input_format)) {
     return Fail(ErrorCode::kInvalidArgument,
                 reads_files ? StrCat("--input-format: job ", job.name,
                                      " reads files itself: leave the option out")

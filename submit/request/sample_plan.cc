@@ -27,8 +27,7 @@ Entry EntryOfFile(const wire::JobConfig& config, const wire::InputFile& file) {
   if (!CanBeCut(config, file)) return Entry::kBeginning;
   if (file.compression == wire::Compression::kBgzf) return Entry::kBgzfBlock;
   if (file.compression == wire::Compression::kBzip2) return Entry::kBzip2Block;
-  const bool is_csv = FormatOfFile(config.reading, file.path) == wire::InputFormat::kCsv;
-  return is_csv ? Entry::kCsvRow : Entry::kAnywhere;
+  return FormatOfFile(config.reading, file.path).guesses_cuts() ? Entry::kCsvRow : Entry::kAnywhere;
 }
 
 // What one place of such a file takes, in stored bytes.

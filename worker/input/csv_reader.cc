@@ -118,7 +118,7 @@ class CsvReader final : public TextReader {
 
 }  // namespace
 
-std::unique_ptr<RecordReader> OpenCsv(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kCsv>, RecordInput& input) {
   return std::make_unique<CsvReader>(input);
 }
 

@@ -1,5 +1,4 @@
-#include "worker/input/damage_reader.h"
-
+// Reads a file to its end to find out whether it is damaged.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -34,7 +33,7 @@ std::string WhyContentIsWrong(const std::string& path, std::string_view head) {
   const std::string name = Lowercase(BaseName(path));
   const auto has = [&](std::string_view part) { return name.rfind(part) < name.size(); };
   if (const auto named = wire::FormatByName(path); named && wire::IsStream(named)) {
-    const wire::TableFormat& row = wire::TraitsOf(*named);
+    const wire::Format& row = wire::FormatRow(*named);
     // A plain .wat may be WebAssembly.
     if ((std::ranges::any_of(row.suffixes, has) || has(".wet")) && !head.starts_with(row.magic))
       return head.empty() ? "is empty" : StrCat("does not begin with a ", row.title, " record");
@@ -113,9 +112,8 @@ class DamageReader final : public RecordReader {
     wire::Split split{file_, 0, stat.size_bytes};
     split.file.sample_hash = 0;  // OpenFile() has checked it
     if (may_grow_file_) split.file.mtime_ns = 0;
-    TableOpener* const open = kTableOpeners[static_cast<size_t>(format)];
-    MR_ASSIGN_OR_RETURN(rows_,
-                        open({env_, split, {}, {}, format, ParquetReaderShare(task_bytes_)}));
+    const TableInput input{env_, split, {}, {}, format, ParquetReaderShare(task_bytes_)};
+    MR_ASSIGN_OR_RETURN(rows_, OpenFormat(format, input));
     MR_RETURN_IF_ERROR(SelectNoColumns(*rows_));
     return true;
   }

@@ -150,7 +150,7 @@ class FileRows final : public TableReader {
 
 }  // namespace
 
-Result<std::unique_ptr<TableReader>> OpenFileRows(const TableInput& input) {
+OpenedTable OpenReader(FormatTag<wire::FileFormat::kWholeFile>, const TableInput& input) {
   return std::make_unique<FileRows>(input);
 }
 

@@ -1,7 +1,6 @@
 // The reader of each input format. RecordReader::Open() and TableReader::Open() choose among them.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -18,7 +17,7 @@ struct RecordRange {
   uint64_t end = 0;
 };
 
-// The argument of a RecordOpener, which takes the buffer. Valid only during the call.
+// The argument of OpenReader(), which takes the buffer. Valid only during the call.
 struct RecordInput {
   // Starts at range.begin if a record certainly begins there. Otherwise, it starts earlier, by the
   // bytes that tell whether one does: the longest of RecordEnds().
@@ -30,20 +29,34 @@ struct RecordInput {
   char separator;          // of CSV
   wire::RowBounds bounds;  // of GuessRowBounds(), or zeros; the reader sets `next` if it is unknown
 };
-using RecordOpener = std::unique_ptr<RecordReader>(RecordInput& input);
-RecordOpener OpenLines, OpenBlocks, OpenWhole, OpenFixed, OpenCsv, OpenDelimited, OpenStanzas;
-// In the order of wire::InputFormat. Null for kFile and kRows, which have no records.
-inline constexpr std::array<RecordOpener*, wire::kInputFormatCount> kRecordOpeners = {
-    OpenLines,     OpenBlocks,  OpenWhole, OpenFixed, OpenCsv,
-    OpenDelimited, OpenStanzas, nullptr,   nullptr};
+using OpenedRecords = std::unique_ptr<RecordReader>;
+using OpenedTable = Result<std::unique_ptr<TableReader>>;
 
-using TableOpener = Result<std::unique_ptr<TableReader>>(const TableInput& input);
-TableOpener OpenParquetRows;  // returns null if the file does not begin like Parquet
-TableOpener OpenTextRows, OpenWarcRows, OpenFileRows;
-// In the order of wire::FileFormat.
-inline constexpr std::array kTableOpeners = {OpenParquetRows, OpenTextRows, OpenTextRows,
-                                             OpenWarcRows, OpenFileRows};
-static_assert(kTableOpeners.size() == wire::kTableFormats.size());
+// Declares OpenReader() for a value of wire::InputFormat or wire::FileFormat. The format's source
+// file defines the overload for its kind of input; otherwise the worker does not link. These are
+// friends because a specialisation of a template would have to be declared here for each format.
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wnon-template-friend"
+#endif
+template <auto kFormat>
+struct FormatTag {
+  friend OpenedRecords OpenReader(FormatTag, RecordInput& input);
+  friend OpenedTable OpenReader(FormatTag, const TableInput& input);
+};
+
+// Calls the OpenReader() of `format`, searching wire::kFormats from row kRow. Returns null for an
+// unknown format, and for kFile and kRows, which have no reader of their own.
+template <size_t kRow = 0, class Enum>
+auto OpenFormat(Enum format, auto& input) -> decltype(OpenReader(FormatTag<Enum{}>(), input)) {
+  constexpr wire::Format kThis = wire::kFormats[kRow];
+  if constexpr (std::holds_alternative<Enum>(kThis.id) && kThis.name != "file" &&
+                kThis.name != "rows") {
+    constexpr Enum kId = std::get<Enum>(kThis.id);
+    if (format == kId) return OpenReader(FormatTag<kId>(), input);
+  }
+  if constexpr (kRow + 1 < wire::kFormats.size()) return OpenFormat<kRow + 1>(format, input);
+  return nullptr;
+}
 
 // Returns `first` and `next_guess` for a split of an uncompressed CSV file. A guess depends only on
 // the file and the place of the cut. Errors: those of OpenByteSource() and of reading.
@@ -53,7 +66,7 @@ Result<wire::RowBounds> GuessRowBounds(Env& env, const wire::Split& split, char 
 // For Batch::input_bytes: the bytes consumed of the range, or the compressed bytes read.
 uint64_t ConsumedBytes(InputBuffer& buffer, RecordRange range);
 
-// Whether OpenParquetRows() has kept the footer of this file in a store.
+// Whether the Parquet reader has kept the footer of this file in a store.
 bool HasCachedFooter(const std::string& path);
 
 inline bool MayBeUncompressed(const wire::InputFile& file) {
@@ -68,5 +81,12 @@ Result<std::string> ReadContentHead(Env& env, const wire::InputFile& file);
 // those of TableReader::Select().
 Result<std::unique_ptr<RecordReader>> MakeColumnReader(std::unique_ptr<TableReader> table,
                                                        const wire::JobConfig& config);
+
+// The reader of the job that finds damaged files (common/wire/check_job.h).
+// A file is damaged if its compression, its Parquet or its WARC is truncated or invalid, or if it
+// is not what its name promises. The result is the same for every job and every choice of columns.
+// Errors of Next(): those that say nothing about the file's bytes, such as a missing permission.
+std::unique_ptr<RecordReader> MakeDamageReader(Env& env, const wire::InputFile& file,
+                                               const wire::JobConfig& config);
 
 }  // namespace mr::worker

@@ -102,7 +102,7 @@ InputPrefetch::Pattern InputPrefetch::PatternOf(const wire::Split& split) const 
   const auto fits = [&](uint64_t bytes) {
     return SpansFile(split) && file.size_bytes <= std::min(bytes, prefetcher_->piece_bytes());
   };
-  if (config_.reading.input_format == wire::InputFormat::kFile || wire::IsCheckJob(config_))
+  if (IsReadByPlugin(config_.reading.input_format) || wire::IsCheckJob(config_))
     return fits(file.size_bytes) ? Pattern::kFrontToBack : Pattern::kAnywhere;
   if (!wire::ReadsTables(config_.reading) || fits(kWholeTableBytesMax))
     return Pattern::kFrontToBack;

@@ -133,15 +133,15 @@ class BlockReader final : public TextReader {
 
 }  // namespace
 
-std::unique_ptr<RecordReader> OpenLines(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kLines>, RecordInput& input) {
   return std::make_unique<LineReader>(input);
 }
 
-std::unique_ptr<RecordReader> OpenDelimited(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kDelimited>, RecordInput& input) {
   return std::make_unique<LineReader>(input, input.config.reading.delimiter);
 }
 
-std::unique_ptr<RecordReader> OpenBlocks(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kBlocks>, RecordInput& input) {
   return std::make_unique<BlockReader>(input, input.header);
 }
 

@@ -268,7 +268,8 @@ bool HasCachedFooter(const std::string& path) {
   return last_footer.path == path && last_footer.reads.size() > 1;  // the first read is the head
 }
 
-Result<std::unique_ptr<TableReader>> OpenParquetRows(const TableInput& input) {
+// Returns null if the file does not begin like Parquet.
+OpenedTable OpenReader(FormatTag<wire::FileFormat::kParquet>, const TableInput& input) {
   const auto& [env, split, config, request, format, memory] = input;
   MR_ASSIGN_OR_RETURN(auto opened, OpenAsListed(env, split.file));
   MR_ASSIGN_OR_RETURN(const FileStat stat, opened->Stat());

@@ -8,7 +8,6 @@
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/wire/check_job.h"
-#include "worker/input/damage_reader.h"
 #include "worker/input/formats.h"
 #include "worker/input/same_input.h"
 #include "worker/table/json_rows.h"
@@ -127,18 +126,18 @@ uint64_t RoundUp(uint64_t offset, uint64_t record_bytes) {
 
 // Whether the split at the beginning of a file has all its records.
 bool IsUncut(const wire::InputFile& file, const wire::JobConfig& config) {
-  const InputFormatRow::Cuts cuts = FormatRow(config.reading.input_format).cuts;
-  if (cuts != InputFormatRow::Cuts::kGuessed) return cuts == InputFormatRow::Cuts::kNever;
+  const wire::Format::Cuts cuts = FormatRow(config.reading.input_format).cuts;
+  if (cuts != wire::Format::Cuts::kGuessed) return cuts == wire::Format::Cuts::kNever;
   return !config.plan.split_csv || file.compression != wire::Compression::kNone;
 }
 
 // Where reading must start to find the first record of the split (formats.h).
 uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::JobConfig& config) {
   if (file.compression != wire::Compression::kNone) return begin;
-  const InputFormatRow& format = FormatRow(config.reading.input_format);
+  const wire::Format& format = FormatRow(config.reading.input_format);
   if (IsUncut(file, config)) return file.data_begin;
-  if (format.cuts == InputFormatRow::Cuts::kGuessed) return begin;
-  if (format.end == InputFormatRow::End::kFixedSize)
+  if (format.guesses_cuts()) return begin;
+  if (format.end == wire::Format::End::kFixedSize)
     return RoundUp(begin, config.reading.record_bytes);
   if (begin == file.data_begin) return begin;
   uint64_t look_back = 0;
@@ -146,16 +145,16 @@ uint64_t StartOffset(uint64_t begin, const wire::InputFile& file, const wire::Jo
     look_back = std::max<uint64_t>(look_back, end.size());
   const uint64_t start = begin - std::min(begin, look_back);
   // The rest of a byte order mark would make a blank first line look like part of a stanza.
-  return format.end == InputFormatRow::End::kBlankLine && start < kUtf8Mark.size() ? 0 : start;
+  return format.end == wire::Format::End::kBlankLine && start < kUtf8Mark.size() ? 0 : start;
 }
 
 }  // namespace
 
-std::unique_ptr<RecordReader> OpenWhole(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kWhole>, RecordInput& input) {
   return std::make_unique<WholeReader>(input);
 }
 
-std::unique_ptr<RecordReader> OpenFixed(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kFixed>, RecordInput& input) {
   return std::make_unique<FixedReader>(input);
 }
 
@@ -190,20 +189,20 @@ std::string RecordReader::Batch::TextOf(size_t index) const {
 Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::Split& split,
                                                          const wire::JobConfig& config) {
   if (wire::IsCheckJob(config)) return MakeDamageReader(env, split.file, config);
-  const wire::InputFormat format = config.reading.input_format;
+  const wire::Format& format = FormatRow(config.reading.input_format);
+  const bool is_fixed = format.end == wire::Format::End::kFixedSize;
   const uint64_t record_bytes = config.reading.record_bytes;
   if (split.begin > split.end) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat("the split [", split.begin, ", ", split.end, ") of ", split.file.path,
                        " ends before it begins"));
   }
-  if (format == wire::InputFormat::kFixed)
-    MR_RETURN_IF_ERROR(CheckRecordBytes(split, record_bytes));
+  if (is_fixed) MR_RETURN_IF_ERROR(CheckRecordBytes(split, record_bytes));
   const uint64_t data_begin = split.file.data_begin;
   const CheckInput check = config.reading.growing_inputs ? CheckInput::kMayGrow : CheckInput::kYes;
   const bool uncut = IsUncut(split.file, config);
   wire::RowBounds bounds;
-  const bool is_csv = format == wire::InputFormat::kCsv;
+  const bool is_csv = format.guesses_cuts();
   MR_ASSIGN_OR_RETURN(char separator, is_csv ? CsvSeparatorOf(config.reading) : Result<char>('\0'));
   if (separator == 0) separator = ',';
   if (is_csv && !uncut) {
@@ -216,13 +215,12 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
   const bool compressed = source->is_decoder();
   // Fixed records are counted from the start of the file, so a wrong size makes the whole file
   // invalid. Report it before any work is done.
-  if (format == wire::InputFormat::kFixed && !compressed &&
-      source->raw_size() % record_bytes != 0) {
+  if (is_fixed && !compressed && source->raw_size() % record_bytes != 0) {
     return Fail(ErrorCode::kInvalidArgument,
                 StrCat(split.file.path, " has ", source->raw_size(),
                        " bytes, which is not a multiple of the record size ", record_bytes));
   }
-  const bool whole = format == wire::InputFormat::kWhole;
+  const bool whole = format.records == wire::Format::Records::kOnePerFile;
   const bool empty = begin == split.end && !compressed && !whole;
   const bool has_next = bounds.next_guess > 0;
   if (empty || (uncut && split.begin > data_begin)) {
@@ -240,16 +238,15 @@ Result<std::unique_ptr<RecordReader>> RecordReader::Open(Env& env, const wire::S
   const ByteSource* const file = source.get();
   auto buffer =
       std::make_unique<InputBuffer>(std::move(source), compressed ? 0 : start, buffer_end);
-  const auto index = static_cast<size_t>(format);
-  if (index >= kRecordOpeners.size() || kRecordOpeners[index] == nullptr) {
-    return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config.reading),
-                                                " does not read ", split.file.path, " in records"));
-  }
   // If the beginning of the data is known, reading starts there.
   const uint32_t header = split.begin == 0 && data_begin == 0 ? config.reading.skip_header : 0;
   const uint64_t split_bytes = split.end - split.begin;
   RecordInput input{std::move(buffer), range, split_bytes, header, config, separator, bounds};
-  std::unique_ptr<RecordReader> reader = kRecordOpeners[index](input);
+  auto reader = OpenFormat(config.reading.input_format, input);
+  if (reader == nullptr) {
+    return Fail(ErrorCode::kUnsupported, StrCat("--input-format ", InputFormatText(config.reading),
+                                                " does not read ", split.file.path, " in records"));
+  }
   reader->source_ = file;
   reader->may_grow_ = config.reading.growing_inputs;
   reader->has_open_end_ = end.is_open;

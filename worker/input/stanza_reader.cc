@@ -100,7 +100,7 @@ class StanzaReader final : public TextReader {
 
 }  // namespace
 
-std::unique_ptr<RecordReader> OpenStanzas(RecordInput& input) {
+OpenedRecords OpenReader(FormatTag<wire::InputFormat::kStanzas>, RecordInput& input) {
   return std::make_unique<StanzaReader>(input);
 }
 

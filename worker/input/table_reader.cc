@@ -55,7 +55,7 @@ Result<table::FileFormat> RecogniseContent(Env& env, const wire::InputFile& file
   if (head.empty()) return named;
   if (BeginsAsJsonObject(head)) return table::FileFormat::kJsonLines;
   // As JSON lines, all of it would be bad records.
-  const wire::TableFormat& row = wire::TraitsOf(named);
+  const wire::Format& row = wire::FormatRow(named);
   return Fail(
       ErrorCode::kDataLoss,
       StrCat(file.path, " is not ", row.title, ", though its name says so: it begins with '",
@@ -68,12 +68,12 @@ Result<std::unique_ptr<TableReader>> OpenByFormat(TableInput input) {
   if (expected != table::FileFormat::kCsv && expected != table::FileFormat::kWholeFile) {
     if (MayBeUncompressed(input.split.file)) {
       input.format = table::FileFormat::kParquet;
-      MR_ASSIGN_OR_RETURN(auto reader, OpenParquetRows(input));
+      MR_ASSIGN_OR_RETURN(auto reader, OpenReader(FormatTag<wire::FileFormat::kParquet>(), input));
       if (reader != nullptr) return reader;
     }
     MR_ASSIGN_OR_RETURN(input.format, RecogniseContent(input.env, input.split.file, expected));
   }
-  return kTableOpeners[static_cast<size_t>(input.format)](input);
+  return OpenFormat(input.format, input);
 }
 
 }  // namespace

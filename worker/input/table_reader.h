@@ -1,4 +1,4 @@
-// Reads the rows of a table in any format of common/wire/table_formats.h.
+// Reads the rows of a table in any format of common/wire/formats.h.
 #pragma once
 
 #include <cstddef>

@@ -186,10 +186,14 @@ class TextRows final : public TableReader {
 
 }  // namespace
 
-Result<std::unique_ptr<TableReader>> OpenTextRows(const TableInput& input) {
+OpenedTable OpenReader(FormatTag<wire::FileFormat::kJsonLines>, const TableInput& input) {
   wire::JobConfig text_config = ConfigForRowText(input);
   MR_ASSIGN_OR_RETURN(TableLines lines, OpenTableLines(input.env, input.split, text_config));
   return std::make_unique<TextRows>(input, std::move(text_config), std::move(lines));
+}
+
+OpenedTable OpenReader(FormatTag<wire::FileFormat::kCsv>, const TableInput& input) {
+  return OpenReader(FormatTag<wire::FileFormat::kJsonLines>(), input);  // input.format is kCsv
 }
 
 }  // namespace mr::worker

@@ -119,7 +119,7 @@ class WarcRows final : public TableReader {
 
 }  // namespace
 
-Result<std::unique_ptr<TableReader>> OpenWarcRows(const TableInput& input) {
+OpenedTable OpenReader(FormatTag<wire::FileFormat::kWarc>, const TableInput& input) {
   return std::make_unique<WarcRows>(input);
 }
 

@@ -82,7 +82,7 @@ Attempted<void> MapAttempt::CheckConfig() const {
                                kMaxPartitions, " reduce tasks per job"));
   }
   const std::string_view format = def_.input_format != nullptr ? def_.input_format : "";
-  if ((format == "file") != (config_.reading.input_format == wire::InputFormat::kFile) ||
+  if ((format == "file") != IsReadByPlugin(config_.reading.input_format) ||
       (format == "rows") != (config_.reading.input_format == wire::InputFormat::kRows)) {
     const char* const input = format == "file"   ? "files itself"
                               : format == "rows" ? "rows"

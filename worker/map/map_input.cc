@@ -60,9 +60,8 @@ Attempted<void> MapInput::MapAll(const Target& target) {
   for (size_t index = 0; index < work_.splits.size(); ++index) {
     PrefetchFrom(index);
     const wire::Split& split = work_.splits[index];
-    auto mapped = config_.reading.input_format == wire::InputFormat::kFile
-                      ? MapFile(target, split)
-                      : MapSplit(target, split);
+    auto mapped = IsReadByPlugin(config_.reading.input_format) ? MapFile(target, split)
+                                                               : MapSplit(target, split);
     if (!mapped) return mapped;
   }
   prefetch_.End();

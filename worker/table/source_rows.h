@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "common/abi/mr_abi.h"
-#include "common/wire/table_formats.h"
+#include "common/wire/formats.h"
 
 namespace mr::table {
 

@@ -26,7 +26,7 @@ bool BeginsAtCsvCut(const JobEntry& job, uint32_t map) {
   const auto pieces = job.plan.PiecesOf(map);
   if (pieces.empty() || pieces.front().begin == 0) return false;
   if (!wire::ReadsTables(config.reading))
-    return config.reading.input_format == wire::InputFormat::kCsv;
+    return FormatRow(config.reading.input_format).guesses_cuts();
   return wire::IsCsvTable(config.reading, job.plan.inputs()[pieces.front().input].path);
 }
 

@@ -116,11 +116,11 @@ void ArrangeAsHadoop(const wire::JobConfig& config, const InputList& inputs,
 // `cuts` may be null: this only finds out whether the step is large enough.
 std::optional<size_t> Cut(const wire::JobConfig& config, const InputList& inputs, uint64_t step,
                           SplitPlan::Cuts* cuts) {
-  const InputFormatRow& format = FormatRow(config.reading.input_format);
-  if (format.end == InputFormatRow::End::kFixedSize)
+  const wire::Format& format = FormatRow(config.reading.input_format);
+  if (format.end == wire::Format::End::kFixedSize)
     step = std::max(step / config.reading.record_bytes, uint64_t{1}) * config.reading.record_bytes;
   const bool by_count =
-      format.cuts == InputFormatRow::Cuts::kByCount && config.splits.splits_per_file > 1;
+      format.cuts == wire::Format::Cuts::kByCount && config.splits.splits_per_file > 1;
   const bool alone = IsTaskPerSplit(config, inputs);
   const bool by_lines = config.splits.split_lines > 0;
   const bool files_as_rows = wire::ReadsFilesAsRows(config.reading);

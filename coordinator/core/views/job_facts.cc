@@ -243,10 +243,10 @@ bool JoinSpreads(const wire::JobCode& code, const JoinFacts& join, std::string_v
 void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   const wire::JobConfig& config = job.spec.config;
   const wire::InputFormat format = config.reading.input_format;
-  const InputFormatRow::Cuts cuts = FormatRow(format).cuts;
+  const wire::Format& row = FormatRow(format);
   const bool uncut = config.splits.per_file ||
-                     (HasRecords(format) && cuts == InputFormatRow::Cuts::kNever) ||
-                     (cuts == InputFormatRow::Cuts::kGuessed && !config.plan.split_csv);
+                     (HasRecords(format) && row.cuts == wire::Format::Cuts::kNever) ||
+                     (row.guesses_cuts() && !config.plan.split_csv);
   const InputList& inputs = job.plan.inputs();
   facts.input_bytes = inputs.total_bytes();
   std::optional<uint32_t> largest;
@@ -254,7 +254,7 @@ void FillWholeFile(const JobEntry& job, JobFacts& facts) {
   inputs.ForEachShape([&](uint32_t index, const FileShape& file) {
     // The name of a table tells whether it is CSV. It must be unpacked, so it is looked at last.
     const bool is_whole =
-        uncut || !IsCuttable(file.compression, format) ||
+        uncut || !IsCuttable(file.compression, row) ||
         (wire::ReadsTables(config.reading) && file.size_bytes > config.splits.split_bytes &&
          !CanBeCut(config, inputs[index]));
     if (is_whole && (!largest || file.size_bytes > bytes)) {

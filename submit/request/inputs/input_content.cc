@@ -185,7 +185,7 @@ class InputJudge {
  private:
   // Sets the compression, unless the content decides it. Returns whether it has.
   bool SetWithoutContent(wire::InputFile& file) const {
-    if (config_.reading.input_format == wire::InputFormat::kFile)
+    if (IsReadByPlugin(config_.reading.input_format))
       file.compression = given_.value_or(wire::Compression::kNone);
     else if (given_ || !is_text_)
       file.compression = given_ ? *given_ : CompressionFor(ExpectedContent(file.path).kind);

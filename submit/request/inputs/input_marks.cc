@@ -28,11 +28,10 @@ constexpr size_t kUsualHeaderBytes = 16u << 10;  // more is read only if it is n
 // task tells the next one where to begin.
 bool NeedsDataBegin(const wire::JobConfig& config, const wire::InputFile& file) {
   if (config.reading.skip_header == 0 || config.splits.per_file) return false;
-  const InputFormatRow& format = FormatRow(FormatOfFile(config.reading, file.path));
-  const bool has_cheap_ends = format.cuts != InputFormatRow::Cuts::kNever &&
-                              format.cuts != InputFormatRow::Cuts::kGuessed &&
-                              format.end != InputFormatRow::End::kNone &&
-                              format.end != InputFormatRow::End::kBlankLine;
+  const wire::Format& format = FormatOfFile(config.reading, file.path);
+  const bool has_cheap_ends =
+      format.cuts != wire::Format::Cuts::kNever && format.cuts != wire::Format::Cuts::kGuessed &&
+      format.end != wire::Format::End::kOpaque && format.end != wire::Format::End::kBlankLine;
   return has_cheap_ends && file.size_bytes > config.splits.split_bytes &&
          file.compression == wire::Compression::kNone;
 }
@@ -43,7 +42,7 @@ Result<uint64_t> FindDataBegin(const ReadableFile& file, uint64_t size,
                                const wire::ReadingConfig& reading) {
   const uint64_t count = reading.skip_header;
   const auto unless_empty = [size](uint64_t begin) { return begin < size ? begin : 0; };
-  if (FormatRow(reading.input_format).end == InputFormatRow::End::kFixedSize)
+  if (FormatRow(reading.input_format).end == wire::Format::End::kFixedSize)
     return unless_empty(std::min(size / reading.record_bytes, count) * reading.record_bytes);
   const std::string end = RecordEnds(reading).front();
   const auto read = [&](uint64_t bytes) { return ReadStoredHead(file, std::min(size, bytes)); };

@@ -29,7 +29,7 @@ constexpr size_t kOddFilesLookedInto = 20;  // each costs round trips in a store
 constexpr size_t kOddHeadBytes = 64u << 10;
 
 // Why the file does not seem to be a table; empty if it may be one.
-std::string_view WhyNoTable(Env& env, const wire::InputFile& file) {
+std::string WhyNoTable(Env& env, const wire::InputFile& file) {
   const auto opened = OpenAsListed(env, file);
   const std::string head = opened ? ReadStoredHead(**opened, kOddHeadBytes).value_or("") : "";
   if (BeginsAsParquet(head) || wire::StreamFormatOf(head)) return "";
@@ -38,7 +38,8 @@ std::string_view WhyNoTable(Env& env, const wire::InputFile& file) {
   const std::string_view text =
       Trim(std::string_view(head).substr(head.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
   if (text.empty()) return "";
-  if (!text.starts_with('{')) return "is neither Parquet, JSON lines nor WARC, nor named as CSV";
+  if (!text.starts_with('{'))
+    return "is neither " + ListTableFormats("nor", wire::FileFormat::kCsv) + ", nor named as CSV";
   const size_t line_end = text.find_first_of("\r\n");
   const bool has_rows = line_end != text.npos && Trim(text.substr(0, line_end)).ends_with('}');
   const bool is_document = file.path.ends_with(".json") && head.size() < kOddHeadBytes && !has_rows;
@@ -126,7 +127,7 @@ Status CheckOddFiles(Env& env, const std::vector<InputPattern>& patterns, RowRea
                      const SortedFiles& sorted, std::string_view how_to_read,
                      std::vector<std::string>& warnings) {
   if (sorted.odd.empty()) return {};
-  std::vector<std::string_view> whys(std::min(sorted.odd.size(), kOddFilesLookedInto));
+  std::vector<std::string> whys(std::min(sorted.odd.size(), kOddFilesLookedInto));
   const auto look = [&](size_t i, size_t) {
     const wire::InputFile& file = *sorted.odd[i];
     if (reading != RowReading::kAnyText || file.path.ends_with(".json"))
@@ -227,7 +228,7 @@ void WarnOfHiddenFiles(Env& env, const std::vector<wire::InputFile>& files,
 
 std::string_view RowSuffixOf(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
-  for (const wire::TableFormat& format : wire::kTableFormats) {
+  for (const wire::Format& format : wire::kTableFormats) {
     for (const std::string_view suffix : format.suffixes) {
       if (const size_t at = name.rfind(suffix); at < name.size()) return name.substr(at);
     }

@@ -63,9 +63,10 @@ class SampledText {
 Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
                                   const wire::InputFile& file, uint64_t bytes_max) {
   wire::JobConfig reading = config;
-  reading.reading.input_format = wire::IsCsvTable(config.reading, file.path)
-                                     ? wire::InputFormat::kCsv
-                                     : FormatRow(config.reading.input_format).sampled_as;
+  reading.reading.input_format =
+      wire::IsCsvTable(config.reading, file.path)
+          ? wire::InputFormat::kCsv
+          : FormatRow(config.reading.input_format).sampled_as.value_or(config.reading.input_format);
   if (reading.reading.input_format == wire::InputFormat::kCsv) {
     MR_ASSIGN_OR_RETURN(const char separator, FindCsvSeparator(env, file, config.reading));
     reading.reading.csv_separator = std::string(1, separator);

@@ -155,9 +155,8 @@ class KeySampler {
     const auto visits = PlanVisits(brief, order_);
     if (!visits) return tl::unexpected(FailureOf(visits.error()));
     visit_count_ = visits->size();
-    auto sampled = order_.config.reading.input_format == wire::InputFormat::kFile
-                       ? MapFiles(*visits)
-                       : MapAll(*visits);
+    auto sampled =
+        IsReadByPlugin(order_.config.reading.input_format) ? MapFiles(*visits) : MapAll(*visits);
     if (!sampled) return tl::unexpected(std::move(sampled).error());
     KeySample last = SampleFor(wanted_records_);
     Aim(last, 1);
@@ -252,7 +251,8 @@ class KeySampler {
     }
     is_in_store_ = is_in_store;
     // A record that is a whole file may be large.
-    const bool has_files = order_.config.reading.input_format == wire::InputFormat::kWhole;
+    const bool has_files =
+        FormatRow(order_.config.reading.input_format).records == wire::Format::Records::kOnePerFile;
     const size_t lanes = is_in_store && !has_files ? kSampleLanesInStore
                          : !is_in_store && is_plain && brief.size() <= kFewVisits ? 1
                                                                                   : kSampleLanes;

@@ -167,9 +167,9 @@ Status VisitReader::Advance() {
     Status read = ReadBatch();
     if (read) continue;
     // In a CSV file, the reader has only guessed where a row begins, and may have torn one.
-    const bool has_guessed =
-        visit_.split.begin > 0 && read.error().code == ErrorCode::kInvalidArgument &&
-        FormatOfFile(config_.reading, visit_.split.file.path) == wire::InputFormat::kCsv;
+    const bool has_guessed = visit_.split.begin > 0 &&
+                             read.error().code == ErrorCode::kInvalidArgument &&
+                             FormatOfFile(config_.reading, visit_.split.file.path).guesses_cuts();
     if (!has_guessed) return read;
     is_done_ = true;
     covered_ = visit_.extent;

@@ -504,7 +504,7 @@ Json DescribedTableJson(DescribedTable& described, std::string_view name) {
       described.partition_columns);
   Json json;
   json["path"] = described.path;
-  json["format"] = wire::TraitsOf(described.format.value_or(FileFormat::kCsv)).name;
+  json["format"] = wire::FormatRow(described.format.value_or(FileFormat::kCsv)).name;
   json["files"] = described.files;
   json["size_bytes"] = described.size_bytes;
   json["rows"] = described.rows ? Json(*described.rows) : Json();

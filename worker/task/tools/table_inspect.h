@@ -40,7 +40,7 @@ Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared
 Result<Json> MeasureRows(const TableFiles& tables);
 
 // Returns {"tables": [...]}, with an object for the files of each format and set of columns:
-//   {"path" (of the first one), "format": wire::TableFormat::name, "files", "size_bytes",
+//   {"path" (of the first one), "format": wire::Format::name, "files", "size_bytes",
 //    "rows", "row_groups", "created_by" (null if unknown), "columns", "struct"}
 // Among several files, leaves out those that are not tables. `name`: of the struct. With
 // ReadingConfig::where, it counts the rows that pass.

@@ -23,7 +23,7 @@ TEST(InputFormat, TextAndBack) {
 
 TEST(InputFormat, EveryFormatHasARow) {
   for (unsigned number = 0; number < wire::kInputFormatCount; ++number)
-    EXPECT_NE(FormatRow(static_cast<wire::InputFormat>(number)).syntax, "") << number;
+    EXPECT_NE(FormatRow(static_cast<wire::InputFormat>(number)).name, "") << number;
   wire::JobConfig config;
   config.reading.input_format = static_cast<wire::InputFormat>(wire::kInputFormatCount);
   EXPECT_EQ(InputFormatText(config.reading), "");

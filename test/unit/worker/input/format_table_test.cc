@@ -1,4 +1,4 @@
-// Walks the tables of input formats. A new format fails here until it has a sample.
+// Walks the table of input formats. A new format fails here until it has a sample.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -77,15 +77,16 @@ TEST(FormatTable, EachRecordFormat_OpensItsOwnReader) {
 }
 
 TEST(FormatTable, EachTableFormat_IsRecognisedByItsSuffixesAndMagic) {
-  for (const wire::TableFormat& row : wire::kTableFormats) {
+  for (const wire::Format& row : wire::kTableFormats) {
     SCOPED_TRACE(row.name);
-    EXPECT_EQ(&wire::TraitsOf(row.format), &row);
-    EXPECT_EQ(wire::StreamFormatOf(row.magic) == row.format, wire::IsStream(row.format));
+    const auto format = std::get<wire::FileFormat>(row.id);
+    EXPECT_EQ(&wire::FormatRow(format), &row);
+    EXPECT_EQ(wire::StreamFormatOf(row.magic) == format, wire::IsStream(format));
     for (const auto& suffixes : {row.suffixes, row.weak_suffixes}) {
       for (const std::string_view suffix : suffixes) {
         if (suffix.empty()) continue;
-        EXPECT_EQ(wire::FormatByName(StrCat("/in/a", suffix)), row.format);
-        EXPECT_EQ(wire::FormatByName(StrCat("/in/a", suffix, ".gz")), row.format);
+        EXPECT_EQ(wire::FormatByName(StrCat("/in/a", suffix)), format);
+        EXPECT_EQ(wire::FormatByName(StrCat("/in/a", suffix, ".gz")), format);
         EXPECT_EQ(wire::FormatByName(StrCat("/in/a", suffix, ".txt")), std::nullopt);
       }
     }
@@ -103,20 +104,21 @@ TEST(FormatTable, EachTableFormat_GivesItsRowsOnceWhereverItIsCut) {
                                                            {"warc", warc + warc},
                                                            {"files", warc}};
   mr::test::MemoryEnv env;
-  for (const wire::TableFormat& row : wire::kTableFormats) {
+  for (const wire::Format& row : wire::kTableFormats) {
     SCOPED_TRACE(row.name);
-    const bool is_single = row.layout == wire::RowLayout::kSingle;
+    const auto format = std::get<wire::FileFormat>(row.id);
+    const bool is_single = row.records == wire::Format::Records::kOnePerFile;
     wire::JobConfig config;
     ASSERT_TRUE(ParseInputFormat(is_single ? "files" : "rows", config.reading));
     config.plan.split_csv = true;
     const wire::InputFile file = Store(env, row.suffixes[0], samples.at(row.name));
-    EXPECT_EQ(CanBeCut(config, file), !is_single && !wire::IsStream(row.format));
+    EXPECT_EQ(CanBeCut(config, file), !is_single && !wire::IsStream(format));
     for (uint64_t cut = 1; cut < file.size_bytes; ++cut) {
       Texts rows;
       for (const auto& split :
            {wire::Split{file, 0, cut}, wire::Split{file, cut, file.size_bytes}}) {
         const auto reader = TableReader::Open(env, split, config).value();
-        ASSERT_EQ(reader->format(), row.format);
+        ASSERT_EQ(reader->format(), format);
         ASSERT_FALSE(reader->FindColumns().value().children.empty());
         ASSERT_TRUE(SelectNoColumns(*reader));
         AppendRecords(*reader, rows);
