@@ -12,6 +12,7 @@ namespace mr::wire {
 
 inline constexpr char kColumnsParam[] = "mr_columns", kTypesParam[] = "mr_types";
 inline constexpr char kJsonParam[] = "mr_json", kMixedParam[] = "mr_mixed";
+inline constexpr char kUnfilteredTagParam[] = "mr_where_exempt";
 // JSON objects with the parameters of one request for each input tag, and for each side table.
 inline constexpr char kTagsParam[] = "mr_tags", kLookupsParam[] = "mr_lookups";
 
@@ -40,7 +41,7 @@ inline ReadRequest ReadRequestOf(const std::map<std::string, std::string>& param
     if (name == kJsonParam) request.prints_others = value == "whole";
     if (name == kMixedParam) request.takes_mixed_text = value == "text";
     if (name == "mr_warcinfo") request.omits_metadata = value == "omit";
-    if (name == "mr_where_exempt") request.unfiltered_tag = value;
+    if (name == kUnfilteredTagParam) request.unfiltered_tag = value;
   }
   return request;
 }

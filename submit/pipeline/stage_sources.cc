@@ -10,6 +10,7 @@
 #include "common/output/labels.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
+#include "common/wire/read_request.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_receipts.h"
 
@@ -88,7 +89,8 @@ Result<StageSources::Listing*> StageSources::List(const std::vector<InputPattern
   wire::JobConfig config = job.options.config;
   // The patterns have one tag. TableReader::Open() exempts the rows of its files.
   const std::string& tag = patterns.front().tag;
-  if (!tag.empty() && std::ranges::count(job.options.params, StrCat("mr_where_exempt=", tag)) > 0)
+  if (!tag.empty() &&
+      std::ranges::count(job.options.params, StrCat(wire::kUnfilteredTagParam, "=", tag)) > 0)
     config.reading.where.clear();
   for (Listing& listing : lists_) {
     if (listing.patterns == patterns && listing.where == config.reading.where) return &listing;

@@ -181,10 +181,10 @@ Result<std::unique_ptr<RowReader>> OpenRowReader(Env& env, const wire::Split& sp
   // The layout says where the data begins, because it knows sep= lines and all kinds of line ends.
   wire::Split whole_split = split;
   whole_split.file.data_begin = 0;
-  wire::JobConfig reading = config;
-  reading.reading.skip_header = 0;
-  reading.reading.csv_separator = std::string(1, layout.separator);
-  MR_ASSIGN_OR_RETURN(auto lines, RecordReader::Open(env, whole_split, reading));
+  wire::JobConfig line_config = config;
+  line_config.reading.skip_header = 0;
+  line_config.reading.csv_separator = std::string(1, layout.separator);
+  MR_ASSIGN_OR_RETURN(auto lines, RecordReader::Open(env, whole_split, line_config));
   const bool cuts_lines = config.reading.input_format == wire::InputFormat::kLines &&
                           (job_flags & rows::kRowFlags) != 0;
   auto reader = std::make_unique<RowReader>(std::move(lines), std::move(layout), split.file.path,

@@ -39,7 +39,7 @@ class MapAttempt {
         input_(context, def, work) {}
 
   Attempted<wire::MapResult> Run() {
-    if (auto fits = CheckConfig(); !fits) return tl::unexpected(std::move(fits).error());
+    MR_RETURN_IF_ERROR(CheckConfig());
     uint64_t total = 0;
     for (const wire::Split& split : work_.splits) total += split.end - split.begin;
     box_.bytes_total.store(total, std::memory_order_relaxed);
@@ -58,9 +58,6 @@ class MapAttempt {
   Attempted<void> CheckConfig() const;
   Attempted<wire::MapResult> RunMapOnly();
   Attempted<wire::MapResult> RunCollecting();
-  void Count(const char* name, uint64_t count) {
-    context_.counters[name] += static_cast<int64_t>(count);
-  }
 
   AttemptContext& context_;
   const wire::JobConfig& config_;
@@ -110,13 +107,12 @@ Attempted<void> MapAttempt::CheckConfig() const {
 }
 
 Attempted<wire::MapResult> MapAttempt::RunCollecting() {
-  auto job = UserJob::Create(def_, context_);
-  if (!job) return tl::unexpected(std::move(job).error());
+  MR_ASSIGN_OR_RETURN(std::unique_ptr<UserJob> job, UserJob::Create(def_, context_));
   InputPrefetch& inputs = input_.prefetch();
   const MapMemory memory =
       MapMemory::Of(config_.limits.task_memory_bytes, DecoderBytesOf(inputs, work_.splits),
                     HasParquetInput(inputs, work_.splits, config_.reading), inputs.memory_bytes());
-  Collecting records(context_, **job, work_, memory.collector_bytes);
+  Collecting records(context_, *job, work_, memory.collector_bytes);
   WindowSink sink(box_, [&](std::string_view frames) { return records.Consume(frames); });
   records.OfferFolding(sink.abi());
   bool offers_keys = false;
@@ -134,19 +130,18 @@ Attempted<wire::MapResult> MapAttempt::RunCollecting() {
     if (sink.failure()) return tl::unexpected(*sink.failure());
     return {};
   };
-  auto mapped = input_.MapAll({**job, sink.abi(), check});
-  if (!mapped) return tl::unexpected(std::move(mapped).error());
+  MR_RETURN_IF_ERROR(input_.MapAll({*job, sink.abi(), check}));
   sink.Flush();
-  if (auto sound = check(); !sound) return tl::unexpected(std::move(sound).error());
+  MR_RETURN_IF_ERROR(check());
   const mr_sink& abi = sink.abi();
-  Count("mr.map_output_records", abi.folded_records);
-  Count("mr.map_output_bytes", abi.folded_bytes);
-  if (abi.folded_records > 0) Count("mr.combine_input_records", abi.folded_records);
+  context_.Count("mr.map_output_records", abi.folded_records);
+  context_.Count("mr.map_output_bytes", abi.folded_bytes);
+  context_.CountIfAny("mr.combine_input_records", abi.folded_records);
   auto result = records.Finish();
   // The collector finds few equal keys among records that the plugin has folded.
   const auto emitted = static_cast<uint64_t>(context_.counters["mr.map_output_records"]);
   if (abi.folded_records > emitted / 10) context_.counters.erase("mr.combiner_off");
-  (*job)->CollectCounters();
+  job->CollectCounters();
   return result;
 }
 
@@ -154,29 +149,18 @@ Attempted<wire::MapResult> MapAttempt::RunMapOnly() {
   auto writer = OutputWriter::Create(context_.outputs(), config_, context_.assignment.attempt);
   if (!writer) return tl::unexpected(FailureOfOutput(writer.error()));
   OutputSinks sinks(**writer, context_, def_);
-  if (auto usable = sinks.Check(); !usable) return tl::unexpected(std::move(usable).error());
-  auto job = UserJob::Create(def_, context_);
-  if (!job) return tl::unexpected(std::move(job).error());
-  const MapInput::Target target{**job, sinks.main(), [&sinks] { return sinks.Check(); }, &sinks};
+  MR_RETURN_IF_ERROR(sinks.Check());
+  MR_ASSIGN_OR_RETURN(std::unique_ptr<UserJob> job, UserJob::Create(def_, context_));
+  const MapInput::Target target{*job, sinks.main(), [&sinks] { return sinks.Check(); }, &sinks};
   Attempted<std::shared_ptr<void>> join_table;
   if (const auto plan = wire::BroadcastOf(config_))
     join_table = LoadBroadcastSide(context_, *plan, target);
   if (!join_table) return tl::unexpected(std::move(join_table).error());
-  auto mapped = input_.MapAll(target);
-  if (!mapped) return tl::unexpected(std::move(mapped).error());
-  if (auto finished = sinks.Finish(input_.mapped_records()); !finished) {
-    return tl::unexpected(std::move(finished).error());
-  }
-  (*job)->CollectCounters();
-  job->reset();  // its destructor is user code too: let it fail before anything is published
-  const StageScope writing(context_.stages, wire::Stage::kWrite);
-  Status status = (*writer)->Finish();
-  if (status) status = context_.wait_for_commit();
-  if (!status) return tl::unexpected(FailureOf(status.error()));
-  auto files = work_.defers_output ? (*writer)->Defer() : (*writer)->Publish();
-  if (!files) return tl::unexpected(FailureOfOutput(files.error()));
+  MR_RETURN_IF_ERROR(input_.MapAll(target));
+  MR_RETURN_IF_ERROR(sinks.Finish(input_.mapped_records()));
   wire::MapResult result;
-  result.files = std::move(*files);
+  MR_ASSIGN_OR_RETURN(result.files,
+                      CommitOutput(context_, std::move(job), **writer, work_.defers_output));
   return result;
 }
 

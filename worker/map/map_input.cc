@@ -71,9 +71,9 @@ Attempted<void> MapInput::MapAll(const Target& target) {
   if (!finished) return tl::unexpected(AtBlamed(std::move(finished).error()));
   const uint64_t skipped = skip_.count();
   DCHECK_LE(skipped, input_records_) << "skipped records are input records too";
-  if (skipped > 0) Count("mr.skipped_records", skipped);
-  Count("mr.map_input_records", mapped_records());
-  Count("mr.map_input_bytes", input_bytes_);
+  context_.CountIfAny("mr.skipped_records", skipped);
+  context_.Count("mr.map_input_records", mapped_records());
+  context_.Count("mr.map_input_bytes", input_bytes_);
   return {};
 }
 
@@ -361,7 +361,7 @@ wire::Failure MapInput::ReadFailure(const Error& error, const wire::Split& split
 // Counts what the reader has left out of a split, and warns of flaws of its file.
 void MapInput::ReportDropped(const wire::InputFile& file, const RecordReader::Dropped& dropped) {
   const auto warn = [this](const char* counter, const std::string& message) {
-    Count(counter, 1);
+    context_.Count(counter, 1);
     if (context_.log) context_.log(MR_LOG_WARNING, message);
   };
   const TextFlaw flaw = dropped.flaw;
@@ -372,17 +372,17 @@ void MapInput::ReportDropped(const wire::InputFile& file, const RecordReader::Dr
                                      : "mr.recordless_inputs",
          DescribeTextFlaw(file.path, flaw));
   }
-  if (dropped.header_records > 0) Count("mr.header_records", dropped.header_records);
-  if (dropped.unfinished_lines > 0) Count("mr.unfinished_lines", dropped.unfinished_lines);
-  if (dropped.empty_rows > 0) Count("mr.empty_rows", dropped.empty_rows);
-  if (dropped.null_values > 0) Count("mr.null_values", dropped.null_values);
-  if (dropped.unselected.rows > 0) Count("mr.unselected_rows", dropped.unselected.rows);
+  context_.CountIfAny("mr.header_records", dropped.header_records);
+  context_.CountIfAny("mr.unfinished_lines", dropped.unfinished_lines);
+  context_.CountIfAny("mr.empty_rows", dropped.empty_rows);
+  context_.CountIfAny("mr.null_values", dropped.null_values);
+  context_.CountIfAny("mr.unselected_rows", dropped.unselected.rows);
   if (dropped.unselected.row_groups > 0) {
-    Count("mr.unselected_row_groups", dropped.unselected.row_groups);
-    Count("mr.unselected_bytes", dropped.unselected.bytes);
+    context_.Count("mr.unselected_row_groups", dropped.unselected.row_groups);
+    context_.Count("mr.unselected_bytes", dropped.unselected.bytes);
   }
   if (config_.faults.skip_bad_permille > 0 && !config_.reading.column.empty())
-    Count("mr.column_rows", dropped.column_rows);
+    context_.Count("mr.column_rows", dropped.column_rows);
   if (dropped.is_not_utf8) {
     warn("mr.non_utf8_inputs",
          StrCat("input file ", file.path,

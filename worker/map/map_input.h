@@ -60,9 +60,6 @@ class MapInput {
   wire::Failure JudgeRow(wire::Failure failure, const mr_records& records) const;
   wire::Failure ReadFailure(const Error& error, const wire::Split& split) const;
   void ReportDropped(const wire::InputFile& file, const RecordReader::Dropped& dropped);
-  void Count(const char* name, uint64_t count) {
-    context_.counters[name] += static_cast<int64_t>(count);
-  }
 
   AttemptContext& context_;
   const wire::JobConfig& config_;

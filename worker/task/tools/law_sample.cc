@@ -62,20 +62,20 @@ class SampledText {
 
 Result<std::string> ReadBeginning(Env& env, const wire::JobConfig& config,
                                   const wire::InputFile& file, uint64_t bytes_max) {
-  wire::JobConfig reading = config;
-  reading.reading.input_format =
+  wire::JobConfig sampled = config;
+  sampled.reading.input_format =
       wire::IsCsvTable(config.reading, file.path)
           ? wire::InputFormat::kCsv
           : FormatRow(config.reading.input_format).sampled_as.value_or(config.reading.input_format);
-  if (reading.reading.input_format == wire::InputFormat::kCsv) {
+  if (sampled.reading.input_format == wire::InputFormat::kCsv) {
     MR_ASSIGN_OR_RETURN(const char separator, FindCsvSeparator(env, file, config.reading));
-    reading.reading.csv_separator = std::string(1, separator);
-    reading.reading.skip_header =
+    sampled.reading.csv_separator = std::string(1, separator);
+    sampled.reading.skip_header =
         0;  // the test host skips these rows, because they may name the columns
   }
   MR_ASSIGN_OR_RETURN(const std::unique_ptr<RecordReader> reader,
-                      RecordReader::Open(env, wire::Split{file, 0, file.size_bytes}, reading));
-  SampledText text(reading);
+                      RecordReader::Open(env, wire::Split{file, 0, file.size_bytes}, sampled));
+  SampledText text(sampled);
   RecordReader::Batch batch;
   for (bool first = true;;) {
     MR_ASSIGN_OR_RETURN(const bool more, reader->Next(batch));
