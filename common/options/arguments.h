@@ -36,8 +36,8 @@ Result<std::optional<std::string>> TakeCommand(std::span<const Option> options,
 // The error for a command that is not in `known`. It names the nearest known one.
 Error UnknownCommand(std::string_view name, const std::vector<std::string>& known);
 
-// The positional arguments in `rest`. Errors: kInvalidArgument for an unknown option, with the
-// nearest one of `options`.
+// The positional arguments in `rest`. Errors: kInvalidArgument for an unknown option; the message
+// suggests the most similar name in `options`.
 Result<std::vector<std::string>> Positionals(std::span<const Option> options,
                                              std::vector<std::string> rest);
 

@@ -14,7 +14,7 @@ namespace mr::where {
 namespace {
 
 constexpr std::string_view kComparisonCharacters = "=!<>";
-// A comparison precedes those that it begins with.
+// Longer operators come first, so that "<=" is not parsed as "<".
 constexpr std::pair<std::string_view, Comparison> kComparisons[] = {
     {"!=", Comparison::kNotEqual},
     {"<=", Comparison::kLessOrEqual},
@@ -25,8 +25,8 @@ constexpr std::pair<std::string_view, Comparison> kComparisons[] = {
 
 // ---- parsing
 
-// Removes a name or a value from the front of `rest`, up to one of `ends`. None if its quotes do
-// not enclose all of it.
+// Removes a name or a value from the front of `rest`, up to any character in `ends`. Returns
+// nullopt if a quote is not closed, or if more text follows the closing quote.
 std::optional<Literal> TakeWord(std::string_view& rest, std::string_view ends) {
   rest = Trim(rest);
   Literal word{"", rest.starts_with('\'') || rest.starts_with('"')};
@@ -49,7 +49,7 @@ std::optional<Literal> TakeWord(std::string_view& rest, std::string_view ends) {
   return word;
 }
 
-// As a value, "1 and b=2" would select nothing, and nobody would be told.
+// Taken as a value, "1 and b=2" would silently select nothing.
 bool LooksLikeExpression(std::string_view value) {
   const size_t comparison = value.find_first_of("=<>");
   if (comparison == std::string_view::npos) return false;
@@ -80,7 +80,7 @@ Result<Condition> ParseCondition(const std::string& text) {
       return RefuseCondition(condition,
                              "quotes must enclose a whole value. Inside them, write a quote twice");
     }
-    // An unset variable of the shell leaves no value.
+    // An empty value probably comes from an unset shell variable.
     if (!value->is_quoted &&
         (LooksLikeExpression(value->text) || (value->text.empty() && condition.orders())))
       return RefuseCondition(condition, kForm);
@@ -93,7 +93,7 @@ Result<Condition> ParseCondition(const std::string& text) {
 
 // ---- comparing
 
-// `order`: of a value and the literal. It is negative if the value is less.
+// `order` is the three-way comparison of a value with the literal: negative if the value is less.
 bool OrderSatisfies(Comparison comparison, int order) {
   switch (comparison) {
     case Comparison::kEqual:
@@ -114,7 +114,7 @@ bool OrderSatisfies(Comparison comparison, int order) {
 
 int OrderOfKeys(__int128_t a, __int128_t b) { return a < b ? -1 : a > b ? 1 : 0; }
 
-// For two numbers that are equal as doubles. Long identifiers differ beyond that precision.
+// Orders two numbers that are equal as doubles. Long integer IDs may differ beyond that precision.
 int OrderOfIntegers(std::string_view a, std::string_view b) {
   const auto read = [](std::string_view text, __int128_t& value) {
     return reading::ReadDecimal(text, reading::kDecimalDigitsMax, 0, value) == reading::Fit::kFits;
@@ -245,7 +245,7 @@ Result<bool> Holds(const Condition& condition, Source source, std::string_view t
   const ComparedValue value{source, text, standard,
                             compares_text ? Reading() : Reading::Of(standard)};
   if (condition.orders()) {
-    // Among numbers or times, CSV writes null as "" if it quotes all fields.
+    // A CSV writer that quotes all fields writes a null number or time as "".
     if (source == Source::kUntyped && text.empty() && !compares_text) return false;
     MR_ASSIGN_OR_RETURN(const int order, OrderOf(condition, value, condition.values.front()));
     return OrderSatisfies(condition.comparison, order);

@@ -24,14 +24,14 @@ enum class Comparison : uint8_t {
   kGreaterOrEqual,
 };
 
-// What a text looks like.
+// The apparent type of a string, and its parsed value.
 struct Reading {
   enum Form : uint8_t { kText, kNumber, kTime, kBool };
   static Reading Of(std::string_view text);
 
   Form form = kText;
   double number = 0;
-  // Orders the texts of one form. A time has its nanoseconds since 1970, in UTC if it has a zone.
+  // Sort key among values of one form. For a time: nanoseconds since 1970, in UTC if it has a zone.
   __int128_t key = 0;
   bool has_time_of_day = false;
   bool has_zone = false;
@@ -58,7 +58,7 @@ struct Condition {
 
 // Each text is COLUMN, a comparison, and VALUE[,VALUE…]. Errors: kInvalidArgument.
 Result<std::vector<Condition>> ParseConditions(std::span<const std::string> texts);
-// A name or a value in the form that ParseConditions() takes for exactly this text.
+// Quotes a column name or a value so that ParseConditions() reads it back unchanged.
 std::string Quoted(std::string_view text);
 // An error of kInvalidArgument that names the condition.
 tl::unexpected<Error> RefuseCondition(const Condition& condition, std::string_view why);
@@ -88,13 +88,13 @@ Result<bool> AllHold(size_t count, const Test& holds) {
   return all;
 }
 
-// The outermost directory that gives this column, in any letter case. Null if there is none.
+// Finds the outermost partition value for `column`, ignoring case. Returns null if there is none.
 const wire::PartitionValue* FindPartitionValue(std::span<const wire::PartitionValue> partition,
                                                std::string_view column);
-// Holds() for the rows of a file that lacks the column. They are null unless a directory gives it.
+// Holds() for a file that lacks the column, whose value then comes from `partition` or is null.
 Result<bool> HoldsForPartition(const Condition& condition,
                                std::span<const wire::PartitionValue> partition);
-// Whether a condition is false for the value that a directory of `partition` gives.
+// Whether a value in the partition path `partition` makes one of the conditions false.
 bool RulesOut(std::span<const Condition> conditions, std::string_view partition);
 
 }  // namespace mr::where

@@ -17,10 +17,10 @@ const JobConfig& Defaults() {
   return defaults;
 }
 
-// This option sets a second field if its value is a share.
+// This option sets a second field if its value is a percentage.
 bool IsSkipBadRecords(const JobOption& row) { return row.option.name == "skip-bad-records"; }
 
-// A share limits the job as a whole, so a single task may skip any number of records.
+// A percentage limits the job as a whole, so a single task may skip any number of records.
 Status SetSkippedShare(std::string_view text, wire::FaultPolicy& faults) {
   MR_ASSIGN_OR_RETURN(const uint64_t permille, ParseNumber({Unit::kPermille, 0, 1000}, text));
   const double percent = ParseAs<double>(text.substr(0, text.size() - 1)).value_or(0);
@@ -41,8 +41,8 @@ void ResetField(const JobOption& row, JobConfig& config) {
       row.FieldIn(config));
 }
 
-// The value of --compress-output that gives the job's codecs for text and for pages. A job that
-// keeps rows may write both, and no value means their two defaults.
+// The --compress-output value that reproduces the job's codecs for text and for Parquet pages. A
+// filter may write both formats, and only omitting the option selects both default codecs.
 std::string_view OutputCodecText(const JobConfig& config) {
   const bool is_default = HasDefaultCompression(config.writing);
   const bool may_keep_rows = config.splits.per_file &&
@@ -172,7 +172,7 @@ JobConfig WithoutFirstStageOptions(JobConfig config) {
   for (const JobOption& row : JobOptions()) {
     if (row.first_stage_only()) ResetField(row, config);
   }
-  // --input-format and --resume set these fields by rules of their own.
+  // --input-format and --resume set these fields in custom code, so ResetField() misses them.
   config.reading.input_format = Defaults().reading.input_format;
   config.reading.record_bytes = Defaults().reading.record_bytes;
   config.reading.delimiter = Defaults().reading.delimiter;

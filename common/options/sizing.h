@@ -13,7 +13,7 @@ namespace mr {
 inline constexpr uint64_t kMinPartBytes = uint64_t{1} << 20;
 inline constexpr uint64_t kDefaultPartBytes = uint64_t{1} << 30;
 
-// The most cuts that --split-lines makes in all inputs together, because they travel with the job.
+// The limit on --split-lines cut points over all inputs, because they are sent in the job's spec.
 inline constexpr size_t kLineCutsMax = 10'000;
 
 // A job that was given --part-size has this label, with the size in bytes. No task depends on it,
@@ -28,7 +28,7 @@ inline uint64_t PartBytesOf(const wire::JobConfig& config) {
 }
 
 // How many reduces should run at once. The spare slots are for retries and backup attempts. A local
-// run has no other worker to run these, so it uses both of two slots.
+// run has no other worker for such attempts, so if it has two slots, it uses both.
 constexpr uint32_t ReducesPerWave(uint32_t slots, bool local) {
   const auto most = static_cast<uint32_t>(uint64_t{slots} * 95 / 100);
   return std::max(most, local && slots > 1 ? 2u : 1u);

@@ -16,7 +16,7 @@ Status RemoveCopiedFiles(Env& env, const CopyPlace& place) {
   if (!env.Exists(place.folder)) return {};
   MR_RETURN_IF_ERROR(env.RemoveTree(place.folder));
   if (!place.is_in_output()) return {};
-  // A late copier has created these directories again. The calls fail if others use them.
+  // A late copier may have recreated these directories. The calls fail if they are still in use.
   const std::string job_directory = ParentPath(place.folder);
   [[maybe_unused]] Status ignored = env.RemoveDirectory(job_directory);
   ignored = env.RemoveDirectory(ParentPath(job_directory));
@@ -32,12 +32,12 @@ Status DeleteWholeCopies(Env& env, ObjectStore& store, const CopyPlace& place) {
 
 Status RemoveCopiedObjects(Env& env, ObjectStore& store, const CopyPlace& place) {
   const std::string prefix = StrCat(KeyOf(place.folder), "/");
-  // A copier of release 0.2.0 writes no intent, and may have died before it could note its upload.
-  // Not every store lists uploads by prefix, and not every account may.
+  // A copier of release 0.2.0 writes no intent record, and may have died before recording its
+  // upload. Listing is best effort: not every store or account can list uploads by prefix.
   for (const UploadId& upload : store.ListUploads(prefix).value_or(std::vector<UploadId>()))
     MR_RETURN_IF_ERROR(store.Abort(upload));
   MR_RETURN_IF_ERROR(StoreOutput(env, store, place.root, place.job).RemoveTemporaries());
-  if (place.is_in_output()) return {};  // there, copies are among the temporary objects
+  if (place.is_in_output()) return {};  // RemoveTemporaries() has removed the copies too
   // No upload can be completed any more, so no copy appears after this.
   return DeleteWholeCopies(env, store, place);
 }
@@ -65,7 +65,7 @@ std::optional<CopyPlace> CopyPlace::At(const std::string& path) {
 
 Result<std::string> CopyPlace::PathOf(std::string_view name) const {
   constexpr std::string_view kForbidden("/\0", 2);
-  // Names that begin with a dot are those of unfinished copies.
+  // A leading dot is reserved for unfinished copies.
   if (!name.empty() && name.front() != '.' && name.find_first_of(kForbidden) == name.npos)
     return JoinPath(folder, name);
   return Fail(ErrorCode::kInvalidArgument,

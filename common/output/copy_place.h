@@ -19,7 +19,7 @@ namespace mr {
 
 struct CopyPlace {
   static CopyPlace Of(JobId job, const wire::JobConfig& config);
-  // The place whose folder is `path`, if that has the name of a job's folder in a --copy-dir.
+  // The place whose folder is `path`; nullopt unless it is named like a job's --copy-dir folder.
   static std::optional<CopyPlace> At(const std::string& path);
 
   // Errors: kInvalidArgument if `name`, which comes from the network, is not a plain file name.
@@ -28,8 +28,8 @@ struct CopyPlace {
 
   JobId job;
   std::string folder;
-  // In an object store, uploads are noted as those of a StoreOutput in this place: OUT, or else the
-  // folder itself. So whatever ends the job in OUT also aborts the uploads of its copies there.
+  // The root of the StoreOutput that records the copies' uploads to an object store: OUT, or
+  // `folder` with --copy-dir. So cleaning up the job in OUT also aborts uploads of copies into OUT.
   std::string root;
 };
 
@@ -37,8 +37,8 @@ struct CopyPlace {
 // and has released its claim. A copier checks the claim after it has written, so either this call
 // finds the copy, or the copier learns that it is late.
 Status RemoveCopies(Env& env, const CopyPlace& place);
-// The same for a job's finish task, which does not fail because of it. Makes no request if the job
-// cannot have copies. The error says what the user can do.
+// RemoveCopies() for a job's finish task, for which an error is not fatal. Makes no request if the
+// job cannot have copies. The error says what the user can do.
 Status RemoveCopiesOf(Env& env, JobId job, const wire::JobConfig& config);
 
 // Removes the copies that a running job has in OUT, because its output needs their space. Returns

@@ -14,7 +14,7 @@ namespace {
 
 struct LakeFormat {
   std::string_view name;
-  std::string_view log;  // a directory of the table
+  std::string_view log;  // the subdirectory that holds the table's log
 };
 constexpr LakeFormat kLakeFormats[] = {
     {kDeltaLake, "_delta_log"}, {"Apache Hudi", ".hoodie"}, {kIceberg, "metadata"}};
@@ -40,8 +40,8 @@ bool MayBeLakeFile(std::string_view name) {
          (name.size() >= kBareNameBytesMin && BeginsWithDigit(name) && name.find('.') == name.npos);
 }
 
-// Adds `directory` and those above it. The readers of a table skip hidden directories, so what is
-// in one does not belong to a table above it.
+// Adds `directory` and its ancestors, stopping at a hidden one. Table readers skip hidden
+// directories, so files inside them do not belong to a table further up.
 void AddWithParents(std::string directory, std::set<std::string>& all) {
   while (all.insert(directory).second) {
     const std::string_view name = LastNameOf(directory);
@@ -61,7 +61,7 @@ bool BeginsLikeJsonLines(Env& env, const std::string& path) {
 void LakeTableFinder::AddListed(std::string_view path) {
   for (const std::string_view name : {kSparkLogDirectory, kSparkAttemptsDirectory}) {
     for (size_t at = path.find(name); at != path.npos; at = path.find(name, at + 1))
-      of_spark_.emplace(path.substr(0, at + name.size()));
+      spark_directories_.emplace(path.substr(0, at + name.size()));
   }
   const size_t slash = path.rfind('/');
   const std::string_view log = path.substr(0, slash);
@@ -75,7 +75,7 @@ void LakeTableFinder::AddListed(std::string_view path) {
 
 void LakeTableFinder::AddListings(const LakeTableFinder& other) {
   prefixes_.insert(prefixes_.end(), other.prefixes_.begin(), other.prefixes_.end());
-  of_spark_.insert(other.of_spark_.begin(), other.of_spark_.end());
+  spark_directories_.insert(other.spark_directories_.begin(), other.spark_directories_.end());
   tables_.insert(tables_.end(), other.tables_.begin(), other.tables_.end());
 }
 
@@ -84,7 +84,7 @@ bool LakeTableFinder::IsListed(const std::string& path) const {
 }
 
 bool LakeTableFinder::MayExist(const std::string& directory) const {
-  return of_spark_.contains(directory) || !IsListed(directory);
+  return spark_directories_.contains(directory) || !IsListed(directory);
 }
 
 void LakeTableFinder::AddFile(std::string_view path) {
@@ -101,13 +101,13 @@ std::optional<LakeTable> LakeTableFinder::Find(Env& env) {
       if (!IsListed(log)) logs.push_back(std::move(log));
     }
   }
-  // In a store, all requests for the directories above one input take one round trip together.
-  constexpr size_t kLookThreadsMax = 24, kLocalLooksPerThread = 256;
+  // In a store, the ancestors of an input are probed in parallel, so they cost one round trip.
+  constexpr size_t kListThreadsMax = 24, kLocalListingsPerThread = 256;
   const bool is_local = logs.empty() || logs.back().starts_with('/');
-  const size_t threads = is_local ? logs.size() / kLocalLooksPerThread : logs.size();
+  const size_t threads = is_local ? logs.size() / kLocalListingsPerThread : logs.size();
   std::vector<std::vector<std::string>> names(logs.size());
   [[maybe_unused]] const Status done = RunInParallel(
-      logs.size(), std::clamp<size_t>(threads, 1, kLookThreadsMax), [&](size_t i, size_t) {
+      logs.size(), std::clamp<size_t>(threads, 1, kListThreadsMax), [&](size_t i, size_t) {
         names[i] = env.ListDirectory(logs[i]).value_or(std::vector<std::string>());
         return Status();
       });
@@ -135,7 +135,7 @@ bool IsDatasetCompanion(Env& env, const std::string& path) {
       "dataset_info.json", "dataset_infos.json", "dataset_dict.json", "dataset-metadata.json",
       "datapackage.json",  "croissant.json",     ".gitattributes",    ".gitignore"};
   constexpr std::string_view kSuffixes[] = {"md", "rst", "cff", "crc", "md5", "sha1", "sha256"};
-  // With the suffix of a table, as in license.csv, these are data.
+  // These names are data if they have a table suffix, as in license.csv.
   constexpr std::string_view kStems[] = {"readme",  "license",  "licence",   "copying",
                                          "notice",  "authors",  "changelog", "citation",
                                          "md5sums", "sha1sums", "sha256sums"};
@@ -149,7 +149,7 @@ bool IsDatasetCompanion(Env& env, const std::string& path) {
   if (is_among(kNames, name) || is_among(kSuffixes, suffix)) return true;
   if (suffix.empty() || suffix == "txt")
     return is_among(kStems, stem) && !BeginsLikeJsonLines(env, path);
-  // That of the library `datasets`, unlike a table of states.
+  // Distinguishes the state.json of Hugging Face's `datasets` from a data file of that name.
   constexpr uint64_t kStateBytesMax = 1u << 20;
   return name == "state.json" &&
          ReadWholeFile(env, path, kStateBytesMax).value_or("").find("\"_data_files\"") != name.npos;
@@ -168,7 +168,7 @@ std::vector<std::string_view> PartitionColumnsOf(std::string_view path) {
 }
 
 bool IsHiddenPartition(std::string_view name) {
-  // The work files of an output such as lang=en lie beside it.
+  // An output named lang=en has the work directory _lang=en.work or _lang=en.stages beside it.
   return name.starts_with('_') && name.find('=') != name.npos && !name.ends_with(".work") &&
          !name.ends_with(".stages");
 }

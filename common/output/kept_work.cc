@@ -69,7 +69,7 @@ Status RemoveOtherKeptWork(Env& env, const std::string& out, uint64_t nonce,
   std::vector<std::string> names = ListKeptWork(env, out);
   std::erase(names, spared);
   if (names.empty()) return {};
-  // What was listed before the claim was checked cannot be the work of a later job.
+  // The listing precedes the check of the claim, so it cannot include the work of a later job.
   MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env, out));
   if (!holder || holder->nonce != nonce) return {};
   for (const std::string& name : names) MR_RETURN_IF_ERROR(RemoveKeptWork(env, out, name));

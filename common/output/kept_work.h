@@ -25,7 +25,7 @@ std::string KeptResultPath(const std::string& out, std::string_view name, uint32
 // jobs of all clusters.
 std::string KeptAuthor(const AttemptId& attempt);
 bool IsKeptAuthor(std::string_view author);
-// The name of the output file `name` while it waits in the directory of `author`.
+// The name that the output file `name` has in the directory of `author` until it is published.
 std::string WaitingName(std::string_view author, std::string_view name);
 
 // The names of the kept work in `out`; none if they cannot be listed.
@@ -35,7 +35,7 @@ uint64_t CountKeptTasks(Env& env, const std::string& out, std::string_view name)
 
 // In a store, it also aborts the uploads. No job that uses this name may be running.
 Status RemoveKeptWork(Env& env, const std::string& out, const std::string& name);
-// Removes all kept work but `spared`, provided that the job with this nonce holds `out`.
+// Removes all kept work except `spared`, if the job with this nonce holds the claim on `out`.
 Status RemoveOtherKeptWork(Env& env, const std::string& out, uint64_t nonce,
                            std::string_view spared = {});
 

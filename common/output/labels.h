@@ -20,13 +20,13 @@ inline constexpr char kRecipeLabel[] = "mr.recipe";
 inline constexpr char kPipelineLabel[] = "mr.pipeline";
 inline constexpr char kPipelineNameLabel[] = "mr.pipeline-name";
 inline constexpr char kStageLabel[] = "mr.stage";  // the stage's name
-inline constexpr char kAfterLabel[] = "mr.after";  // the stages that it refers to, with commas
+inline constexpr char kAfterLabel[] = "mr.after";  // the stages it depends on, comma-separated
 inline constexpr char kRoundLabel[] = "mr.round";  // of a loop, from 1
 inline constexpr char kLoopLabel[] = "mr.loop";    // the recipe that all rounds of a loop share
 inline constexpr char kBatchLabel[] = "mr.batch";  // of an incremental stage
 
-// `text` itself if it is a valid value. Otherwise its end in printable form and a hash of all of
-// it, so that different texts keep different values.
+// Returns `text` if it is a valid label value. Otherwise returns its tail in printable form and a
+// hash of the whole text, so that different texts get different values.
 std::string LabelValue(std::string_view text);
 
 // The value of a label; empty if there is none with this name. It is inline because the coordinator

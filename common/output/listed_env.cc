@@ -11,7 +11,7 @@
 namespace mr {
 namespace {
 
-// Anything may have the name of a receipt, and a larger object is not kept.
+// Larger objects are not cached, because any object may be named like a receipt.
 constexpr uint64_t kKeptReceiptBytesMax = 64u << 20;
 
 tl::unexpected<Error> NotListed(const std::string& path) {
@@ -66,7 +66,7 @@ Result<std::shared_ptr<ListedEnv::Listing>> ListedEnv::ListingOf(ObjectStore& st
   ObjectPage page;
   do {
     MR_ASSIGN_OR_RETURN(page, store.List(prefix, "/", page.next));
-    // If an object and a directory have one name, the object counts.
+    // An object takes precedence over a directory of the same name.
     for (const ObjectInfo& object : page.objects)
       listing->entries[object.key.substr(prefix.size())] = StatOfListed(object);
     for (const std::string& below : page.prefixes) {
@@ -99,7 +99,7 @@ Result<FileStat> ListedEnv::Stat(const std::string& path) {
   if (store == nullptr) return base().Stat(path);
   const std::shared_ptr<Listing> own = Known(path);
   if (own != nullptr && own->exists) return StatOfPrefix();
-  // Its own listing may be newer than those above it.
+  // A listing of `path` itself may be newer than the listings of its ancestors.
   if (std::optional<Result<FileStat>> listed = FindAbove(path);
       listed && (own == nullptr || !*listed || !(*listed)->is_directory))
     return std::move(*listed);

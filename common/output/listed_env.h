@@ -1,4 +1,4 @@
-// Answers questions about the directories of an object store from one listing of each.
+// An Env that caches one listing of each object store directory, and serves lookups from it.
 #pragma once
 
 #include <map>
@@ -12,19 +12,19 @@
 
 namespace mr {
 
-// A view that shows each directory as it was when it was first listed. So keep it only for one look
-// at the directories, and let nothing that it shows justify a removal. Objects are opened with the
-// ETag of their listing, and a receipt is fetched only once. Paths in file systems and HDFS are
-// passed on. Thread-safe.
+// Shows each directory as it was when first listed. The view goes stale, so use it for a single
+// pass, and never decide from it what to remove. Objects are opened with the ETag from their
+// listing, and a receipt is fetched only once. Calls for file systems and HDFS go directly to
+// base(). Thread-safe.
 class ListedEnv final : public ReadOnlyEnv {
  public:
-  // If `env` is a ListedEnv, both have the same listings and the same base().
+  // If `env` is itself a ListedEnv, the new one shares its cache and its base().
   explicit ListedEnv(Env& env);
 
   // Lists the directory unless that has been done. Returns false if it is not in an object store.
   // A missing directory is no error.
   Result<bool> List(const std::string& directory);
-  // The next question gets a new listing.
+  // Drops cached listings, so that the next lookup lists the directory again.
   void Forget();
   void Forget(const std::string& directory);
 
@@ -46,9 +46,9 @@ class ListedEnv final : public ReadOnlyEnv {
   };
 
   ListedEnv(Env& env, const ListedEnv* outer);
-  std::shared_ptr<Listing> Known(const std::string& directory) const;  // null if it is not
+  std::shared_ptr<Listing> Known(const std::string& directory) const;  // null if not cached
   Result<std::shared_ptr<Listing>> ListingOf(ObjectStore& store, const std::string& directory);
-  // None if no listing of a directory above the path tells.
+  // Looks up `path` in the cached listings of its ancestors; nullopt if they are inconclusive.
   std::optional<Result<FileStat>> FindAbove(const std::string& path) const;
 
   const std::shared_ptr<Listings> listings_;

@@ -18,7 +18,7 @@ std::vector<std::string> ExpandPartitions(Env& env, const std::string& out,
 // Whether one of the directories in `name`, a path below `out`, is a link.
 bool LeadsThroughLink(Env& env, const std::string& out, std::string_view name);
 
-// Removes the directories in such a path, as far as they are empty.
+// Removes the empty parent directories of `name`, a path below `out`, innermost first.
 void RemoveEmptyPartitions(Env& env, const std::string& out, std::string_view name);
 
 }  // namespace mr

@@ -3,14 +3,14 @@
 //
 //   "format"        "parquet", "jsonl", "csv" (with a header row) or "tsv" (without one)
 //   "columns"       of every part, as in worker/table/schema_text.h
-//   "partition_by"  the names of those among them that directories give, outermost first
+//   "partition_by"  the names of the partition columns among "columns", outermost first
 //   "fields"        tsv: for each field, the sorted names of the types that it has had
 //   "members"       tsv, and jsonl without "columns": for each path at which JSON has strings, the
 //                   sorted names of the types that these stand for. A path is a JSON pointer that
 //                   begins with the column, and has "~" for the items of a list
-//   "filter"        true if the parts have rows of the input as the input has them
+//   "filter"        true if the parts hold input rows in their original format
 //   "input_schema"  filter on text: its "columns" are those that the job has read
-//   "kept_columns"  filter without "columns": those that the directories of its parts give
+//   "kept_columns"  filter without "columns": the partition columns kept from its input
 //   "header"        csv: the header row, without quotes
 //   "csv"           filter on text: "separator", "null", "decimal_comma" and "date_format"
 //   "parts_differ"  true, instead of "format", "columns" and "header", if the parts do not agree
@@ -27,15 +27,15 @@
 
 namespace mr {
 
-// The members "tables" and "layout" of the receipt in `directory`, as far as it has them. Errors:
-// the receipt exists but cannot be read.
+// Returns the members "tables" and "layout" of the receipt in `directory`, if present. Errors: the
+// receipt exists but cannot be read.
 Result<Json> ReadOutputFormats(Env& env, const std::string& directory);
 
 // The object for one output in the result of ReadOutputFormats(); empty if there is none.
 Json TableOfOutput(const Json& formats, std::string_view output);
 
-// Fails with kInvalidArgument if one of `files` is a part with keys and values whose suffix .tsv
-// would make a reader of tables take its first line for a header.
+// Fails with kInvalidArgument if one of `files` is a key/value part named *.tsv. It has no header,
+// so a table reader would mistake its first record for one.
 Status CheckTablesHaveHeaders(Env& env, const std::vector<wire::InputFile>& files);
 
 }  // namespace mr

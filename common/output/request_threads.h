@@ -1,4 +1,4 @@
-// How many threads hide the latency of one small request for each of many files.
+// Chooses how many threads to use to hide the latency of one small request per file.
 #pragma once
 
 #include <algorithm>

@@ -28,8 +28,8 @@ inline std::string SideStamp(const std::vector<wire::InputFile>& files) {
   return ToHex64(hash.Digest());
 }
 
-// Passes for a job without a stamp. Errors: kInvalidArgument if a side file has changed; others if
-// one cannot be looked at.
+// Succeeds if the job has no stamp. Errors: kInvalidArgument if a side file has changed; other
+// codes if a side file cannot be inspected.
 inline Status CheckSideStamp(Env& env, const wire::JobConfig& config) {
   const auto stamp = config.labels.find(kSideStampLabel);
   if (stamp == config.labels.end()) return {};

@@ -151,7 +151,7 @@ Result<std::vector<wire::InputFile>> ListSideTable(Env& env, const std::string& 
     MR_ASSIGN_OR_RETURN(files[i], FindSidePart(listed, parts[i]));
     return {};
   };
-  // In an object store, the listings have all answers.
+  // In an object store, Stat() is served from the cached listings.
   const bool needs_requests = !IsLocalPath(path) && !CapabilitiesOf(path).has_objects;
   const size_t threads = needs_requests ? RequestThreads(env, path, parts.size()) : 1;
   MR_RETURN_IF_ERROR(RunInParallel(parts.size(), threads, find));

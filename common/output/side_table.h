@@ -28,10 +28,10 @@ struct SidePart {
   std::string partition = {};                  // as in wire::InputFile; none for a single file
 };
 
-// Does not look at the files that a receipt lists. Only a job's output may have no parts.
-// `skipped` gets the paths that IsDatasetCompanion() and IsHiddenPartition() have ruled out.
-// Errors: kNotFound if there are no files; kDataLoss if a job has not finished its output;
-// kInvalidArgument for a pipe or a device; those of Env.
+// Does not stat the files that a receipt lists. Only a job's output may have no parts. `skipped`
+// gets the paths that IsDatasetCompanion() and IsHiddenPartition() have ruled out. Errors:
+// kNotFound if there are no files; kDataLoss if a job has not finished its output; kInvalidArgument
+// for a pipe or a device; those of Env.
 Result<std::vector<SidePart>> ListSideParts(Env& env, const std::string& path,
                                             std::vector<std::string>* skipped = nullptr);
 

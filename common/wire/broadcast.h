@@ -24,7 +24,7 @@ inline constexpr std::string_view kMeasurePrefix = "measure:";
 
 struct Broadcast {
   std::string tag;  // of the small side
-  // Its files among the job's inputs. In MapWork::splits, they follow the task's own splits.
+  // The small side's range of the job's inputs. In MapWork::splits, it follows the task's splits.
   uint32_t first_input = 0;
   uint32_t input_count = 0;
   uint32_t table_bytes = 0;
@@ -34,14 +34,14 @@ struct Broadcast {
   }
 };
 
-// Returns nothing for any other job.
+// Returns nullopt unless the job is a broadcast join.
 std::optional<Broadcast> BroadcastOf(const JobConfig& config);
 void SetBroadcast(const Broadcast& plan, JobConfig& config);
 
-// The memory that a table may take in a process with this limit; 0 = no limit.
+// The memory available to the small side's table. A `memory_limit_bytes` of 0 means no limit.
 uint64_t BroadcastBudget(const JobLimits& limits, uint64_t memory_limit_bytes);
 
-// The task after which the files of `task` are named: a join has part-r-… with either plan.
+// The task id that names the output files of `task`. A broadcast join also writes part-r-… files.
 TaskId NamingTask(const JobConfig& config, TaskId task);
 
 }  // namespace mr::wire

@@ -11,12 +11,12 @@ namespace mr::wire {
 
 inline constexpr std::string_view kStagesSuffix = ".stages";
 
-// More stages follow.
+// Whether the job is a stage of a chain other than the last.
 inline bool IsInnerStage(const JobConfig& config) {
   return config.stage > 0 && config.stage < config.stages;
 }
 
-// OUT for a job that writes to `output_dir`, which may be another name of config.writing.output_dir.
+// The chain's OUT, given the job's `output_dir` (config.writing.output_dir or an alias of it).
 inline std::string WholeOutput(const JobConfig& config, std::string_view output_dir) {
   if (!IsInnerStage(config)) return std::string(output_dir);
   std::string path(output_dir.substr(0, output_dir.rfind('/')));

@@ -8,7 +8,7 @@ namespace mr::wire {
 inline constexpr char kCheckJobName[] = "mr.check";
 
 // The engine reads each file of such a job to its end. The job gets one record for a damaged file,
-// which says what is wrong, and none for a sound one.
+// which says what is wrong, and none for an intact file.
 inline bool IsCheckJob(const JobConfig& config) {
   return config.code.job_name == kCheckJobName &&
          config.reading.input_format == InputFormat::kWhole;

@@ -55,7 +55,7 @@ struct Format {
   std::string_view title;  // in the help, and for tables also in messages
   // Set if the reader of another format takes the samples for the law checks.
   std::optional<InputFormat> sampled_as = {};
-  // In lower case; unused entries are empty. Files that are not tables have the weak suffixes too.
+  // In lower case; unused entries are empty. A weak suffix does not prove that a file is a table.
   std::array<std::string_view, 2> suffixes = {}, weak_suffixes = {};
   std::string_view magic = {};  // the first bytes after decompression; see IsStream()
 

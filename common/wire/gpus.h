@@ -40,7 +40,7 @@ inline GpuNeed GpuNeedOf(Phase phase, const JobLimits& limits) {
 // devices until it has exited, whatever has become of its attempt.
 struct GpuRoom {
   std::vector<uint32_t> free_milli;  // of each device; the shares of idle processes count as free
-  // Jobs with an idle process that has got its devices so recently that it should keep them.
+  // Jobs with an idle process whose turn on its GPUs has not expired. The scheduler prefers them.
   std::vector<JobId> loaded;
   uint32_t busy_slots = 0;  // occupied by attempts with GPUs
   MR_FIELDS(GpuRoom, free_milli, loaded, busy_slots)

@@ -86,14 +86,14 @@ struct InputFile {
   uint64_t size_bytes = 0;
   int64_t mtime_ns = 0;
   Compression compression = Compression::kNone;
-  std::string etag = {};    // of an object in a store; replaces the time
-  uint64_t data_begin = 0;  // of the first record behind the header (ReadingConfig::skip_header)
+  std::string etag = {};    // of an object in a store; replaces mtime_ns
+  uint64_t data_begin = 0;  // offset of the first record after ReadingConfig::skip_header
   // XXH3-64 of the first and the last 4 KiB; 0 = unknown
   uint64_t sample_hash = 0;
   std::vector<FileBlock> blocks = {};  // for the scheduler; not part of a Split
   // SplitConfig::split_lines: where the second and later splits begin; not part of a Split
   std::vector<uint64_t> cuts = {};
-  // The columns that all of its rows have, as a path: "lang=en/day=2026-01-31" (partition_path.h).
+  // The file's partition columns, as a path: "lang=en/day=2026-01-31" (partition_path.h).
   std::string partition = {};
   // For a file of a Delta Lake or Iceberg table: the input that names its snapshot, and a hash of
   // its entry in PlanResults::table_schemas.
@@ -105,7 +105,7 @@ struct InputFile {
 
 // Facts about a plugin's file.
 struct PluginBuild {
-  // of the plugin ABI that it was built against; 0 = unknown, any worker may try
+  // The plugin ABI version that it was built against; 0 = unknown, so any worker may try it.
   uint32_t abi_major = 0;
   uint32_t abi_minor = 0;
   std::string build_id;      // the linker's, lower-case hex; empty = none
@@ -129,7 +129,7 @@ struct JobCode {
   // shared by the job's tasks; plugins can read it; empty = none
   std::string job_dir;
   uint64_t seed = 1;
-  SandboxLevel sandbox = SandboxLevel::kOff;  // at least; a worker may give its tasks a higher one
+  SandboxLevel sandbox = SandboxLevel::kOff;  // the minimum; a worker may apply a higher level
   bool operator==(const JobCode&) const = default;
 };
 
@@ -148,7 +148,7 @@ struct ReadingConfig {
   std::vector<std::string> where;  // common/options/conditions.h
   std::string csv_separator;       // as the user wrote it (CsvSeparatorOf); empty = detect it
   // How the fields of CSV input spell their values.
-  std::string csv_null;        // the words that stand for null, with commas between them
+  std::string csv_null;        // comma-separated words that mean null
   bool decimal_comma = false;  // 1,5 instead of 1.5
   std::string date_format;     // such as "%d.%m.%Y"; empty = ISO 8601
   bool operator==(const ReadingConfig&) const = default;
@@ -189,7 +189,7 @@ struct WritingConfig {
   Compression page_compression = Compression::kZstd;
   uint64_t row_group_bytes = 64u << 20;  // before compression
   bool dataset_layout = false;           // each part has the suffix of its format
-  // The columns whose values name the directories of the main output, with commas between them.
+  // The comma-separated columns whose values name the directories of the main output.
   std::string partition_by;
   bool operator==(const WritingConfig&) const = default;
 };
@@ -237,30 +237,30 @@ struct PlanResults {
   // For a job that reads tables but declares no types: the columns of all of its inputs, as they
   // were decided at submission. Empty for other jobs.
   std::string input_schema;
-  // For a job that does not declare them: the types of the columns that InputFile::partition gives,
-  // as in worker/table/schema_text.h. Decided at submission; a column without an entry is text.
+  // The types of the columns in InputFile::partition, if the job does not declare them (see
+  // worker/table/schema_text.h). Decided at submission; a column without an entry is text.
   std::string partition_types;
-  // By InputFile::table; see worker/input/lake_file.h.
+  // The schemas of lake tables, keyed by InputFile::table; see worker/input/lake_file.h.
   std::map<std::string, std::string> table_schemas;
   // kCsv: files may have several splits (RowBounds). The client asks for it, and the coordinator
   // clears it unless the whole cluster knows this field.
   bool split_csv = false;
-  // When small files are packed into a task, each but the first counts as this much larger.
+  // The cost of opening a file, added to the size of each file of a task except the first.
   uint32_t open_bytes = 0;
   // > 0: the splits of a Parquet file divide its rows evenly (worker/input/row_division.h) if one
   // row group's share of the file is at least this large. The client asks for it, and the
   // coordinator clears it unless the whole cluster knows this field.
   uint64_t divided_group_bytes = 0;
-  // Such a split begins at a multiple of this many rows. 0 = at any row, but only in files without
-  // lists. With files_as_rows: the most files of a task; 0 = no limit.
+  // A split that divides row groups begins at a multiple of this many rows; 0 = at any row, but
+  // only in files without lists. With files_as_rows: the maximum files per task; 0 = no limit.
   uint64_t row_step = 0;
   // total order: reducers-1 ascending keys; partition i gets the keys below bound i
   std::vector<std::string> range_bounds;
   // Maps may write packed runs. The client asks for it, and the coordinator clears it unless the
   // whole cluster knows this field.
   bool pack_shuffle = false;
-  // The same directory, after the submitter has resolved all links: a directory can have many
-  // names. Used only for comparison; empty = unknown.
+  // WritingConfig::output_dir with all links resolved by the submitter, because a directory can
+  // have many names. Used only for comparison; empty = unknown.
   std::string output_real_dir;
   // a file by which workers recognise the output directory (common/output/place_mark.h), or empty
   std::string output_mark;

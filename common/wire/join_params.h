@@ -12,11 +12,11 @@
 namespace mr::wire {
 
 inline constexpr char kFindHotParam[] = "find_hot";  // auto, on or off
-// Set by mrsubmit: entries with commas between them, or kNoHotKeys. Empty if it has not searched.
+// Set by mrsubmit to comma-separated HotKeyEntry() values or kNoHotKeys. Empty without a search.
 inline constexpr char kHotKeysParam[] = "mr_hot_keys";
 inline constexpr char kNoHotKeys[] = "none";
 
-// The right rows of the encoded key `group` go to `width` partitions.
+// An entry that spreads the right-side rows of the encoded key `group` over `width` partitions.
 inline std::string HotKeyEntry(std::string_view group, uint32_t width) {
   return StrCat(ToHex(group), ":", width);
 }

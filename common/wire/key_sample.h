@@ -1,5 +1,5 @@
 // The files through which mrsubmit gives work to `mrtask sample` and gets the result. Both programs
-// are of one release.
+// come from the same release.
 #pragma once
 
 #include <cstdint>
@@ -12,15 +12,15 @@ namespace mr::wire {
 
 // Reading the beginning of a compressed file or of a row group costs about this many stored bytes.
 inline constexpr uint64_t kProbeCostBytes = 512u << 10;
-// A head ends here, when a decoder has read its next buffer, too.
+// The read limit of a head probe. The rest of kProbeCostBytes allows for a decoder's read-ahead.
 inline constexpr uint64_t kProbeHeadBytes = kProbeCostBytes / 2;
 
 // A part of the input whose records are sampled evenly.
 struct SampleProbe {
   Split split;
-  uint64_t stands_for_bytes = 0;  // of the input, as it is stored
-  uint64_t records = 0;           // to map at least, if it has as many
-  // Of a file that cannot be entered in the middle: all of it is read, or only its head.
+  uint64_t stands_for_bytes = 0;  // the stored input bytes that this probe represents
+  uint64_t records = 0;           // the minimum to map, if the split has that many
+  // For a file without random access: whether all of it is read, or only its head.
   bool is_scan = false;
   bool is_head = false;
   // If the file turns out to be Parquet, this many row groups and bytes may be read.
@@ -31,16 +31,16 @@ struct SampleProbe {
 
 struct SampleOrder {
   JobConfig config;
-  std::vector<SampleProbe> probes;  // those of one file are adjacent
-  uint64_t key_bytes = 0;           // the limit of all keys together, shared like `records`
+  std::vector<SampleProbe> probes;  // the probes of one file are adjacent
+  uint64_t key_bytes = 0;           // size limit of all keys, divided in proportion to `records`
   MR_FIELDS(SampleOrder, config, probes, key_bytes)
 };
 
-// Keys that all stand for equally many records.
+// Sampled keys that all have the same weight.
 struct ProbeKeys {
-  uint64_t probe = 0;    // its index; the number of probes for what finish() has emitted
-  uint64_t records = 0;  // of the whole map output, for which they stand together
-  std::string keys;      // one after the other
+  uint64_t probe = 0;    // index in SampleOrder::probes; probes.size() for keys from finish()
+  uint64_t records = 0;  // how many map output records the keys represent in total
+  std::string keys;      // concatenated
   std::vector<uint32_t> key_sizes;
   MR_FIELDS(ProbeKeys, probe, records, keys, key_sizes)
 };

@@ -18,7 +18,7 @@ inline std::string KeyTypeOf(const JobCode& code) {
   if (code.job_name == "stream_by_fields") return "ordered";
   std::string type = TermOf(code.plugin_build, term::kKeys);
   if (!IsPythonJob(code)) return type;
-  // The plugin names the layout of its keys in its contract, on which stored jobs depend.
+  // The contract gives only the raw layout of Python keys, and stored jobs depend on that text.
   if (type == "tuple<bytes1,string>") return "python";
   return type == "tuple<tuple<bytes1,string>,uint32>" ? "tuple<python,uint32>" : type;
 }

@@ -17,7 +17,7 @@ std::string PercentEscape(char c) {
   return {'%', kDigits[byte >> 4], kDigits[byte & 15]};
 }
 
-// Bytes above 127 stay, because Spark would take each escaped byte for a character.
+// Bytes above 127 are not escaped, because Spark would decode each escaped byte as a character.
 std::string EscapePartitionText(std::string_view text) {
   std::string escaped;
   for (const char c : text) {
@@ -78,7 +78,7 @@ std::string PartitionDirectory(const PartitionValue& column) {
 
 std::string PartitionOf(std::string_view input, std::string_view path) {
   if (path.find('=') == std::string_view::npos) return "";
-  // The levels are counted, because a pattern may spell the names of the path with escapes.
+  // Counts levels instead of matching a prefix, because a pattern may contain escapes.
   const auto first = static_cast<size_t>(std::ranges::count(RootOfInput(input, path), '/')) + 1;
   const std::vector<std::string_view> names = mr::Split(path, '/');
   std::string partition;

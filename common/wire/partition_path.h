@@ -1,4 +1,4 @@
-// Directories named as Hive does it, such as "lang=en/day=2026-01-31", whose names are columns.
+// Hive-style partition paths such as "lang=en/day=2026-01-31", in which each directory is a column.
 #pragma once
 
 #include <optional>
@@ -14,27 +14,27 @@ struct PartitionValue {
   bool operator==(const PartitionValue&) const = default;
 };
 
-// The column that one directory gives. None if its name does not have the form NAME=VALUE.
+// Parses a directory name of the form NAME=VALUE. Returns nullopt for any other name.
 std::optional<PartitionValue> ParsePartitionDirectory(std::string_view directory);
 
-// The columns of a relative path, outermost first. Its other directories give none.
+// The columns of a relative path, outermost first. Directories other than NAME=VALUE are ignored.
 std::vector<PartitionValue> ParsePartitionPath(std::string_view path);
 
 // The inverse of ParsePartitionDirectory(). The result has no '/', whatever the value.
 std::string PartitionDirectory(const PartitionValue& column);
 
-// InputFile::partition for the file at `path`, to which `input` has led. Both are absolute. For a
-// directory, these are the partitions below it. For a file or a pattern, they begin with those
-// directly above the file or the first wildcard, so a shell's expansion makes no difference.
+// InputFile::partition for the file `path`, found through `input`. Both are absolute. The result
+// has the NAME=VALUE directories below `input`. If `input` is a file or a pattern, it also has
+// those directly above the file or the first wildcard, so shell expansion makes no difference.
 std::string PartitionOf(std::string_view input, std::string_view path);
 
-// The directory that a receipt would be in: that of the file, less the levels of its partition.
+// The directory above the file's partition directories, where an output would have its receipt.
 std::string RootOfPartition(std::string_view path, std::string_view partition);
 
-// In an input, this mark says where the directories that give columns begin: "t/./lang=en".
+// Marks where the partition directories begin in an input path: "t/./lang=en".
 inline constexpr std::string_view kPartitionMark = "/./";
 
-// The input that names the file by itself and gives it this partition, if there is one.
+// Spells `path` as an input that yields `partition`. Returns `path` if that is impossible.
 std::string SpellAsInput(const std::string& path, std::string_view partition);
 
 }  // namespace mr::wire

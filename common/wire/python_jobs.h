@@ -13,8 +13,8 @@ inline bool RunsPython(const JobCode& code) {
   return code.params.contains(kColumnsParam) && code.params.contains("python");
 }
 
-// The fallback where no such declaration is available: a JobView has no parameters, and the jobs
-// that only read the input for --inline have no interpreter.
+// The fallback where RunsPython() cannot be used: a JobView has no parameters, and the jobs that
+// only read the input for --inline have no interpreter.
 inline bool IsPythonPlugin(const std::string& name) { return name == "python.so"; }
 
 inline bool IsPythonJob(const JobCode& code) {
@@ -34,7 +34,7 @@ inline bool MapsBatches(const JobCode& code) {
   return size != code.params.end() && !size->second.empty();
 }
 
-// The name by which the job's author knows `function`, which is that of a Failure.
+// Translates the function name in a Failure to the name in the job's source code.
 inline std::string_view ShownFunction(std::string_view function, bool maps_batches) {
   return maps_batches && function == "map" ? "map_batch" : function;
 }

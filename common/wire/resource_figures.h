@@ -1,4 +1,4 @@
-// The figures of a ResourceSample as a table, and the verdict that follows from a TimeUse.
+// Metadata for the fields of ResourceSample and TimeUse, and the bottleneck that a TimeUse shows.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What workers use of their machines, and what the attempts of a job wait for.
+// The resource usage of workers, and a breakdown of where attempts spend their time.
 #pragma once
 
 #include <cstdint>

@@ -25,11 +25,10 @@ inline bool SplitsByRows(const JobConfig& config) {
   return config.splits.split_lines > 0 && config.plan.row_step > 0;
 }
 
-// ".csv" or ".tsv" if the name ends so, in any case and before any suffix of a compression;
-// otherwise empty.
+// The suffix ".csv" or ".tsv" of `path`, ignoring case and any compression suffix; otherwise empty.
 std::string_view CsvSuffixOf(std::string_view path);
 
-// The format that has the name's suffix, which is found in the same way.
+// The format that the suffix of `path` indicates, ignoring case and any compression suffix.
 std::optional<FileFormat> FormatByName(std::string_view path);
 // The format whose magic bytes begin `head`.
 std::optional<FileFormat> StreamFormatOf(std::string_view head);
@@ -54,8 +53,8 @@ inline bool HasOwnRows(const ReadingConfig& reading, const InputFile& file) {
   return reading.where.empty() && file.partition.empty();
 }
 
-// The input that names inputs[index] again. A table is named as a whole, so all of its files but
-// the first get an empty text.
+// The command-line input that selects inputs[index]. A lake table is named as a whole, so the
+// result is empty for all of its files but the first.
 inline std::string InputNaming(const std::vector<InputFile>& inputs, size_t index) {
   const InputFile& file = inputs[index];
   if (file.table.empty()) return SpellAsInput(file.path, file.partition);

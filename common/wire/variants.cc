@@ -1,4 +1,4 @@
-// Copying, moving and destroying the variants of all messages.
+// Compiles the copy, move and destruction code of all message variants in one place.
 #include "common/base/compiled_variant_members.h"
 #include "common/wire/control.h"
 #include "common/wire/records.h"

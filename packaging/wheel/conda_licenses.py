@@ -20,7 +20,7 @@ licences of Apache Arrow, and of the libraries that it contains, are in arrow.
 
 
 def license_texts(prefix: Path, package: dict[str, Any]) -> dict[str, bytes]:
-    """A package has them in the installer's cache, except that GCC's packages install them."""
+    """Reads the licences from the installer's cache, or from the prefix for GCC's packages."""
     folder = Path(package["link"]["source"], "info/licenses")
     paths = {str(path.relative_to(folder)): path for path in folder.rglob("*") if path.is_file()}
     for name in package["files"]:

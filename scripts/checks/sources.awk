@@ -122,7 +122,7 @@ FNR == size_max + 1 { say("size", "longer than " size_max " lines; split it by p
   # and mrtask have no table.
   if (!is_test && code ~ /(\.|->)add_(option|flag|option_function)[ (<]/ && !is_in("option_parsers", FILENAME))
     say("options", "an option is a row of common/options/job_options.cc, or of the table of its daemon or command")
-  # Texts pass ForTerminal, so that no name and no message can act on a terminal.
+  # All text goes through ForTerminal, which escapes control characters in names and messages.
   if (!is_test && !is_app && !is_in("printers", FILENAME) && match(code, /Print(Error)?Bytes *\(/))
     say("terminal", "print with Console, Print or PrintError, which escape what acts on a terminal")
   # A program that bypasses common/base/output.h does not notice when its output is lost.
@@ -140,7 +140,7 @@ FNR == size_max + 1 { say("size", "longer than " size_max " lines; split it by p
   if (!is_test && !is_app && !is_in("url_parser", FILENAME) && $0 !~ /\("(tcp|ipc):\/\/"/ &&
       $0 ~ /(find|starts_with|ends_with|contains) *\([^()]*"[^"]*:\/\/"/)
     say("urls", "only common/base/location.cc looks for ://; use ParseLocation or AbsolutePath")
-  # Lesson 7: an early return once left a mutex locked.
+  # Without a guard object, an early return can leave a mutex locked.
   if (code ~ /[.>](lock|unlock|try_lock|lock_shared|unlock_shared) *\(\)|pthread_mutex_/)
     say("locks", "a mutex is held by a guard object, never by hand")
   if (!is_test && !is_in("mutex_header", FILENAME) && code ~ /std::(recursive_|shared_|timed_)*mutex|std::condition_variable/)

@@ -80,8 +80,8 @@ test                  common coordinator worker submit apps packaging test
 TEXT
 }
 
-# One room per third-party library. The columns: a regular expression for the include, one for the
-# files that may use it, the library.
+# Each third-party library is confined to a few files. The columns are a regular expression for the
+# include, another for the files that may use it, and the library's name.
 foreign_rooms() {
   cat <<'TEXT'
 ^(zmq|zmq_addon)\.h(pp)?$                 ^common/net/(.*\.cc|zmq_[a-z_]*\.h)$                                ZeroMQ

@@ -12,7 +12,8 @@ elseif(MR_ARROW_LIBRARIES)
   add_library(mr_arrow INTERFACE)
   target_include_directories(mr_arrow SYSTEM INTERFACE ${MR_ARROW_DIR}/include)
   target_link_libraries(mr_arrow INTERFACE ${MR_ARROW_LIBRARIES})
-  # The module finds copies beside itself. With their own symbols bound, they load faster.
+  # The module loads copies of Arrow's libraries from its own directory. Binding their internal
+  # symbols in advance makes them load faster.
   find_package(Python3 3.8 QUIET COMPONENTS Interpreter)
   set(MR_BIND_SCRIPT ${CMAKE_CURRENT_LIST_DIR}/bind_symbols.py)
   set(MR_COPY_ARROW ${CMAKE_COMMAND} -E copy)

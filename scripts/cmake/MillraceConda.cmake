@@ -22,7 +22,7 @@ endfunction()
 function(mr_ignore_conda_environment PREFIX)
   message(STATUS "Ignoring the conda environment ${PREFIX}")
   list(APPEND CMAKE_IGNORE_PREFIX_PATH ${PREFIX})
-  # Its programs come last, because it may have the only Ninja.
+  # Keep the environment at the end of PATH, because it may have the only Ninja.
   string(REPLACE ":${PREFIX}/bin:" ":" OTHERS ":$ENV{PATH}:")
   string(REGEX REPLACE "^:|:$" "" OTHERS "${OTHERS}")
   set(ENV{PATH} "${OTHERS}:${PREFIX}/bin")

@@ -34,7 +34,7 @@ namespace {
 
 struct MakePlan {
   Pipeline pipeline;       // if its last stage is a loop, a stage that copies the result follows
-  size_t file_stages = 0;  // the number without that one
+  size_t file_stages = 0;  // the number of stages, excluding that copy stage
   std::string work;        // absolute
   bool dataset_layout = false;  // as the last stage of the file says
   std::vector<RunnableStage> stages;
@@ -68,7 +68,7 @@ Result<Pipeline> ReadPipelineOfCommand(Invocation& in) {
   Status layers = ReadParamFiles(in.env, settings.layer());
   if (layers) layers = AddWeakerLayers(in.env, in.places, in.variables, true, settings);
   if (!layers) return Fail(kUsage, layers.error().text);
-  // The configuration files may have defaults that only `run` can follow.
+  // Configuration files may set defaults for options that only `run` supports.
   for (const JobOption& row : JobOptions()) {
     if (row.job.scope == StageScope::kJobOnly) settings.Remove(row.option.name);
   }
@@ -217,7 +217,7 @@ Status SelectStages(const Settings& settings, MakePlan& plan) {
   plan.goal = plan.stages.size() - 1;
   if (!settings.Has("until")) return {};
   MR_ASSIGN_OR_RETURN(const size_t last, FindNamedStage(plan, "until", settings.Get("until")));
-  if (last + 1 < plan.file_stages) plan.goal = last;  // otherwise it includes a copy
+  if (last + 1 < plan.file_stages) plan.goal = last;  // otherwise keep any copy stage as the goal
   std::vector<StageNode> graph;
   graph.reserve(plan.stages.size());
   for (const RunnableStage& stage : plan.stages) graph.push_back(stage.node);
@@ -253,8 +253,8 @@ Result<MakePlan> PlanMake(RunSite& site) {
 
 // ---- the cluster
 
-// A job that has failed or been killed is of no use, and soon out of the way. False if it has
-// ended.
+// Returns false if the job ends during a short wait. Waits only for a failed or killed job that is
+// finishing: it cannot be reused, but will soon release its output.
 bool StaysActive(Cluster& cluster, const wire::JobView& job) {
   constexpr uint32_t kWaitMs = 1000;
   constexpr int kWaitsMax = 10;
@@ -276,7 +276,7 @@ Result<std::vector<wire::JobView>> ListActiveJobs(RunSite& site, const MakePlan&
   if (!site.has_reached) MR_RETURN_IF_ERROR(ReachCluster(site));
   const std::string work = RealPath(plan.work), output = RealPath(plan.setups.back().directory);
   std::vector<wire::JobView> active;
-  // In the order in which a job passes through them, so that none slips through.
+  // States are queried in lifecycle order, so a job that advances meanwhile is not missed.
   for (const wire::JobState state : {kQueued, kPaused, kRunning, kFinishing}) {
     MR_ASSIGN_OR_RETURN(wire::ListJobsResponse listed,
                         site.cluster->Ask<wire::ListJobsResponse>(
@@ -293,7 +293,7 @@ Result<std::vector<wire::JobView>> ListActiveJobs(RunSite& site, const MakePlan&
 PipelineCallbacks MakePipelineCallbacks(RunSite& site, const MakePlan& plan) {
   const RunOptions& whole = plan.pipeline.whole;
   PipelineCallbacks callbacks;
-  // A local run cannot share its jobs, so it keeps all other commands away until it ends.
+  // Other commands cannot attach to a local run's jobs, so it locks the output until it ends.
   callbacks.claim = [&]() -> Status {
     if (!whole.local_slots) return {};
     MR_ASSIGN_OR_RETURN(
@@ -304,7 +304,7 @@ PipelineCallbacks MakePipelineCallbacks(RunSite& site, const MakePlan& plan) {
     if (whole.local_slots) return std::vector<wire::JobView>();
     return ListActiveJobs(site, plan);
   };
-  // A job that the coordinator does not know is of a cluster that has been lost.
+  // A job that the coordinator does not know belonged to a cluster that no longer exists.
   callbacks.is_over = [&](JobId job) {
     if (whole.local_slots || job.value == 0 || !ConnectSite(site)) return false;
     const Result<wire::JobView> view = site.cluster->Watch(job, 0, 0, site.interrupt_fd());
@@ -313,7 +313,7 @@ PipelineCallbacks MakePipelineCallbacks(RunSite& site, const MakePlan& plan) {
   callbacks.slots = [&]() -> Result<uint32_t> {
     if (whole.expected_slots) return *whole.expected_slots;
     if (whole.local_slots) return LocalSlots(*whole.local_slots);
-    if (whole.dry_run) return kAssumedSlots;  // it counts files, not batches
+    if (whole.dry_run) return kAssumedSlots;  // a dry run counts files, not batches
     MR_ASSIGN_OR_RETURN(const ClusterSize size, ReachCluster(site));
     return size.slots > 0 ? size.slots : kAssumedSlots;
   };
@@ -323,8 +323,8 @@ PipelineCallbacks MakePipelineCallbacks(RunSite& site, const MakePlan& plan) {
   return callbacks;
 }
 
-void TellUnwatchedOfStages(const Console& console, const MakePlan& plan,
-                           const RecipeOutputs& outputs) {
+void PrintUnwatchedNotes(const Console& console, const MakePlan& plan,
+                         const RecipeOutputs& outputs) {
   for (size_t i = 0; i < plan.file_stages; ++i) {
     if (const std::string& unwatched = outputs.Unwatched(i); !unwatched.empty())
       console.Note(StrCat("stage ", plan.stages[i].name, ": ", unwatched));
@@ -404,7 +404,7 @@ int ShowForecast(RunSite& site, const MakePlan& plan, RecipeOutputs& outputs) {
     if (forecast.round > 0) json["first_round"] = forecast.round;
     console.Out(DumpJson(json) + "\n");
   }
-  TellUnwatchedOfStages(console, plan, outputs);
+  PrintUnwatchedNotes(console, plan, outputs);
   return kExitDone;
 }
 
@@ -427,8 +427,8 @@ std::vector<SummaryEntry> ReadSummaries(const RunSite& site, const MakePlan& pla
   return all;
 }
 
-// --clean removes the work files of both layouts. The layout dataset always removes those that
-// an earlier command has left in the output, where they would be read as data.
+// --clean removes the work files of both layouts. --layout dataset always removes work files that
+// an earlier command has left inside the output, where they would be read as data.
 void CleanWorkDirectories(const RunSite& site, const MakePlan& plan) {
   const bool cleans = site.in.settings.Flag("clean");
   if (!cleans && !plan.dataset_layout) return;
@@ -453,7 +453,7 @@ void CleanWorkDirectories(const RunSite& site, const MakePlan& plan) {
     clean_up(beside, false, kKept);
 }
 
-void TellWorkInOutput(const Invocation& invocation, const MakePlan& plan) {
+void PrintWorkInOutputNote(const Invocation& invocation, const MakePlan& plan) {
   const RunOptions& whole = plan.pipeline.whole;
   if (plan.stages.size() == 1 || invocation.settings.Flag("clean") || invocation.console.json() ||
       !IsInWorkOf(whole.config.writing.output_dir, plan.work))
@@ -493,8 +493,8 @@ int MakeCommand(Invocation& invocation) {
   if (has_output && invocation.settings.Flag("clean"))
     display.Cleaned(pipeline.whole.config.writing.output_dir);
   display.Clear();
-  if (exit_code == kExitDone) TellUnwatchedOfStages(invocation.console, *plan, outputs);
-  if (has_output) TellWorkInOutput(invocation, *plan);
+  if (exit_code == kExitDone) PrintUnwatchedNotes(invocation.console, *plan, outputs);
+  if (has_output) PrintWorkInOutputNote(invocation, *plan);
   display.Finish(exit_code, plan->setups[plan->goal].shown,
                  std::min(plan->goal, plan->file_stages - 1));
   return exit_code;

@@ -57,6 +57,7 @@ class BatchPlanner {
     const size_t succeeded = plan_.batches.size();
     MR_RETURN_IF_ERROR(AddNew(batch_bytes));
     MR_RETURN_IF_ERROR(Judge(std::span(plan_.batches).subspan(kept)));
+    DCHECK(std::find(taken_.begin(), taken_.end(), false) == taken_.end()) << "an unbatched input";
     Explain(kept, succeeded);
     std::ranges::sort(plan_.batches, {},
                       [](const Batch& batch) { return batch.positions.front(); });
@@ -128,6 +129,7 @@ class BatchPlanner {
 
   // `id` names the batch's stored list, and is empty if there is none.
   Batch MakeBatch(std::vector<size_t> positions, const std::string& id) const {
+    DCHECK(!positions.empty() && std::ranges::is_sorted(positions));
     Batch batch;
     batch.id = id;
     if (id.empty()) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/clock.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/io/marked_directory.h"
@@ -112,6 +113,7 @@ std::string WhyRecipesDiffer(const StoredOutput& output, const Recipe& recipe) {
 
 // `output` must be in state kWhole. Returns "" if it is up to date.
 std::string WhyOutputIsStale(const StoredOutput& output, const Recipe& recipe) {
+  DCHECK(output.state == StoredOutput::State::kWhole);
   const Receipt& receipt = output.receipt;
   if (output.Label(kRecipeLabel) != recipe.sha256) return WhyRecipesDiffer(output, recipe);
   // `mrsubmit set` changes the plugin of a job, but not its labels.

@@ -46,6 +46,7 @@ uint32_t NewestRoundOf(const StageNode& node, const StageProgress& stage) {
 
 std::optional<StageAction> StepOfLoop(size_t index, const StageNode& node,
                                       const StageProgress& stage, bool dry_run) {
+  DCHECK_GT(node.rounds_max, 0u);
   const bool is_idle = CountUnitJobs(stage, UnitJob::kWatched) == 0;
   if (CountUnitJobs(stage, UnitJob::kFailed) > 0)
     return is_idle ? std::optional(StageAction{ActionKind::kFail, index}) : std::nullopt;

@@ -7,6 +7,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/location.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/io/paths.h"
@@ -182,6 +183,7 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
 }
 
 Status RecipeOutputs::RefreshBatch(size_t stage, uint32_t unit, StageProgress& progress) {
+  DCHECK(!pipeline_.stages[stage].repeat.has_value());
   Batch& batch = records_[stage].plan.batches.at(unit);
   MR_ASSIGN_OR_RETURN(batch.output, Read(batch.output.directory));
   progress.units[unit].output =
@@ -218,6 +220,7 @@ Status RecipeOutputs::RefreshRound(size_t stage, uint32_t round, StageProgress& 
 }
 
 Status RecipeOutputs::RefreshRounds(size_t stage, StageProgress& progress) {
+  DCHECK(pipeline_.stages[stage].repeat.has_value());
   StageRecord& record = records_[stage];
   MR_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                       NamesInStageDirectory(view_, setups_[stage].directory));

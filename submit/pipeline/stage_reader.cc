@@ -21,7 +21,7 @@ constexpr uint32_t kRoundsMax = 100'000;
 
 constexpr std::string_view kKeysOfInputs = "input|inputs";  // as for IsChoice()
 
-// A key without a row is one that only job files have, or a setting of the client.
+// A key that is not in JobOptions() is either specific to job files or a client setting.
 StageScope ScopeOfKey(std::string_view key) {
   if (const JobOption* const row = FindJobOption(key)) return row->job.scope;
   return IsChoice("inputs|plugin", key) ? StageScope::kNotInherited : StageScope::kAllStages;
@@ -54,7 +54,7 @@ LabelledValue SplitLabel(std::string_view key, std::string_view text) {
   return {"", text};
 }
 
-// How `repeat` names what the reference is a part of.
+// The name by which `repeat.replaces` identifies the stage or input that `reference` points to.
 std::string SourceOfReference(const Reference& reference) {
   if (reference.kind != Reference::Kind::kInput) return reference.name;
   return reference.detail.empty() ? "input" : StrCat("input/", reference.detail);
@@ -124,7 +124,7 @@ class StageTableReader {
                               ". Write @@ for a plain @"));
   }
 
-  // The value of one of the keys that `run` does not have.
+  // Resolves the single value of a stage-only key, such as `at-most`.
   Result<std::string> ScalarOf(const TomlNode& node, std::string_view key) const {
     if (node.kind != TomlNode::Kind::kScalar)
       return Wrong(node, StrCat(key, " takes a single value"));
@@ -132,7 +132,7 @@ class StageTableReader {
     return TextOf(node, reference);
   }
 
-  // `path`, which `reference` stands for, as the command can use it.
+  // Resolves a relative `path` against the pipeline file's directory, unless it was given with -P.
   std::string Anchored(const Reference& reference, const std::string& path,
                        bool is_pattern = false) const {
     const Result<std::string> local = ParseLocalPath(path);
@@ -147,7 +147,7 @@ class StageTableReader {
     return JoinPath(directory, path);
   }
 
-  // The stage that a reference means in the job that is being read.
+  // The index of the referenced stage, which becomes a dependency; `index_` for the previous round.
   size_t StageOfReference(const Reference& reference) {
     if (SourceOfReference(reference) == replaced_) return index_;
     const auto named = std::ranges::find(scope_.stages, reference.name);
@@ -161,7 +161,7 @@ class StageTableReader {
     const std::string& tag = reference.detail;
     std::vector<InputPattern> inputs;
     for (const InputPattern& given : scope_.pipeline.whole.inputs) {
-      // If the file asks for no tag, its jobs get the tags of the command.
+      // If the pipeline file names no input tag, its jobs get all inputs with the command's tags.
       if (scope_.tags.empty() || given.tag == tag) inputs.push_back(given);
     }
     if (!inputs.empty() || reference.is_optional) return inputs;
@@ -309,7 +309,7 @@ class StageTableReader {
     return std::optional(label + value);
   }
 
-  // Looks beside the file, and for a bare name also among the bundled plugins.
+  // Searches beside the pipeline file, and for a bare name also among the bundled plugins.
   Result<std::string> FindPluginOfStage(const TomlNode& node, const Reference& reference,
                                         const std::string& text) const {
     const auto is_file = [&](const std::string& path) {
@@ -345,7 +345,7 @@ class StageTableReader {
                  kCodePlugin);
   }
 
-  // The stage's own options. What refers to other stages, and all inputs, go to `job` instead.
+  // Returns the stage's own options. Inputs and references to other stages go to `job` instead.
   Result<Layer> ReadOwnLayer(StageJob& job) {
     static const std::vector<std::string> stage_keys = {"params",     "repeat",  "incremental",
                                                         "batch-size", "summary", "unique-inputs"};
@@ -365,7 +365,7 @@ class StageTableReader {
       }
     }
     const std::string name = StrCat("stage.", stage_.name);
-    // An unknown key is reported before what its value refers to.
+    // Unknown keys are reported before any bad references in their values.
     if (const Result<Layer> keys = ReadJobTable(table, name, stage_keys); !keys)
       return RefuseAt("", "", keys.error());
     for (auto& [key, node] : table) {
@@ -393,7 +393,7 @@ class StageTableReader {
     const auto is_output = [](const StageInput& input) { return input.output.has_value(); };
     const bool reads_stages = std::ranges::any_of(job.inputs, is_output);
     const bool reads_files = NamesInputs(settings) || !std::ranges::all_of(job.inputs, is_output);
-    // The stage's own keys describe the input of its first round.
+    // The stage's format options describe only the first round's input, so later rounds drop them.
     if (!reads_files && (replaced_ == "input" || replaced_.starts_with("input/"))) {
       for (const JobOption& row : JobOptions()) {
         if (row.job.scope == kFormatStages || row.job.scope == kCsvStages)
@@ -437,7 +437,7 @@ class StageTableReader {
     settings.AddLayer(std::move(own));
     if (!settings.Has("plugin")) return Wrong(table_, "it has no plugin. Add plugin = \"PLUGIN\"");
     MR_RETURN_IF_ERROR(Inherit(job, settings));
-    // ReadRunOptions() needs an input. Those after it are from input-list.
+    // "." is a placeholder, since ReadRunOptions() needs an input. Any others are from input-list.
     Result<RunOptions> options =
         ReadRunOptions(scope_.env, settings, {settings.Get("plugin"), "."});
     if (!options) return RefuseOption(stage_, options.error());
@@ -555,7 +555,7 @@ class StageTableReader {
   const TomlNode& table_;
   Stage stage_;
   std::set<size_t> after_;
-  std::string replaced_;  // while the job of later rounds is read: what means the previous round
+  std::string replaced_;  // repeat.replaces, set only for reading the job of later rounds
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <unordered_set>
 
 #include "common/base/counter_values.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "common/output/labels.h"
@@ -22,6 +23,7 @@ constexpr size_t kSideTablePathBytesMax = 100'000;  // must fit in an environmen
 // The inputs from `at` up to the next reference or the next tag. They are expanded together,
 // because a marker such as _SUCCESS is skipped only beside its parts. Advances `at`.
 std::vector<InputPattern> TakeOwnInputs(const std::vector<StageInput>& inputs, size_t& at) {
+  DCHECK(at < inputs.size() && !inputs[at].output) << "the caller's loop would not advance";
   std::vector<InputPattern> patterns;
   const std::string& tag = inputs[at].pattern.tag;
   for (; at < inputs.size() && !inputs[at].output && inputs[at].pattern.tag == tag; ++at)

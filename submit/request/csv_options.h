@@ -10,17 +10,17 @@
 
 namespace mr::submit {
 
-// Copies all options for reading tables (those that `cat` takes) to `config`, and checks these four.
+// Copies all table-reading options (those that `cat` takes) to `config`, and checks the CSV ones.
 Status ReadCsvOptions(const Settings& settings, wire::JobConfig& config);
 
-// One of the last three options, which say how values are spelled. Empty if `reading` has none.
+// The first of --csv-null, --decimal-comma and --date-format that is set; empty if none is.
 std::string_view CsvSpellingOption(const wire::ReadingConfig& reading);
 
-// Fails if one of these three would have no effect on the job.
+// Fails if --csv-null, --decimal-comma or --date-format would have no effect on the job.
 Status CheckCsvSpellingApplies(const PluginJob& job, const wire::JobSpec& spec);
 
-// A filter writes CSV as it has read it. So `job`, which reads the output of the filter `writer`,
-// gets the options that it can use and does not have.
+// A filter writes CSV in the dialect of its input. So `job`, which reads the output of the filter
+// `writer`, inherits each CSV option that it can use and that `config` does not set.
 void PassOnCsvOptions(const wire::JobConfig& writer, const PluginJob& job, wire::JobConfig& config);
 
 }  // namespace mr::submit

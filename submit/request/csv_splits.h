@@ -16,10 +16,10 @@ struct UnsplitCsv {
 
 // Sets spec.config.plan.split_csv, which a cluster with protocol 1.0 ignores.
 //
-// A job that gets a header as a record may take the first record of its task for it, and would
-// lose a row in each further split. So a file that seems to begin with a header is split only if
-// the job reads it as such or leaves it out. With `has_own_size`, a split size that the user has
-// chosen, that does not matter, and small files are split too. Errors: those of reading the files.
+// A job that handles the header itself may drop the first record of each task, losing a row in
+// every later split. So a file that seems to have a header is split only if the job declares or
+// skips the header. `has_own_size` (the user chose the split size) overrides this rule, and also
+// splits small files. Errors: those of reading the files.
 Result<UnsplitCsv> DecideCsvSplits(Env& env, bool reads_header, bool has_own_size,
                                    wire::JobSpec& spec);
 

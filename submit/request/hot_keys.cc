@@ -19,12 +19,12 @@
 namespace mr::submit {
 namespace {
 
-// With less on the right side, even one reduce task ends before the search has paid off.
+// With a smaller right side, the search costs more than it saves, even if one reduce gets all rows.
 constexpr uint64_t kSearchedBytesMin = 32u << 20;
-constexpr uint64_t kAssumedPackingFactor = 4;
+constexpr uint64_t kAssumedCompressionRatio = 4;
 
-// These two are shares of a mean partition. A key is hot if its right rows exceed the first one,
-// and is cut into pieces that do not exceed the second one.
+// Fractions of the mean partition size. A key is hot if its right-side rows exceed kHotShare, and
+// is then divided into pieces of at most kHotPieceShare.
 constexpr double kHotShare = 0.25, kHotPieceShare = 0.125;
 constexpr size_t kHotSightingsMin = 16;  // fewer may be chance
 // The parameter is also an environment variable of tasks, which Linux limits to 128 KiB.
@@ -53,8 +53,8 @@ std::vector<SampledGroup> GroupsOfJoin(std::span<const WeightedKey> sample) {
   return groups;
 }
 
-// Each further partition gets a copy of the left rows. The copies may be as many as the right rows,
-// so a key that is hot on the left stays in one partition.
+// The number of partitions to spread a key over. Each extra partition gets a copy of the left rows.
+// Copies must not outnumber the right rows, so a key that is hot on the left is not spread.
 uint32_t WidthOfHotKey(const SampledGroup& key, double mean_rows, uint32_t reducers) {
   if (key.right_sightings < kHotSightingsMin || key.right_rows <= kHotShare * mean_rows) return 1;
   double width = std::ceil(key.right_rows / (kHotPieceShare * mean_rows));
@@ -62,7 +62,7 @@ uint32_t WidthOfHotKey(const SampledGroup& key, double mean_rows, uint32_t reduc
   return static_cast<uint32_t>(std::min<double>(width, reducers));
 }
 
-bool IsPackedTable(const wire::InputFile& file) {
+bool IsCompressedTable(const wire::InputFile& file) {
   return file.compression != wire::Compression::kNone || HasParquetSuffix(file.path);
 }
 
@@ -86,7 +86,7 @@ Result<KeySample> SampleJoin(Env& env, const PluginCopy& plugin, const wire::Job
 }  // namespace
 
 uint64_t TextBytesOf(const wire::InputFile& file) {
-  return file.size_bytes * (IsPackedTable(file) ? kAssumedPackingFactor : 1);
+  return file.size_bytes * (IsCompressedTable(file) ? kAssumedCompressionRatio : 1);
 }
 
 bool TakesHotKeys(const wire::JobCode& code) {
@@ -102,13 +102,13 @@ bool WantsHotKeySearch(const PluginJob& job, const wire::JobSpec& spec) {
 }
 
 bool MaySpreadKeys(const PluginJob& job, const wire::JobConfig& config) {
-  // The sample must not decide any row. But a job that keeps state sees which pairs its task gets,
-  // and a reduce that skips a group would skip only its own piece of a hot key. Such a job has the
-  // default "off", and may have got "auto" through --like.
+  // The output must not depend on the sample. But a stateful job sees which pairs its task gets,
+  // and a reduce that skips a group would skip only its own piece of a hot key. A stateful job is
+  // recognised by its default "off", since --like may have set the value to "auto".
   const auto declared =
       std::ranges::find(job.params, std::string(wire::kFindHotParam), &ParamInfo::name);
   const bool keeps_state = declared == job.params.end() || declared->default_value != "auto";
-  // The C++ SDK sees only the members of a job, whereas Python's also sees global variables.
+  // The C++ SDK detects state only in a job's members; the Python SDK also checks global variables.
   if (job.may_have_globals && !HasColumnsByTag(config.code)) return false;
   const bool skips = config.faults.skip_bad_records > 0 || config.faults.skip_bad_permille > 0;
   return !keeps_state && !skips;
@@ -118,31 +118,31 @@ SampleSize HotKeySampleSize(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   if (config.code.params.at(wire::kFindHotParam) == "on")
     return SampleSizeFor(config.shuffle.reducers);
-  // Most joins have no hot key, and all their slots wait for the sample. So it reads only this
-  // share of the input.
+  // Most joins have no hot key, and all their slots wait for the sample. So the sample covers only
+  // a small fraction of the input.
   constexpr uint64_t kSampledOneIn = 32, kScannedOneIn = 64, kScanBytesMax = 256u << 20;
   constexpr uint64_t kRecordsMin = 4096, kRecordsPerReduce = 100;
-  // If the table is sorted by its key, each place shows only one.
+  // If the table is sorted by key, each sampled position yields only one key.
   constexpr uint64_t kPlacesMin = 4, kPlacesMax = 4096, kPlacesPerReduce = 8;
   SampleSize size;
   uint64_t bytes = 0, largest_uncut_bytes = 0;
   double affordable_places = 0;
   for (const wire::InputFile& file : spec.inputs) {
     bytes += file.size_bytes;
-    const uint64_t place_bytes = IsPackedTable(file) ? wire::kProbeCostBytes : size.place_bytes;
+    const uint64_t place_bytes = IsCompressedTable(file) ? wire::kProbeCostBytes : size.place_bytes;
     affordable_places +=
         static_cast<double>(file.size_bytes) / static_cast<double>(kSampledOneIn * place_bytes);
     if (!HasParquetSuffix(file.path) && !CanBeCut(config, file))
       largest_uncut_bytes = std::max(largest_uncut_bytes, file.size_bytes);
   }
-  // Python pays for a round trip with each of these records.
+  // In a Python job, each sampled record costs a round trip to the interpreter.
   const uint64_t records_min = HasColumnsByTag(config.code) ? kRecordsMin / 8 : kRecordsMin;
   size.records = std::max(records_min, kRecordsPerReduce * config.shuffle.reducers);
   size.places = std::clamp(std::min(static_cast<uint64_t>(affordable_places),
                                     kPlacesPerReduce * config.shuffle.reducers),
                            kPlacesMin, kPlacesMax);
   size.scan_bytes = std::min(bytes / kScannedOneIn, kScanBytesMax);
-  // With any other value, one such file would be read to its end, which takes as long as its map.
+  // Any nonzero budget would scan a whole unsplittable file, which takes as long as its map task.
   if (largest_uncut_bytes > size.scan_bytes) size.scan_bytes = 0;
   return size;
 }
@@ -179,7 +179,7 @@ void SetHotKeys(Env& env, const PluginCopy& plugin, const PluginJob& job,
   wire::JobConfig& config = spec.config;
   if (!TakesHotKeys(config.code) || wire::BroadcastOf(config)) return;
   if (resumed != nullptr && InheritHotKeys(*resumed, config.code)) return;
-  config.code.params[wire::kHotKeysParam].clear();  // --like has copied those of another input
+  config.code.params[wire::kHotKeysParam].clear();  // --like may have copied stale keys
   if (!WantsHotKeySearch(job, spec)) return;
   const Result<KeySample> sample = SampleJoin(env, plugin, spec, on_progress);
   config.code.params[wire::kHotKeysParam] =

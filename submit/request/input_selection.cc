@@ -59,7 +59,7 @@ Status DropOverriddenConditions(const wire::JobConfig& config, SelectedInputs& s
   return Fail(*refusal);
 }
 
-// For a column of a receipt or of a lake table. None if its values do not compare as any form does.
+// The ValueForm by which a column of a receipt or lake table compares; nullopt if none fits.
 std::optional<ValueForm> FormOfColumn(const Json& column) {
   const Json member = column.value("format", Json());  // in the Arrow C Data Interface
   const std::string format = member.is_string() ? member.get<std::string>() : "";
@@ -106,7 +106,7 @@ bool RulesOutLakeFile(const std::vector<where::Condition>& conditions, const Jso
   });
 }
 
-// The first partitioned file of a tag stays if no other does, to show the columns.
+// If all partitioned files of a tag are ruled out, keeps the first so that the schema is known.
 void DropRuledOutFiles(const std::vector<where::Condition>& conditions, SelectedInputs& selected) {
   wire::JobConfig lakes;
   SetTableSchemas(selected.files, lakes.plan);
@@ -133,7 +133,7 @@ void DropRuledOutFiles(const std::vector<where::Condition>& conditions, Selected
   });
 }
 
-// In the Arrow C Data Interface.
+// The inferred type of `value`, as a format string of the Arrow C Data Interface.
 std::string_view FormatOfPartitionValue(const std::string& value) {
   const std::optional<int64_t> integer = ParseAs<int64_t>(value);
   if (integer && StrCat(*integer) == value) return "l";
@@ -143,7 +143,7 @@ std::string_view FormatOfPartitionValue(const std::string& value) {
   return !reading.has_time_of_day ? "tdD" : reading.has_zone ? "tsu:UTC" : "tsu:";
 }
 
-// The columns of the outputs that partitioned files are parts of, by their names in lower case.
+// The columns recorded in the receipts of the partitioned `files`, keyed by lower-case name.
 std::map<std::string, Json> RecordedPartitionColumns(Env& env,
                                                      const std::vector<wire::InputFile>& files) {
   constexpr size_t kReceiptsSoughtMax = 16;
@@ -177,7 +177,7 @@ std::map<std::string, Json> RecordedPartitionColumns(Env& env,
   return recorded;
 }
 
-// The form that the directories of one column show. None if they disagree.
+// Infers the form of a partition column from its values. Returns nullopt if they disagree.
 std::optional<ValueForm> FormOfDirectories(const std::set<std::string>& values) {
   std::set<ValueForm> forms;
   for (const std::string& value : values) {
@@ -197,8 +197,8 @@ const char* NounOfForm(ValueForm form) {
                                     : "a truth value";
 }
 
-// A task sees one directory, so it compares as the condition's value suggests. The answer must be
-// the same for the type of the column, which a receipt shows, or else all directories together.
+// A task sees only one directory, so it infers the type from the condition's literal. Fails if the
+// column's real type, taken from a receipt or from all directories, would give another result.
 Status CheckComparesAsItsType(Env& env, const where::Condition& condition,
                               const std::set<std::string_view>& partitions,
                               const std::vector<wire::InputFile>& files) {
@@ -215,7 +215,7 @@ Status CheckComparesAsItsType(Env& env, const where::Condition& condition,
   const std::map<std::string, Json> recorded = RecordedPartitionColumns(env, files);
   const auto column = recorded.find(Lowercase(name));
   const bool is_recorded = column != recorded.end();
-  // The values of a recorded number, time or truth value have that form anyway.
+  // Only recorded text needs an override: numbers, times and booleans are inferred correctly.
   const bool is_recorded_text = is_recorded && FormOfColumn(column->second) == ValueForm::kText;
   const std::optional<ValueForm> form =
       is_recorded_text ? std::optional(ValueForm::kText) : FormOfDirectories(values);
@@ -254,8 +254,7 @@ Status CheckComparesAsItsType(Env& env, const where::Condition& condition,
   return {};
 }
 
-// The partitions that only the names of directories describe. A lake table's schema has the types
-// of its own.
+// The partitions known only from directory names. Excludes lake tables, whose schemas have types.
 std::set<std::string_view> UntypedPartitions(const std::vector<wire::InputFile>& files,
                                              const SkippedInputs& skipped) {
   std::set<std::string_view> partitions(skipped.partitions.begin(), skipped.partitions.end());

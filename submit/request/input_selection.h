@@ -13,10 +13,10 @@
 
 namespace mr::submit {
 
-// For the summary: TellSkippedInputs().
+// Holds the result of TellSkippedInputs(), for the job's summary.
 inline constexpr char kSkippedInputsLabel[] = "mr.unselected";
 
-// What the names of directories have ruled out.
+// The inputs that partition pruning has excluded.
 struct SkippedInputs {
   void Add(const SkippedInputs& other);
 
@@ -39,9 +39,9 @@ struct SelectedInputs {
 using InputLister = std::function<Result<std::vector<wire::InputFile>>(
     DirectoryFilter* filter, std::vector<std::string>& warnings)>;
 
-// The files that may have rows for config.reading.where. If no partitioned file of a tag can, one stays to
-// show the columns. Errors: those of `list`, which may be called twice, and of CheckConditions();
-// kInvalidArgument if a condition does not fit the type of a column that directories give.
+// Lists the files that may have rows matching --where. If all partitioned files of a tag are
+// pruned, one is kept for its schema. Errors: those of `list`, which may be called twice, and of
+// CheckConditions(); kInvalidArgument if a condition does not fit the type of a partition column.
 Result<SelectedInputs> SelectInputs(Env& env, const wire::JobConfig& config,
                                     const InputLister& list);
 

@@ -26,15 +26,15 @@ struct JobInputs {
   std::vector<wire::InputFile> files = {};
   // The output of an earlier job from which this one may be sized: the previous stage or round.
   std::string sized_like = {};
-  std::optional<double> expected_seconds = {};  // of the job, if an earlier one tells
-  // Comparing their columns with the job's starts a process, and the tasks do it again. False if
-  // the declarations of the jobs have shown that they fit.
+  std::optional<double> expected_seconds = {};  // the job's duration, estimated from an earlier job
+  // False if the jobs' declarations already show that the files have the right columns. The check
+  // starts a process, and the tasks repeat it anyway.
   bool need_column_check = true;
-  // The job repeats one of this command, as a later round does. So its side tables have been
-  // checked, and the user has had all warnings.
+  // The job repeats an earlier job of this command, such as the previous round. So its side tables
+  // have been checked, and all warnings have been shown.
   bool is_repetition = false;
   SkippedInputs skipped = {};
-  bool is_forced = false;  // so the job adopts no kept work
+  bool is_forced = false;  // --force: the job adopts no kept work
 };
 
 }  // namespace mr::submit

@@ -53,7 +53,7 @@ Status SetOutputFormat(const RunOptions& options, const PluginJob& job, wire::Jo
   return {};
 }
 
-// Jobs that read files themselves have no use for records, and others have none for files.
+// Requires the input format `file` exactly if the job reads its files itself.
 Status CheckFileAccess(const PluginJob& job, const wire::JobConfig& config) {
   const bool reads_files = job.input_format == "file";
   if (reads_files != IsReadByPlugin(config.reading.input_format)) {

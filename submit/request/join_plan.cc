@@ -22,8 +22,8 @@ namespace {
 // All costs are in bytes of text; see TextBytesOf().
 constexpr uint64_t kLargeSideCostMin = 32u << 20;  // with less, measuring would not pay off
 constexpr uint64_t kSideRatioMin = 3;
-constexpr uint64_t kSmallFileCost = 256u << 10;  // for opening it
-constexpr uint64_t kWorkPerLoad = 8;             // of a task, if the large side has enough
+constexpr uint64_t kSmallFileCost = 256u << 10;  // the cost of opening a file of the small side
+constexpr uint64_t kWorkPerLoad = 8;             // target ratio of join work to table loading
 constexpr uint32_t kSmallFilesMax = 256;         // each assignment lists them
 constexpr uint64_t kLargeFilesPerTaskMax = 10'000;
 
@@ -66,7 +66,8 @@ std::string_view OptionThatNeedsShuffle(const RunOptions& options, const wire::J
   return "";
 }
 
-// A plan names one range of inputs, and a replay finds its record by the path.
+// Whether the small side's files are contiguous and absent from the other side. A plan names one
+// range of inputs, and a replay finds its record by path.
 bool AreSidesSeparate(const wire::JobSpec& spec, const wire::Broadcast& small) {
   std::set<std::string_view> paths;
   for (size_t i = small.first_input; small.HasInput(i); ++i) paths.insert(spec.inputs[i].path);
@@ -79,7 +80,7 @@ bool AreSidesSeparate(const wire::JobSpec& spec, const wire::Broadcast& small) {
 // slots have work; or nothing if there is no such size.
 std::optional<uint64_t> BroadcastSplitBytes(const JoinSide& large, uint64_t load_cost,
                                             uint64_t slots, uint64_t split_bytes, bool is_given) {
-  // So many stored bytes of the large side cost as much as the load.
+  // Joining this many stored bytes of the large side costs as much as loading the table.
   const auto load_bytes = static_cast<uint64_t>(static_cast<unsigned __int128>(load_cost) *
                                                 large.stored_bytes / large.cost);
   const uint64_t share = large.stored_bytes / slots;
@@ -120,7 +121,7 @@ std::optional<uint64_t> MeasureJoinTable(Env& env, const PluginCopy& plugin,
 }  // namespace
 
 bool CanBroadcast(const wire::ClusterResponse& cluster) {
-  constexpr uint32_t kAbiMinor = 4;  // of the same release; a view lacks the worker's protocol
+  constexpr uint32_t kAbiMinor = 4;  // stands in for the protocol, which a WorkerView lacks
   const auto is_old = [](const wire::WorkerView& worker) {
     return worker.alive && worker.abi_minor < kAbiMinor;
   };

@@ -8,7 +8,7 @@
 
 namespace mr::submit {
 
-// Whether the coordinators and all live workers know broadcasts. Pure.
+// Whether the coordinators and all live workers support broadcast joins. Pure.
 bool CanBroadcast(const wire::ClusterResponse& cluster);
 
 // Changes `spec` and `sizing`, which describe a shuffle, if a broadcast has the same rows and costs

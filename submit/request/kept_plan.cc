@@ -14,7 +14,7 @@
 namespace mr::submit {
 namespace {
 
-// The settings that shape the splits, but that Millrace may choose by the size of the cluster.
+// Visits the settings that determine the splits and whose defaults may depend on the cluster size.
 template <class Visit>
 void ForEachPlanSetting(wire::JobConfig& config, const Visit& visit) {
   visit(config.splits.split_bytes);
@@ -25,15 +25,15 @@ void ForEachPlanSetting(wire::JobConfig& config, const Visit& visit) {
   visit(config.plan.divided_group_bytes);
 }
 
-// A job with --job-dir has unknown effects, and a copy is as quick as checking one. A broadcast
-// is chosen only after the search for kept work.
+// A job with --job-dir has unknown side effects. Redoing a copy task is as fast as verifying it. A
+// broadcast is chosen only after the search for kept work.
 bool CanKeepWork(const wire::JobConfig& config) {
   return config.shuffle.reducers == 0 && config.labels.contains(kRecipeLabel) &&
          config.code.job_dir.empty() && !wire::IsCopyJob(config) && !wire::BroadcastOf(config);
 }
 
-// The labels of a recipe have the inodes and change times of its files. All must be equal, even if
-// the content is: a file may have had other content for a while, when some tasks read it.
+// The recipe's labels include the inodes and change times of its files. These must match even if
+// the content is unchanged, because tasks may have read a file while it was temporarily modified.
 std::string KeptPrefixOf(const wire::JobConfig& config) {
   std::string text;
   for (const auto& [name, value] : config.labels) {
@@ -71,14 +71,14 @@ void FollowKeptPlan(const KeptPlan& plan, wire::JobConfig& config) {
   config.plan.kept_name = plan.name;
   const std::vector<std::string_view> words = Split(plan.name, '-');
   size_t next = 2;  // after the digest and the random word
-  // A wrong number costs only time, because each result is sealed with its splits.
+  // A wrong number only costs time: each kept result has a checksum that covers its splits.
   ForEachPlanSetting(config, [&]<class Number>(Number& value) {
     if (next < words.size())
       value = static_cast<Number>(ParseAs<uint64_t>(words[next++]).value_or(value));
   });
 }
 
-std::string TellKeptWork(Env& env, const wire::JobConfig& config) {
+std::string DescribeKeptWork(Env& env, const wire::JobConfig& config) {
   if (config.plan.kept_name.empty()) return "";
   const uint64_t tasks = CountKeptTasks(env, config.writing.output_dir, config.plan.kept_name);
   if (tasks == 0) return "";

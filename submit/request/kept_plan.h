@@ -19,14 +19,14 @@ struct KeptPlan {
   uint64_t tasks = 0;
 };
 
-// `config` has the labels of its recipe, if any, and its number of reduce tasks.
+// `config` must already have its recipe labels, if any, and its number of reduce tasks.
 KeptPlan FindKeptPlan(Env& env, const wire::JobConfig& config);
 
 // Call it after each sizing. If the job can keep its work, gives it the name and the splits of
 // `plan`, or else a new name.
 void FollowKeptPlan(const KeptPlan& plan, wire::JobConfig& config);
 
-// For a job that has not succeeded. Empty if nothing is kept.
-std::string TellKeptWork(Env& env, const wire::JobConfig& config);
+// The note about kept tasks that follows an unsuccessful job. Empty if nothing is kept.
+std::string DescribeKeptWork(Env& env, const wire::JobConfig& config);
 
 }  // namespace mr::submit

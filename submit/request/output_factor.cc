@@ -40,9 +40,9 @@ std::optional<OutputFactor> FactorOfRun(const wire::JobConfig& config, JobId job
   const double input_bytes = counter("mr.map_input_bytes");
   if (!RunsSameMapCode(config, earlier) || earlier.shuffle.reducers == 0 || input_bytes == 0)
     return std::nullopt;
-  // No counter has the size after combining and before compression. The files of the maps are too
-  // small if they were compressed. The share of the records that reached a reduce is too small if
-  // the job failed, or if its combiner makes records longer. So the larger estimate counts.
+  // No counter has the size after combining and before compression, so take the larger of two
+  // estimates. The size of the map outputs is too low if they were compressed. Scaling by the share
+  // of records that reached a reduce is too low if the job failed or its combiner enlarges records.
   const double surviving =
       counter("mr.reduce_input_records") / std::max(counter("mr.map_output_records"), 1.0);
   const double output_bytes = std::max(counter("mr.map_materialized_bytes"),

@@ -1,4 +1,4 @@
-// Learns from an earlier run how much map output a job makes of its input.
+// Estimates a job's ratio of map output to input from an earlier run.
 #pragma once
 
 #include <optional>

@@ -13,7 +13,7 @@
 namespace mr::submit {
 namespace {
 
-// Empty if nothing is wrong. The tasks check the types, and columns that the job does not declare.
+// Why --partition-by is invalid, or empty. The tasks check types and undeclared columns.
 std::string WhyNotPartitioned(const RunOptions& options, const PluginJob& job) {
   if (options.output == "-") return "standard output has no directories; give -o DIR";
   if (job.keeps_rows) {

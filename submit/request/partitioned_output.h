@@ -7,8 +7,8 @@
 
 namespace mr::submit {
 
-// Sets PlanResults::keeps_partitions, and checks --partition-by. Call it when the inputs have their
-// partitions. Errors: kInvalidArgument.
+// Sets PlanResults::keeps_partitions, and checks --partition-by. Call it after InputFile::partition
+// has been set. Errors: kInvalidArgument.
 Status SetOutputPartitions(const RunOptions& options, const PluginJob& job, wire::JobSpec& spec);
 
 }  // namespace mr::submit

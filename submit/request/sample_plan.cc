@@ -19,7 +19,7 @@ constexpr uint64_t kFewestPlaces = SampleSize().places;
 constexpr uint64_t kMostPlaces = 65'536;
 constexpr uint64_t kMostScannedFiles = 64;  // unless all are scanned
 
-// How a file can be entered.
+// The positions at which reading a file can start.
 enum class Entry : uint8_t { kAnywhere, kCsvRow, kBgzfBlock, kBzip2Block, kRowGroup, kBeginning };
 
 Entry EntryOfFile(const wire::JobConfig& config, const wire::InputFile& file) {
@@ -30,10 +30,10 @@ Entry EntryOfFile(const wire::JobConfig& config, const wire::InputFile& file) {
   return FormatOfFile(config.reading, file.path).guesses_cuts() ? Entry::kCsvRow : Entry::kAnywhere;
 }
 
-// What one place of such a file takes, in stored bytes.
+// The cost of sampling a file at one position, in stored bytes.
 struct PlaceCost {
-  uint64_t window_bytes = 0;  // at least: a window must hold the beginning of a block
-  uint64_t scan_bytes = 0;    // that take as long to read and decompress; 0 = not worth counting
+  uint64_t window_bytes = 0;  // the minimum, since a window must hold the start of a block
+  uint64_t scan_bytes = 0;    // the size of a scan that takes equally long; 0 = negligible
 };
 
 PlaceCost CostOfEntry(Entry entry) {
@@ -98,8 +98,8 @@ class SamplePlanner {
     return std::min(places, std::max(size_.scan_bytes / cost, kFewestPlaces));
   }
 
-  // A file that is larger than the distance between places stands for itself. Of the smaller ones,
-  // those that a place falls into stand for all.
+  // Samples every file that is at least one stride long. A smaller file is sampled only if a
+  // sampling position falls into it, and then represents a whole stride.
   void AddClass(Entry entry, const FileClass& same) {
     const uint64_t stride = std::max<uint64_t>(same.bytes / PlacesOfClass(entry, same), 1);
     uint64_t passed = random_.Below(stride);
@@ -146,8 +146,8 @@ class SamplePlanner {
                        .scan_bytes = ShareOfCount(size_.scan_bytes, stands_for, total_bytes_)});
   }
 
-  // Decides which of the files from the probe `first` on are read to their ends: all if that is
-  // affordable, and otherwise some at even distances.
+  // Decides which files of the probes from index `first` on are scanned in full: all if the budget
+  // allows, and otherwise an evenly spaced subset.
   void ChooseScans(size_t first, uint64_t class_bytes) {
     std::vector<wire::SampleProbe*> large;
     uint64_t bytes = 0;
@@ -160,14 +160,14 @@ class SamplePlanner {
     for (wire::SampleProbe* const probe : large)
       (scans_all ? probe->is_scan : probe->is_head) = true;
     if (scans_all || size_.scan_bytes == 0) return;
-    // Each file that contains one of these points is scanned, so large ones are more likely to be.
-    // Their mean size takes that into account.
+    // A file is scanned if it contains one of `points` evenly spaced offsets. That favours large
+    // files, so the mean size is weighted by size.
     uint64_t mean_bytes = 0;
     for (const wire::SampleProbe* const probe : large)
       mean_bytes += ShareOfCount(probe->split.end, probe->split.end, bytes);
     const uint64_t points = std::clamp<uint64_t>(
         size_.scan_bytes / std::max<uint64_t>(mean_bytes, 1), 1, kMostScannedFiles);
-    // They may have to stand for all the others: see WeighKeys().
+    // The scanned files may have to represent all the others: see WeighKeys().
     const uint64_t records = ShareOfCount(size_.records, class_bytes, total_bytes_) / points;
     uint64_t point = 0, end = 0;
     for (wire::SampleProbe* const probe : large) {
@@ -207,8 +207,7 @@ struct ProbeGroup {
   double records = 0;
 };
 
-// Whether the keys of a head lie within those of a scanned file, whose keys ascend, and span less
-// than half of them.
+// Whether a head's key range overlaps the sorted keys of `scan`, and covers less than half of them.
 bool IsSliceOfScan(std::string_view lowest, std::string_view highest, const ProbeGroup& scan) {
   const auto first = std::ranges::lower_bound(scan.keys, lowest);
   const auto last = std::ranges::upper_bound(scan.keys, highest);
@@ -216,9 +215,9 @@ bool IsSliceOfScan(std::string_view lowest, std::string_view highest, const Prob
          2 * static_cast<size_t>(last - first) < scan.keys.size();
 }
 
-// A head stands for its file if its keys are as spread out as those of the scanned files, or lie
-// apart from them, as those of another day do. But if it is only a slice of their range, its file
-// is sorted and goes on as theirs do. Then they stand for that file.
+// A head represents its file if its keys are as spread out as the scanned files' keys, or disjoint
+// from them (another day's data, say). If it covers only a narrow slice of their range, its file is
+// presumably sorted and continues like them, so its weight moves to those scanned files.
 void MoveWeightOfSlices(const std::vector<ProbeGroup*>& heads,
                         const std::vector<ProbeGroup*>& scans) {
   if (heads.empty()) return;
@@ -280,9 +279,9 @@ std::vector<WeightedKey> WeighKeys(const wire::SampleOrder& order,
 }
 
 SampleSize SampleSizeFor(uint32_t reducers) {
-  // With n random keys for each, the largest of 10,000 parts has about 1 + 4 / sqrt(n) of the mean.
+  // With n random keys per part, the largest of 10,000 parts is about 1 + 4 / sqrt(n) of the mean.
   constexpr uint64_t kKeysPerReduce = 256;
-  // In sorted input, all keys of a place are alike, so only the number of places counts.
+  // In sorted input, the keys at one position are similar, so only the number of positions matters.
   constexpr uint64_t kPlacesPerReduce = 16;
   constexpr uint64_t kSmallestPlaceBytes = 16u << 10;
   constexpr uint64_t kScanBytesPerReduce = 8u << 20;

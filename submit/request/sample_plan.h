@@ -1,4 +1,4 @@
-// Decides which parts of an input are sampled, and what each sampled key stands for. Pure.
+// Decides which parts of an input are sampled, and the weight of each sampled key. Pure.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,11 @@ namespace mr::submit {
 
 // The defaults take a few milliseconds on a local disk.
 struct SampleSize {
-  uint64_t records = 32'768;         // about as many are mapped
-  uint64_t places = 64;              // at which the input is read
-  uint64_t place_bytes = 64u << 10;  // of an uncompressed file
-  // How many stored bytes may be read of files that cannot be entered at any byte. With 0, such
-  // files are sampled only at their beginnings; otherwise, at least one is read to its end.
+  uint64_t records = 32'768;         // about how many records are mapped
+  uint64_t places = 64;              // the number of positions at which the input is read
+  uint64_t place_bytes = 64u << 10;  // read at each position of an uncompressed file
+  // The budget in stored bytes for files without random access. With 0, only their heads are
+  // sampled; otherwise, at least one file is read to its end.
   uint64_t scan_bytes = 0;
 };
 

@@ -14,13 +14,13 @@ namespace {
 using RecordCost = SizingFacts::RecordCost;
 
 constexpr uint64_t kSplitsPerSlot = 3;
-// At the end of the job or at an interruption, a slot then wastes at most 3 % of its time.
+// With this many splits, a slot wastes at most 3 % of its time when the job ends or is interrupted.
 constexpr uint64_t kSlowSplitsPerSlot = 32;
 // A smaller split would hardly have a row.
 constexpr uint64_t kSmallestRowSplitBytes = 256;
-// Cheap records in a smaller row group take less time than further tasks would.
+// With cheap records, dividing a smaller row group costs more in task overhead than it saves.
 constexpr uint64_t kSmallestDividedGroupBytes = uint64_t{8} << 20;
-// In a shorter job, further tasks cost more than their finer balance gains.
+// In a shorter job, the overhead of more tasks outweighs the better load balance.
 constexpr double kBriefJobSeconds = 0.2;
 constexpr uint64_t kPackedFilesPerSplitMin = 8;
 constexpr uint64_t kSmallestSplitBytes = uint64_t{1} << 20;
@@ -35,7 +35,7 @@ constexpr uint64_t kLargestFoldedSplitBytes = uint64_t{256} << 20;
 constexpr uint64_t kLargestStoreSplitBytes = uint64_t{128} << 20;
 constexpr uint64_t kSmallestPartitionBytes = uint64_t{16} << 20;
 constexpr uint64_t kCombinedReducesPerSlot = 4;
-// So that a job that works only with a single partition fails before it reaches a cluster.
+// Makes a job that works only with a single partition fail locally, before it reaches a cluster.
 constexpr uint64_t kFewestLocalReduces = 2;
 constexpr double kCompressedOutputFactor = 4;
 
@@ -72,7 +72,7 @@ void ChooseSlowSplits(const SizingFacts& facts, Sizing& sizing) {
     size = StrCat("about ", FormatCounted(batches_each * facts.batch_rows, "row"));
     if (facts.files_as_rows) sizing.row_step = batches_each * facts.batch_rows;
   }
-  // The number of files decides, unless they are so large that a task would run too long.
+  // With files as rows, row_step limits a task. The byte limit only guards against huge files.
   const bool counts_files = sizing.row_step > 0;
   sizing.split_bytes =
       counts_files ? kDefaultPartBytes : std::clamp<uint64_t>(bytes, 1, kLargestSplitBytes);
@@ -82,7 +82,8 @@ void ChooseSlowSplits(const SizingFacts& facts, Sizing& sizing) {
   sizing.splits_small_tables = true;
 }
 
-// Call it after ChooseSplitBytes(). Only the tasks read footers, so they get a threshold.
+// Sets the size from which Parquet row groups are divided. The tasks apply it, since only they read
+// the footers. Call it after ChooseSplitBytes().
 void ChooseRowDivision(const SizingFacts& facts, Sizing& sizing) {
   if (!facts.may_divide_groups || facts.parquet_bytes == 0 ||
       facts.largest_file_bytes <= sizing.split_bytes)
@@ -96,7 +97,7 @@ void ChooseRowDivision(const SizingFacts& facts, Sizing& sizing) {
   if (facts.record_cost == RecordCost::kSlow || sizing.splits_small_tables) threshold = 1;
   if (threshold > facts.largest_file_bytes) return;
   sizing.divided_group_bytes = threshold;
-  // A step also divides row groups with lists, although each split decodes the lists before it.
+  // row_step > 0 also divides row groups with lists, though a split must decode the earlier lists.
   const bool has_few_splits = QuotientUp(facts.largest_file_bytes, sizing.split_bytes) <=
                               std::min(facts.slots, kSplitsOfListsMax);
   sizing.row_step = is_cheap && !has_few_splits ? 0 : facts.batch_rows;
@@ -114,7 +115,7 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
   if (facts.record_cost == RecordCost::kSlow) return ChooseSlowSplits(facts, sizing);
   if (facts.store_files > 1 && facts.store_files > facts.files / 2)
     sizing.open_bytes = kStoreOpenBytes;
-  // The first file of a task does not count, because each task has one.
+  // Opening a task's first file is not charged, because every task pays that cost.
   const uint64_t bytes =
       facts.input_bytes + (sizing.open_bytes > 0 ? (facts.files - 1) * sizing.open_bytes : 0);
   const uint64_t largest = facts.largest_file_bytes + sizing.open_bytes;
@@ -122,14 +123,14 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
   const uint64_t smallest = in_store ? kSmallestStoreSplitBytes : kSmallestSplitBytes;
   const char* const where = in_store ? " in a store" : "";
   const bool is_brief = facts.expected_seconds && *facts.expected_seconds < kBriefJobSeconds;
-  // Each map of an aggregation passes on all of its keys, and one machine has no stragglers.
+  // Few splits suit a local aggregation: each map emits all its keys, and there are no stragglers.
   const bool folds_locally = facts.local && facts.has_combiner && facts.reads_all_rows && !in_store;
   const uint64_t waves =
       QuotientUp(std::max<uint64_t>(bytes, 1), facts.slots * kLargestFoldedSplitBytes);
   const uint64_t per_slot = folds_locally ? waves : is_brief ? 1 : kSplitsPerSlot;
   const uint64_t splits = per_slot * facts.slots;
   uint64_t even = (bytes + splits - 1) / splits;
-  // Small files are packed whole. Without room for one more, those left over would form a task.
+  // Small files are packed whole. Without slack for one file, the rest would need another task.
   if (largest <= even / kPackedFilesPerSplitMin) even += largest;
   const uint64_t share = QuotientUp(bytes, facts.slots);
   if (facts.record_cost == RecordCost::kUnknown && facts.slots > 1 && share < smallest &&
@@ -139,7 +140,7 @@ void ChooseSplitBytes(const SizingFacts& facts, Sizing& sizing) {
     return choose(std::max(share + room, kSmallestRowSplitBytes),
                   StrCat("1 per slot for ", Counted(facts.slots, "slot")));
   }
-  // So that a job that works only with a single map fails before it reaches a cluster.
+  // Makes a job that works only with a single map fail locally, before it reaches a cluster.
   const uint64_t half = std::max<uint64_t>((bytes + 1) / 2, 1);
   if (facts.local && half < smallest) return choose(half, "at least 2 in a local run");
   if (bytes < smallest) {

@@ -41,7 +41,7 @@ struct SizingFacts {
   uint64_t rows = 0;  // an estimate, only for kSlow; 0 = unknown
   bool files_as_rows = false;
   bool may_divide_groups = false;  // the job reads tables, and nothing needs whole row groups
-  bool reads_all_rows = false;     // of tables, so that splits of equal sizes take equally long
+  bool reads_all_rows = false;     // no table rows are skipped, so equal splits take equally long
   // The user's choices, which always win.
   std::optional<uint64_t> split_bytes = {};
   std::optional<uint32_t> reducers = {};
@@ -53,7 +53,7 @@ struct Sizing {
   // For --dry-run.
   std::string maps_reason;
   std::string reduces_reason;
-  // See wire::JobConfig.
+  // See wire::PlanResults.
   uint32_t open_bytes = 0;
   uint64_t divided_group_bytes = 0;
   uint64_t row_step = 0;

@@ -48,7 +48,7 @@ void DescribeRecords(const wire::JobConfig& config, ClusterSize cluster, bool ex
     facts.slow_slots = std::clamp(cluster.gpus * wire::kMilliPerGpu / config.limits.gpu_milli, 1u,
                                   facts.slow_slots);
   }
-  // Slots that are only assumed do not justify a part for each.
+  // kUnknown makes one part per slot, which is not justified if the slot count is only a guess.
   const bool knows_slots = expects_slots || cluster.slots > 0;
   if (HasSlowRecords(config))
     facts.record_cost = RecordCost::kSlow;

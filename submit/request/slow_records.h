@@ -1,4 +1,4 @@
-// The rules of submission for jobs that run a model over rows or files.
+// Sizing and validation for jobs with slow records, such as model inference over rows or files.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ uint64_t RowsForSizing(const RunOptions& options, const wire::JobSpec& spec);
 void CopySplitRules(const wire::JobConfig& earlier, wire::JobConfig& config, Sizing& sizing);
 
 // Sets the facts about the job's records. facts.slots must be set. `expects_slots`: the user has
-// given their number.
+// given the number of slots.
 void DescribeRecords(const wire::JobConfig& config, ClusterSize cluster, bool expects_slots,
                      SizingFacts& facts);
 

@@ -41,7 +41,7 @@ bool DeclaredFormatsMatch(std::string_view written, std::string_view declared) {
   return written == declared;
 }
 
-// The columns that a job writes, or the members of one, for names::Find().
+// Adapts a job's output columns, or the members of a struct column, for names::Find().
 struct WrittenColumns {
   size_t IndexIf(const auto& matches) const {
     for (size_t i = 0; i < columns.size(); ++i) {
@@ -112,7 +112,7 @@ bool HoldsOwnOutput(const std::string& directory, const std::string& output_dir)
   return below.find("/_") == std::string::npos && below.find("/.") == std::string::npos;
 }
 
-// `request` counts if `columns` is empty. Errors do not name the table.
+// `request` is used only if `columns` is empty. Errors do not name the table.
 Result<TableCheck> CheckSideTable(Env& env, const std::string& path, const std::string& columns,
                                   const TableRequest& request, wire::JobConfig& config) {
   if (HoldsOwnOutput(path, config.writing.output_dir)) {
@@ -226,7 +226,7 @@ Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobCo
   const wire::Compression codec = config.writing.output_compression;
   if (options.compression_given) config.writing.page_compression = codec == kBgzf ? kGzip : codec;
   if (job.keeps_rows) {
-    if (codec == kSnappy) config.writing.output_compression = kNone;  // only pages can have it
+    if (codec == kSnappy) config.writing.output_compression = kNone;  // only for Parquet
     return {};
   }
   if (codec == kBgzf) {
@@ -341,7 +341,7 @@ Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
       all.Add(*checked, StrCat("side table ", name, ": "));
       continue;
     }
-    // In a chain, it may be a table of another stage.
+    // In a chain, the file may be a side table of another stage.
     if (config.stages > 0 && std::ranges::count(job.side_files, name, &SideFileInfo::name) == 0)
       continue;
     if (const Result<FileStat> stat = env.Stat(path); !stat || !stat->is_regular) {

@@ -1,4 +1,4 @@
-// The rules of submission for jobs that read or write tables.
+// Validates and configures jobs that read or write tables, before they are submitted.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@ namespace mr::submit {
 
 inline bool ReadsRows(const PluginJob& job) { return job.input_format == "rows"; }
 inline bool WritesRows(const PluginJob& job) { return job.output_format == "rows"; }
-// Whether CheckInputColumns() decides the job's columns, so that it cannot be left out.
+// Whether CheckInputColumns() infers the job's columns, in which case the call must not be skipped.
 inline bool InfersColumns(const PluginJob& job) {
   return ReadsRows(job) && job.input_columns.empty() && job.input_tags.empty();
 }
@@ -26,11 +26,11 @@ inline bool InfersColumns(const PluginJob& job) {
 inline bool NeedsPartitionTypes(const PluginJob& job, const wire::WritingConfig& writing) {
   return InfersColumns(job) || (job.keeps_rows && writing.dataset_layout);
 }
-// Earlier releases would read nulls for the columns that directories give.
+// Requires protocol 1.2, because earlier releases would read partition columns as null.
 inline void NeedPartitionColumns(wire::PlanResults& plan) {
   plan.needs_minor = std::max(plan.needs_minor, 2u);
 }
-// Whether the job takes its input for text, so that it cannot read Parquet without --columns.
+// Whether the job reads its input as text, and so cannot read Parquet without --columns.
 bool ReadsText(const PluginJob& job);
 
 // ---- parts of BuildSpec(). Errors: kInvalidArgument naming the option and the remedy.
@@ -40,8 +40,8 @@ bool ReadsText(const PluginJob& job);
 Status SetTableInput(const PluginJob& job, wire::JobConfig& config);
 // Applies --output-format and --compress-output to a job that writes rows.
 Status SetRowOutput(const RunOptions& options, const PluginJob& job, wire::JobConfig& config);
-// For a job that writes the rows that it reads, whatever their columns (mr_json is "keep"). Returns
-// whether they stay lines of JSON, and if so, sets the formats instead of SetRowOutput().
+// For a job that passes rows through with any columns (mr_json is "keep"): returns whether the rows
+// can remain JSON text. If so, sets the output format, and SetRowOutput() is not needed.
 bool KeepJsonLines(const RunOptions& options, const PluginJob& job, wire::JobSpec& spec);
 // Checks that a job with SplitConfig::per_file can have one task and one part for each file.
 Status CheckPerFile(const PluginJob& job, const wire::JobSpec& spec);
@@ -67,7 +67,7 @@ Result<std::vector<std::string>> CheckSideTables(Env& env, const PluginJob& job,
 Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job,
                                  wire::JobSpec& spec);
 
-// `refused` and `refusal` come from JudgeInputs(). If a job for lines was refused a Parquet file,
+// `refused` and `refusal` come from JudgeInputs(). If a line-reading job was given a Parquet file,
 // returns a refusal that names the file's text columns. Otherwise, or if they cannot be found out,
 // returns `refusal`.
 Error WithTextColumns(const wire::JobSpec& spec, const RefusedInput& refused, Error refusal);

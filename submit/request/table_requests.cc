@@ -15,7 +15,7 @@
 namespace mr::submit {
 namespace {
 
-// Python finds no value of one kind equal to a value of another, except for whole numbers.
+// Groups Arrow formats by Python equality. Across groups, only whole numbers can compare equal.
 std::string_view KindOfKey(std::string_view format) {
   if (IsIntegerFormat(format)) return "l";
   if (format == "e" || format == "f") return "g";
@@ -38,7 +38,7 @@ bool KeyColumnsCanMatch(const Json& left, const Json& right) {
          has_no_values(left) || has_no_values(right);
 }
 
-// None if the request is not that of a join, or the table has neither rows nor columns.
+// The join's key columns. Empty if the request is not for a join, or the table has no columns.
 Result<std::vector<Json>> KeyColumnsIn(const Json& schema, const TableRequest& request) {
   const Json& columns = schema.at("columns");
   std::vector<Json> key;
@@ -57,7 +57,7 @@ Result<std::vector<Json>> KeyColumnsIn(const Json& schema, const TableRequest& r
   return key;
 }
 
-// Without this check, such a join would succeed, and find no pair.
+// Without this check, a join on incompatible key types would succeed with no matches.
 Status CheckKeysCanMatch(const std::vector<Json>& left, const std::vector<Json>& right) {
   for (size_t i = 0; i < std::min(left.size(), right.size()); ++i) {
     if (KeyColumnsCanMatch(left[i], right[i])) continue;

@@ -1,4 +1,4 @@
-// The tables of a job that names them in parameters, because its plugin runs any Python class.
+// Handles tables that a job declares in parameters, since one plugin serves all Python classes.
 // common/wire/read_request.h describes these parameters.
 #pragma once
 
@@ -19,7 +19,7 @@ inline bool HasColumnsByTag(const wire::JobCode& code) {
 
 using TableRequest = std::map<std::string, std::string>;  // the parameters for one table
 
-// The tables of one of those parameters, by name. Errors: kInvalidArgument if it is malformed.
+// Parses `param` (kTagsParam or kLookupsParam). Errors: kInvalidArgument if it is malformed.
 Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobCode& code,
                                                             const std::string& param);
 
@@ -28,7 +28,7 @@ Result<std::map<std::string, TableRequest>> TableRequestsIn(const wire::JobCode&
 // join cannot match.
 Result<TableCheck> DecideInputColumns(const PluginJob& job, const wire::JobSpec& spec);
 
-// Adds a side table's schema to PlanResults::input_schema. It is empty if the table has no files.
+// Adds a side table's `schema`, which is empty if it has no files, to PlanResults::input_schema.
 void AddSideSchema(const std::string& name, const std::string& schema, wire::PlanResults& plan);
 
 }  // namespace mr::submit

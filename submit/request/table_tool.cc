@@ -73,8 +73,8 @@ std::string SuffixesOf(std::string_view path) {
   return suffixes;
 }
 
-// Which files show the columns of a job: some at even distances from the first to the last, and the
-// first with each suffix, which may be of another format.
+// Chooses the files from which the schema is inferred: an evenly spaced subset, and the first file
+// with each suffix, since it may have another format.
 std::vector<bool> ChooseSampledFiles(const std::vector<wire::InputFile>& files) {
   constexpr size_t kSuffixesMax = 20;
   std::vector<bool> is_chosen(files.size(), files.size() <= kCheckedFilesMax);
@@ -139,7 +139,7 @@ Result<wire::JobConfig> TableSettings(const Settings& settings) {
     return Fail(kUsage, valid.error().text);
   if (const auto conditions = where::ParseConditions(config.reading.where); !conditions)
     return Fail(kUsage, conditions.error().text);
-  // Only a limit: these commands have no option with which a user could allow a larger page.
+  // A generous limit, not an allocation: these commands have no option to allow larger pages.
   config.limits.task_memory_bytes = uint64_t{8} << 30;
   return config;
 }
@@ -150,7 +150,7 @@ Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& col
       decides ? ChooseSampledFiles(spec.inputs) : std::vector<bool>();
   wire::JobSpec opened{spec.config, {}};
   opened.config.plan.input_schema.clear();
-  opened.config.reading.where.clear();  // the columns must not depend on it
+  opened.config.reading.where.clear();  // the schema must not depend on --where
   TableCheck check;
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const wire::InputFile& file = spec.inputs[i];
@@ -198,7 +198,7 @@ uint64_t EstimateRows(const wire::JobSpec& spec) {
     all_bytes += static_cast<double>(spec.inputs[i].size_bytes);
     if (is_sampled[i]) sample.inputs.push_back(spec.inputs[i]);
   }
-  // Only the size of the tasks depends on it. They report what is wrong with a file.
+  // Errors are ignored: the estimate only affects task sizes, and the tasks report bad files.
   const Json report = RunTableTool("rows", sample, "").value_or(Json::object());
   const double bytes = report.value("bytes", 0.0);
   return bytes > 0 ? static_cast<uint64_t>(report.value("rows", 0.0) * (all_bytes / bytes)) : 0;

@@ -30,7 +30,7 @@ Result<wire::JobConfig> TableSettings(const Settings& settings);
 // Their errors are those of reading the files.
 
 struct TableCheck {
-  // Takes in the check of some of the inputs. `which` precedes its warnings.
+  // Merges the result for a subset of the inputs, prefixing its warnings with `which`.
   void Add(const TableCheck& part, const std::string& which) {
     for (const std::string& warning : part.warnings) warnings.push_back(which + warning);
     parquet_bytes += part.parquet_bytes;
@@ -39,20 +39,20 @@ struct TableCheck {
   }
 
   std::vector<std::string> warnings;
-  uint64_t parquet_bytes = 0;     // of the files that are not opened, names decide
-  bool reads_partitions = false;  // a directory gives one of the declared columns
+  uint64_t parquet_bytes = 0;     // files that were not opened are judged by their names
+  bool reads_partitions = false;  // a declared column is a partition column
   // For a job that declares no columns.
   std::string input_schema = {};
-  bool has_guesses = false;  // a sample of text has decided a type
+  bool has_guesses = false;  // a type was inferred from a sample of text
 };
 // Compares the declared columns with the first 300 files. `columns_json`: "input_columns" of
-// `mrtask describe`; ignored if config.reading.column is set. Without either, it decides the job's schema
-// from about as many files, spread over all inputs. Errors: kInvalidArgument if they do not fit.
+// `mrtask describe`; ignored with --columns. Without either, infers the job's schema from about 300
+// files spread over all inputs. Errors: kInvalidArgument if the files do not fit the columns.
 Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& columns_json);
 
 struct ConditionReport {
   std::vector<std::string> warnings;
-  std::vector<std::string> overridden;  // columns whose directories must not be skipped
+  std::vector<std::string> overridden;  // partition columns that the files also have, so no pruning
 };
 // Compares config.reading.where with the inputs (worker/task/tools/table_conditions.h).
 Result<ConditionReport> CheckConditions(wire::JobSpec spec);
@@ -66,10 +66,9 @@ Status FindRowCuts(wire::JobSpec& spec);
 // (worker/task/tools/table_inspect.h). config.name names the struct.
 Result<Json> DescribeTables(const wire::JobSpec& spec);
 
-// Passes the rows to `sink` as JSON lines, piece by piece, until it returns false. `columns`: names
-// with commas between them; empty for all. If config.writing.output_format is kParquet, it passes them
-// as worker/task/tools/table_pieces.h describes, and `columns` is the output's entry in its
-// receipt.
+// Streams the rows to `sink` as JSON lines until it returns false. `columns`: comma-separated
+// names; empty for all. If the output format is kParquet, the rows are encoded as in
+// worker/task/tools/table_pieces.h, and `columns` is the output's entry in its receipt.
 Status ReadTables(const wire::JobSpec& spec, const std::string& columns,
                   std::optional<uint64_t> rows_max,
                   const std::function<bool(std::string_view)>& sink);

@@ -1,6 +1,6 @@
-// Where the files lie that lead to an output, but are no part of it. Other tools read a directory
-// with all that is below it, so --layout dataset keeps them beside the output. Their names begin
-// with '_', which hides them from most readers of the directory above.
+// The locations of an output's intermediate files. Other tools read directories recursively, so
+// --layout dataset keeps these files beside the output. Their names begin with '_', which hides
+// them from most readers of the parent directory.
 #pragma once
 
 #include <string>

@@ -172,7 +172,7 @@ std::string TidyUpAfter(const RunSite& site, const WatchedJob& job, const WatchE
   if (!wire::IsEnded(view.state)) return "";
   RemovePlaceMark(site.in.env, job.config.plan);
   if (view.state != wire::JobState::kSucceeded) {
-    if (const std::string kept = TellKeptWork(site.in.env, job.config); !kept.empty())
+    if (const std::string kept = DescribeKeptWork(site.in.env, job.config); !kept.empty())
       site.in.console.Note(site.context + kept);
   } else if (!job.config.plan.kept_name.empty()) {
     RemoveLostPlaceMarks(site.in.env, job.config.writing.output_dir);

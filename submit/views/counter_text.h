@@ -10,8 +10,8 @@
 
 namespace mr::submit {
 
-// What a count of bad records does not tell, as the end of a line: "; a reduce skipped 1 key with
-// all its values (1,001 records)". Empty if no group was skipped.
+// A suffix for the line that counts bad records: "; a reduce skipped 1 key with all its values
+// (1,001 records)". Empty if no group was skipped.
 std::string SkippedGroupsNote(const wire::Counters& counters);
 
 // "TEXT: 12" for each of the job's counters in the group `warning` that is not zero.

@@ -52,7 +52,7 @@ std::string BatchesText(uint64_t count) {
 
 // ---- the frame
 
-// Of a job with reduces, maps and reduces count half each.
+// If the job has reduces, the map and reduce phases each count as half.
 double WholeJobFraction(const wire::JobView& job) {
   if (job.reduce.total == 0) return PhaseFraction(job.map);
   return (PhaseFraction(job.map) + PhaseFraction(job.reduce)) / 2;
@@ -170,7 +170,7 @@ std::string SomeSummaryLines(std::string_view label, const std::vector<std::stri
   return lines;
 }
 
-// The stages in `state`, with what their names alone do not say.
+// The names of the stages in `state`, each with its failed job or its count of rounds or batches.
 std::vector<std::string> StagesIn(const PipelineView& pipeline, StageView::State state) {
   std::vector<std::string> names;
   for (const StageView& stage : pipeline.stages) {

@@ -40,13 +40,13 @@ struct StageView {
   uint32_t batches_reused = 0;
   uint32_t batches_to_run = 0;
   uint32_t batches_done = 0;
-  uint64_t output_files = 0;  // this and the next: of all new batches, or of the newest job
+  uint64_t output_files = 0;  // files and bytes cover all new batches, or else the newest job
   uint64_t output_bytes = 0;
   wire::Counters counters = {};  // of the newest job that succeeded, except for a copy
-  uint64_t skipped_records = 0;  // this and the following: of all its jobs in this command
+  uint64_t skipped_records = 0;  // from here on, fields cover all its jobs in this command
   std::string skipped_in = {};   // the newest output with skipped records; empty once it is removed
   wire::Counters skipped_groups = {};  // the counters for SkippedGroupsNote()
-  uint64_t failed_tasks = 0;           // that jobs have continued without
+  uint64_t failed_tasks = 0;           // tasks that its jobs have given up
   uint64_t warnings = 0;
   std::string last_warning = {};
   std::vector<wire::Finding> findings = {};  // the first of each code

@@ -17,7 +17,7 @@ struct PlanningPace {
   Duration note = std::chrono::seconds(10);  // elsewhere, a note is printed this often
 };
 
-// Shows nothing for work that is soon done. Thread-safe.
+// Shows nothing if the work finishes quickly. Thread-safe.
 class PlanningProgress {
  public:
   // `what`: "checking the inputs".
@@ -41,7 +41,7 @@ class PlanningProgress {
   uint64_t files_ MR_GUARDED_BY(mutex_) = 0;
   uint64_t total_files_ MR_GUARDED_BY(mutex_) = 0;
   int percent_ MR_GUARDED_BY(mutex_) = -1;
-  std::jthread thread_;  // last, because it uses the others
+  std::jthread thread_;  // declared last, because it uses the other members
 };
 
 }  // namespace mr::submit

@@ -29,7 +29,7 @@ void PipelineDisplay::PlainLine(const std::string& label, const std::string& tex
 
 // ---- stages -------------------------------------------------------------------------------------
 
-// `state`: one in which the stage has ended.
+// `state` must be a final state.
 void PipelineDisplay::SetState(StageView& stage, StageView::State state) {
   if (stage.state == state || stage.state == StageView::State::kFailed) return;
   const Now now = clock_.Read();
@@ -107,7 +107,7 @@ void PipelineDisplay::Starts(size_t stage, JobId job, const JobRole& role,
 void PipelineDisplay::Submitted(const wire::JobView& job, Now now) {
   const Job& known = jobs_.at(job.id.value);
   known.lines->Submitted(job, now);
-  // Until this command has a job of its own, only the run of the other command has a page.
+  // An attached job links to another command's run, so prefer the page of a job submitted here.
   if (!known.role.attached || pipeline_.page.empty())
     pipeline_.page = api::RunPageOf(job, known.page);
   pipeline_.stages[known.stage].running.push_back(job);
@@ -139,7 +139,7 @@ void PipelineDisplay::Ended(const wire::JobView& job, int exit_code, const Repor
                 StrCat(ToString(job.id), " succeeded", counts ? ": " : "",
                        counts ? stage.round_counter : ""));
     }
-    // The summary has them too, but a quiet run has no summary.
+    // These warnings are normally in the summary, which a quiet run does not print.
     if (console_.quiet() && !only_json()) {
       for (const Doubt& doubt : DoubtsAboutResult(job))
         console_.Warn(StrCat("stage ", Printable(stage.name), ": ", doubt.text));

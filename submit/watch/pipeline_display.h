@@ -1,5 +1,5 @@
-// Shows all stages of a pipeline in one of the output modes. The command says what happens to
-// stages, and a JobWatch what happens to their jobs. Needs no cluster. One thread.
+// Shows all stages of a pipeline in one of the output modes. The command reports stage events, and
+// a JobWatch reports job events. Needs no cluster. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +37,7 @@ class PipelineDisplay final : public WatchDisplay {
   void Failed(size_t stage);
   // --clean has removed the outputs of all stages, except for `output_dir`.
   void Cleaned(const std::string& output_dir);
-  // What the pipeline itself says about its result.
+  // Sets the entries that the pipeline's summary stages have written.
   void SetSummary(std::vector<SummaryEntry> entries) { pipeline_.summary = std::move(entries); }
   // Prints the summary. `output`: the directory that `output_stage` writes, as the user wrote it.
   void Finish(int exit_code, const std::string& output, size_t output_stage);

@@ -11,7 +11,7 @@ namespace mr::bench {
 struct PageRequest {
   std::string target;     // relative to /api/v1
   int seconds = 1;        // between two requests, unless the response asks for more
-  bool may_wait = false;  // for a change
+  bool may_wait = false;  // a long poll, which waits for a change
 };
 
 // `page`: its address, such as /jobs/j2. Empty if it is none of the pages below.

@@ -28,7 +28,7 @@ def similarity(a, b):
 
 
 def pairs_above(sets, limit):
-    """Yields all such pairs. Of the smallest hashes of each, a share of 1 - limit must overlap."""
+    """Yields the pairs whose similarity passes `limit`. Prefix filtering finds the candidates."""
     owners = defaultdict(list)
     for name, own in sets.items():
         candidates = set()

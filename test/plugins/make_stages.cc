@@ -68,7 +68,7 @@ struct Halve : mr::MapOnly {
 };
 MR_JOB(Halve);
 
-// A round whose input stays: subtracts each line from the number in its side file.
+// A round with a fixed input: subtracts each line from the number in its side file.
 struct Subtract : mr::MapOnly {
   mr::Param<std::string> gate{"gate", "the number N passes the gate GATE-N", ""};
   void map(View line, Out& out) {

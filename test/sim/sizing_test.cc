@@ -124,15 +124,15 @@ TEST(SimulatedSizing, Defaults_AreNearTheBestOfAGrid) {
   }
 }
 
-// The smallest default split gives work to 100 of the slots, and the grid's smallest to all of
-// them. That shows when one split takes seconds.
+// The minimum default split size keeps only 100 slots busy, while the grid's smallest size uses all
+// slots. The difference matters when one split takes seconds.
 TEST(SimulatedSizing, Defaults_OfASmallInput_PayForTheSmallestSplit) {
   for (const double speed : {0.002, 0.02, 0.3, 2.0}) ExpectNearTheBest(100 * kMiB, speed);
   ExpectNearTheBest(100 * kMiB, 3.0, 1.45);
 }
 
-// Parts of 1 GiB make a billion segments of this input. Their cost shows beside fast maps, and the
-// model charges nothing for the parts of 40 GiB that the best pair has.
+// With parts of 1 GiB, this input has a billion segments, whose cost matters when maps are fast.
+// The grid's best setting has parts of 40 GiB, which the model does not penalise.
 TEST(SimulatedSizing, Defaults_OfTenTebibytes_PayForTheirSegments) {
   ExpectNearTheBest(10 * kTiB, 0.002, 1.75);
   ExpectNearTheBest(10 * kTiB, 0.02);

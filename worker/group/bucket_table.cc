@@ -57,7 +57,7 @@ Status BucketTable::Add(std::string_view pack) {
   const auto add = [this](auto batch) { AddBatch(batch); };
   PackedRecord records[kBatch];
   while (at != end) {
-    // The arena has room behind the last pack.
+    // at[1] is readable, because the arena has padding after the last pack.
     const bool needs_parsing =
         group_size_ != nullptr || (folds && static_cast<uint8_t>(at[1]) != width);
     if (!needs_parsing && VisitUniformRecords<uint8_t>(at, end, add)) continue;
@@ -95,8 +95,8 @@ void BucketTable::AddBatch(Records records) {
   fold_.kind != MR_FOLD_NONE ? Insert<true>(records, batch) : Insert<false>(records, batch);
 }
 
-// Finds the groups of the keys that are in their own slots. It changes no table, so the searches
-// overlap.
+// Finds the groups of the keys that are in their home slots. The table is not modified, so the CPU
+// can overlap the lookups.
 template <class Records>
 [[gnu::noinline]] void BucketTable::FindGroups(Records records, Incoming* batch) const {
   const char* const packs = packs_.data();
@@ -119,7 +119,7 @@ template <class Records>
 
 [[gnu::always_inline]] inline bool BucketTable::HasKeyOf(const Group& group,
                                                          const PackedRecord& record) const {
-  // The group's key precedes the record in the arena, so as many bytes are readable there.
+  // The group's key precedes the record in the arena, so record.key_size bytes of it are readable.
   const bool has_same_bytes =
       SameKey(packs_.data() + group.key_offset, record.key_data, record.key_size);
   return (static_cast<uint32_t>(has_same_bytes) &
@@ -176,6 +176,7 @@ template <bool kFolds, class Records>
 }
 
 void BucketTable::Grow() {
+  DCHECK(std::has_single_bit(slots_.size()));
   std::vector<Slot> slots(2 * slots_.size());
   const size_t mask = slots.size() - 1;
   for (const Slot& slot : slots_) {
@@ -220,7 +221,7 @@ void BucketTable::WriteGroups(char* arena, uint64_t offset, std::span<IndexEntry
     char* const frame = arena + offset;
     WriteFrameHeader(frame, key.size(), list_bytes);
     CopyBytes(frame + kFrameHeaderBytes, key.data(), key.size());
-    // Reading the copy would have to wait for it.
+    // Loads from the original key, because a load from the copy would stall on the stores.
     const uint64_t prefix =
         __builtin_bswap64(LoadKeyWords(key.data(), std::min(group.key_size, 8u))[0]);
     *entry++ = IndexEntry::Make(prefix, group.key_size, 0, offset);

@@ -19,13 +19,13 @@ namespace mr::worker {
 // the key gets another group. One thread.
 class BucketTable {
  public:
-  // The table takes at most this part of a task's budget, unless a pack is larger.
+  // The table takes at most this many bytes of a task's budget, unless a pack is larger.
   static uint64_t ShareOf(uint64_t budget_bytes);
 
   using GroupSize = size_t (*)(mr_bytes key);
 
-  // Collects the values if fold.kind is MR_FOLD_NONE. With `group_size` instead of a fold, only
-  // that many bytes of a key count. A list then has frames with the rest of a key and its value.
+  // Collects the values if fold.kind is MR_FOLD_NONE. With `group_size` and no fold, records are
+  // grouped by a key prefix of that size, and a list holds frames of key suffix and value.
   BucketTable(uint64_t budget_bytes, const FoldSpec& fold, GroupSize group_size = nullptr);
 
   // An empty table has room for any pack.
@@ -49,7 +49,7 @@ class BucketTable {
 
  private:
   static constexpr size_t kBatch = kBatchRecordsMax;
-  static constexpr uint64_t kBytesPerRecord = 16;  // of the limit; smaller records count as that
+  static constexpr uint64_t kBytesPerRecord = 16;  // the least that a record counts against limit_
 
   struct Slot {
     uint32_t hash;
@@ -58,7 +58,7 @@ class BucketTable {
   struct Group {
     uint32_t key_offset;
     uint32_t key_size;
-    uint64_t value;  // the folded one; else the bytes of the list, and then where it begins
+    uint64_t value;  // the folded value; without a fold, the list's size and later its offset
   };
   struct Member {
     uint32_t group;
@@ -92,9 +92,9 @@ class BucketTable {
   uint64_t records_ = 0;
   std::vector<Slot> slots_;  // a power of two; at most half are used
   uint32_t group_count_ = 0;
-  std::vector<Group> groups_;    // an unused one, group_count_ more, and spare room
+  std::vector<Group> groups_;    // a dummy at index 0, the groups, and spare room
   std::vector<Member> members_;  // without a fold: the records in their order, and spare room
-  std::vector<uint32_t> suffix_sizes_;  // with group_size_: how much of each value is of its key
+  std::vector<uint32_t> suffix_sizes_;  // with group_size_: the key bytes that start each value
 };
 
 }  // namespace mr::worker

@@ -15,7 +15,7 @@ namespace mr::worker {
 using KeyWords = std::array<uint64_t, 2>;
 inline constexpr uint32_t kKeyWordsBytes = sizeof(KeyWords);
 
-// Selects the bytes of a key, by its size, from the two words that it was loaded in.
+// For each key size, the masks that keep only the key's bytes of two loaded words.
 inline constexpr auto kKeyWordMasks = [] {
   std::array<KeyWords, kKeyWordsBytes + 1> masks{};
   for (uint32_t size = 1; size <= kKeyWordsBytes; ++size) {
@@ -24,7 +24,7 @@ inline constexpr auto kKeyWordMasks = [] {
   return masks;
 }();
 
-// Pads with zeros. Reads 16 bytes, also of a shorter key: its buffer must have slack.
+// Pads with zeros. Reads 16 bytes even for a shorter key, so its buffer must have slack.
 inline KeyWords LoadKeyWords(const char* key, uint32_t size) {
   return {LoadLittle<uint64_t>(key) & kKeyWordMasks[size][0],
           LoadLittle<uint64_t>(key + 8) & kKeyWordMasks[size][1]};

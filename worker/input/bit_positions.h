@@ -14,13 +14,13 @@ namespace mr::worker {
 // finding the records. So this list takes several bits at a time without a branch.
 class BitPositions {
  public:
-  // The most text whose masks may be added between two calls of Take().
+  // The masks added between two calls of Take() may cover at most this much text.
   static constexpr size_t kTextBytes = 4096;
 
   // `base`: the position of bit 0.
   template <int kAtOnce = 4>
   void Add(uint64_t bits, size_t base) {
-    constexpr uint64_t kTop = uint64_t{1} << 63;  // spares the processor the case of no bit
+    constexpr uint64_t kTop = uint64_t{1} << 63;  // avoids the zero case of countr_zero()
     size_t count = count_;
     do {
 #pragma GCC unroll 4

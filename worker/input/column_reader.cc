@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/logging.h"
 #include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 
@@ -42,8 +43,8 @@ class TextValues {
   const char* bytes_ = nullptr;
 };
 
-// A record's offset follows from its address in the batch. So the values are copied to where that
-// gives offsets that are unique in the file, and the same for any splits and batches.
+// A record's offset is derived from its address in the batch. So the values are copied to addresses
+// that make the offsets unique in the file, and independent of splits and batches.
 class ColumnReader final : public RecordReader {
  public:
   ColumnReader(std::unique_ptr<TableReader> table, bool makes_blocks, bool may_begin_in_group)
@@ -62,7 +63,7 @@ class ColumnReader final : public RecordReader {
       dropped_.column_rows = before.column_rows + (more ? rows_.records->size() : 0);
       if (!more || rows_.records->empty() || !rows_.why_bad.empty()) {
         batch = rows_;
-        // The number of a bad row could be the offset of a value.
+        // The row number of a bad row could collide with the offset of a value.
         if (!is_text_ && !rows_.why_bad.empty()) batch.first_offset = next_offset_++;
         return more;
       }
@@ -91,13 +92,14 @@ class ColumnReader final : public RecordReader {
     for (; next_group_ < groups.size() && groups[next_group_].first_row < rows_.first_row;
          ++next_group_)
       next_offset_ = groups[next_group_].first_row << kRowOffsetBits;
-    // The values before the split are unknown, and its offsets must differ from theirs.
+    // The sizes of the values before the split are unknown, so start beyond their offsets.
     if (std::exchange(may_begin_in_group_, false))
       next_offset_ = (rows_.first_row - 1) << kRowOffsetBits;
   }
 
-  // Copies the next values, each with a line end behind it.
+  // Copies the next values, each followed by a newline.
   void TakeValues(Batch& batch) {
+    DCHECK_LT(next_, count_);
     const TextValues values(rows_.rows);
     for (; next_ < count_ && values.IsNull(next_); ++next_) ++dropped_.null_values;
     records_.clear();
@@ -108,7 +110,7 @@ class ColumnReader final : public RecordReader {
     if (rows_.row_places != nullptr) batch.row_places = rows_.row_places + next_;
     // In a text file, a value has the offset of its row, which is at least as long.
     const bool keeps_offsets = is_text_ && !makes_blocks_;
-    // The records of rows that are known by their numbers must be consecutive in rows_.
+    // Where rows are identified by number, a batch's records must be consecutive in rows_.
     const bool ends_at_null = !is_text_ && !makes_blocks_;
     char* const text = text_.get();
     size_t size = 0, row = next_;
@@ -138,7 +140,7 @@ class ColumnReader final : public RecordReader {
   Batch rows_;
   size_t count_ = 0;
   size_t next_ = 0;           // the first one of rows_ that is not copied yet
-  size_t next_group_ = 0;     // the first row group behind rows_
+  size_t next_group_ = 0;     // the first row group after rows_
   uint64_t next_offset_ = 0;  // of the next value, unless is_text_
   std::unique_ptr<char[]> text_;
   size_t capacity_ = 0;

@@ -19,7 +19,7 @@
 namespace mr::worker {
 namespace {
 
-// What a server or git leaves in the place of a file.
+// Detects an error page or a Git LFS pointer that was saved instead of the file.
 bool IsPlaceholderPage(std::string_view head) {
   const std::string text = Lowercase(Trim(head));
   return text.starts_with("<!doctype html") || text.starts_with("<html") ||
@@ -80,7 +80,7 @@ class DamageReader final : public RecordReader {
     MR_ASSIGN_OR_RETURN(const FileStat stat, opened_->Stat());
     MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(file_, *opened_, stat, may_grow_file_));
     MR_ASSIGN_OR_RETURN(std::string head, ReadStoredHead(*opened_));
-    // Text may begin with the same letters.
+    // A text file may also begin with "PAR1".
     if (head.starts_with("PAR1") && (HasParquetSuffix(file_.path) || head.find('\0') != head.npos))
       return OpenParquet(size);
     if (BeginsAsParquet(head)) return false;
@@ -88,7 +88,7 @@ class DamageReader final : public RecordReader {
     const bool promises_compression =
         expected != ContentKind::kPlain && expected != ContentKind::kOther;
     const Result<ContentKind> kind = CheckReadable(file_.path, head);
-    // A download has left nothing, or a page with an error.
+    // A failed download has left an empty file or an error page.
     if (JudgeContent(head).kind == ContentKind::kPlain &&
         (HasParquetSuffix(file_.path) || (promises_compression && !kind))) {
       return Fail(ErrorCode::kDataLoss,

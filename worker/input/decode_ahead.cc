@@ -11,7 +11,7 @@
 namespace mr::worker {
 namespace {
 
-// One for each thread, and two that even out their speeds.
+// One chunk for each of the two threads, and two that absorb differences in their speed.
 constexpr size_t kDecodedChunks = 4;
 
 const std::atomic<uint32_t>* g_idle_slot = nullptr;
@@ -56,7 +56,7 @@ Result<std::span<char>> DecodeAhead::Extend(std::span<char> rest) {
   return std::span<char>(begin, rest.size() + *chunk.size);
 }
 
-// Returns the new place of `rest`, which has room for a chunk behind it.
+// Moves `rest` to long_record_, with space for a chunk after it, and returns its new address.
 char* DecodeAhead::MoveToLongRecord(std::span<char> rest) {
   if (rest.size() + kChunkBytes > long_record_capacity_) {
     const size_t capacity = 2 * (rest.size() + kChunkBytes);
@@ -81,6 +81,7 @@ void DecodeAhead::Decode(Chunk& chunk) {
 
 // Appends the next chunk to held_.
 void DecodeAhead::TakeChunk() {
+  DCHECK(held_.empty() || !held_.back().is_last()) << "no further chunk will arrive";
   // A file that ends within its first chunk is not worth a thread.
   const bool has_more = !held_.empty() && held_.back().size == kChunkBytes;
   if (!HasIdleSlot()) {
@@ -99,6 +100,7 @@ void DecodeAhead::TakeChunk() {
 }
 
 void DecodeAhead::StartThread() {
+  DCHECK(!thread_.has_value());
   {
     const MutexLock lock(mutex_);
     if (!ready_.empty() && ready_.back().is_last()) return;

@@ -27,7 +27,7 @@ class DecodeAhead final : public ByteSource {
  public:
   // A chunk and the decoder's tables fit in a core's second-level cache.
   static constexpr size_t kChunkBytes = 256u << 10;
-  // The room before a chunk, for the unfinished record of the chunk before it.
+  // Space before a chunk for the unfinished last record of the previous chunk.
   static constexpr size_t kHeadroomBytes = 64u << 10;
 
   explicit DecodeAhead(std::unique_ptr<ByteSource> source) : source_(std::move(source)) {}
@@ -35,10 +35,10 @@ class DecodeAhead final : public ByteSource {
 
   // `rest` is the unused end of the last result. Returns it followed by the next chunk, or alone at
   // the end of the file. The result is valid until the next successful call, and has kSlackBytes
-  // (input_buffer.h) behind it. Errors: those of ByteSource::Read(), after all earlier chunks.
+  // (input_buffer.h) after it. Errors: those of ByteSource::Read(), after all earlier chunks.
   Result<std::span<char>> Extend(std::span<char> rest);
 
-  // Only if Extend() is not used.
+  // Must not be mixed with Extend().
   Result<size_t> Read(std::span<char> buffer) override;
   uint64_t raw_bytes() const override {
     return held_.empty() ? source_->raw_bytes() : held_.back().raw_bytes;
@@ -66,12 +66,12 @@ class DecodeAhead final : public ByteSource {
   void StopThread();
   void RunThread();
 
-  const std::unique_ptr<ByteSource> source_;  // only the second thread reads it while there is one
-  std::list<Chunk> held_;                     // by the caller
-  std::unique_ptr<char[]> long_record_;       // for a rest that exceeds the headroom
+  const std::unique_ptr<ByteSource> source_;  // only the second thread reads it while that runs
+  std::list<Chunk> held_;                     // the chunks that the caller is using
+  std::unique_ptr<char[]> long_record_;       // for a partial record that exceeds the headroom
   size_t long_record_capacity_ = 0;
   std::optional<pthread_t> thread_;
-  bool may_start_thread_ = true;  // false once the system has refused one
+  bool may_start_thread_ = true;  // false once thread creation has failed
 
   Mutex mutex_;
   CondVar changed_;

@@ -1,4 +1,4 @@
-// Reads a whole file as one row, with its path and its bytes. Nothing looks into these bytes.
+// Reads a whole file as one row, with its path and its bytes. The bytes are not interpreted.
 #include <algorithm>
 #include <array>
 #include <memory>

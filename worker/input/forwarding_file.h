@@ -1,4 +1,4 @@
-// The base of a view that changes only some of what a ReadableFile does.
+// A base class for wrappers that override only some methods of a ReadableFile.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace mr::worker {
 
-// Passes all calls to `file`, but messages call it `path`.
+// Forwards all calls to `file`, except that path() returns `path`.
 class ForwardingFile : public ReadableFile {
  public:
   ForwardingFile(std::unique_ptr<ReadableFile> file, std::string path)

@@ -9,15 +9,15 @@
 
 namespace mr::worker {
 
-// The caller joins the thread. None if the system refuses it.
+// The caller joins the thread. Returns nothing if the thread cannot be created.
 inline std::optional<pthread_t> StartHelperThread(void* (*run)(void*), void* argument) {
   // The default of 8 MiB would count against the task's memory limit.
   constexpr size_t kStackBytes = 512u << 10;
   pthread_attr_t attributes;
   ::pthread_attr_init(&attributes);
   ::pthread_attr_setstacksize(&attributes, kStackBytes);
-  // The thread inherits this mask. Requests for the stack and the signals of user code then go to
-  // the attempt's thread, while a fault still reaches the crash handler.
+  // The thread inherits this mask. Stack dump requests and the signals of user code then go to the
+  // attempt's thread, while a fault still reaches the crash handler.
   sigset_t blocked;
   sigset_t before;
   ::sigfillset(&blocked);

@@ -19,9 +19,9 @@ namespace {
 
 constexpr uint64_t kPrefetchBytesMin = 1u << 20;
 constexpr uint64_t kPrefetchBytesMax = 64u << 20;
-// Enough to keep the most connections busy while one request is retried.
+// Enough to keep the maximum number of connections busy while one request is retried.
 constexpr size_t kSplitsAheadMax = 128;
-// A smaller Parquet file arrives sooner as a whole than by its footer and its columns.
+// Up to this size, fetching a whole Parquet file is faster than fetching its footer, then columns.
 constexpr uint64_t kWholeTableBytesMax = 1u << 20;
 constexpr uint64_t kPrefetchedHeadBytes = 4096;
 // A reader begins before its split, by the length of a delimiter.
@@ -31,7 +31,7 @@ bool SpansFile(const wire::Split& split) {
   return split.begin == 0 && split.end >= split.file.size_bytes;
 }
 
-// A footer grows with its file. What the tail has beyond it serves the last row group.
+// A footer grows with its file. Excess bytes are not wasted: they belong to the last row group.
 uint64_t LikelyFooterBytes(uint64_t file_bytes) {
   return std::clamp<uint64_t>(file_bytes / 256, 64u << 10, 1u << 20);
 }
@@ -58,14 +58,14 @@ void InputPrefetch::Enter(size_t index, const std::function<void(const wire::Spl
   current_ = index;
   prefetcher_->Enter(index);
   PlanWindow();
-  if (index + 1 == splits_.size()) return;  // its own reader is next
+  if (index + 1 == splits_.size()) return;  // the real reader opens the last split next
   for (inspected_ = std::max(inspected_, index); inspected_ < planned_; ++inspected_) {
     const wire::Split& split = splits_[inspected_];
     if (!prefetcher_->HasFile(inspected_)) continue;
     // Only the reader knows whether the job wants the content.
     if (wire::ReadsFilesAsRows(config_.reading)) rehearse(split);
     if (PatternOf(split) != Pattern::kByContent) continue;
-    // The ends of the next file were requested with those of this one, so that wait is short.
+    // The next file's head and tail were requested with this file's, so waiting for them is cheap.
     if (inspected_ > index + 1 && !prefetcher_->HasCaughtUp(inspected_)) break;
     std::array<char, 4> magic{};
     if (!prefetcher_->Open(inspected_)->ReadAt(0, magic)) continue;
@@ -88,7 +88,7 @@ Result<std::unique_ptr<ReadableFile>> InputPrefetch::OpenKnown(const std::string
   return base().OpenKnown(path, known);
 }
 
-// Pieces are planned by the listed size, so the file must be one that may not have another.
+// Pieces are planned from the listed size, so only files whose size must not change are prefetched.
 bool InputPrefetch::IsFetched(const wire::InputFile& file) const {
   return !IsLocalPath(file.path) && CapabilitiesOf(file.path).can_read_ranges &&
          file.size_bytes > 0 &&
@@ -118,14 +118,14 @@ bool InputPrefetch::Plan(size_t index) {
   if (!IsFetched(split.file)) return false;
   Result<std::unique_ptr<ReadableFile>> source = OpenAsListed(base(), split.file);
   if (!source) return false;  // its reader will get the same error
-  // To look at the first lines of a compressed file, a reader announces all of it.
+  // A reader hints at a whole compressed file even to read its first lines, so limit the hints.
   const Prefetcher::Range hinted = wire::HasBlocks(split.file.compression)
                                        ? Prefetcher::Range{split.begin, split.end}
                                        : Prefetcher::Range{0, split.file.size_bytes};
   prefetcher_->AddFile(index, std::move(*source), split.file.size_bytes, hinted);
   const Pattern pattern = PatternOf(split);
   if (pattern == Pattern::kFrontToBack) AddText(index);
-  if (pattern == Pattern::kByContent) AddEnds(index);
+  if (pattern == Pattern::kByContent) AddHeadAndFooter(index);
   return true;
 }
 
@@ -142,14 +142,14 @@ void InputPrefetch::AddText(size_t index) {
     prefetcher_->Add(index, {begin, end}, Prefetcher::Keep::kUntilLeft);
     return;
   }
-  // The rest of the last record. A reader of CSV looks there first, to guess the next split's row.
+  // The rest of the last record. A CSV reader reads it first, to guess the next split's first row.
   if (split.end < end) prefetcher_->Add(index, {split.end - 1, end}, Prefetcher::Keep::kUntilLeft);
   prefetcher_->Add(index, {begin, end}, Prefetcher::Keep::kUntilRead);
 }
 
-void InputPrefetch::AddEnds(size_t index) {
+void InputPrefetch::AddHeadAndFooter(size_t index) {
   const wire::InputFile& file = splits_[index].file;
-  // With further files, their rehearsals would evict that footer.
+  // With several splits, opening the later files in advance would evict the cached footer.
   if (splits_.size() == 1 && HasCachedFooter(file.path)) return;
   const uint64_t size = file.size_bytes;
   prefetcher_->Add(index, {0, kPrefetchedHeadBytes}, Prefetcher::Keep::kUntilLeft);

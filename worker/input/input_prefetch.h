@@ -14,15 +14,15 @@
 
 namespace mr::worker {
 
-// The Env from which the readers of these splits open their files. It begins to fetch at once.
-// Local files pass through it, and with only such files it does nothing else. One thread.
+// The Env through which readers open the files of a task's splits. Prefetching starts in the
+// constructor. Local files are opened directly, and never prefetched. Not thread-safe.
 class InputPrefetch final : public ReadOnlyEnv {
  public:
   // The arguments must outlive the object. `task_bytes`: the task's memory.
   InputPrefetch(Env& env, const std::vector<wire::Split>& splits, const wire::JobConfig& config,
                 uint64_t task_bytes);
 
-  // The part of the task's memory that it takes.
+  // The part of the task's memory that is reserved for prefetching.
   uint64_t memory_bytes() const { return memory_bytes_; }
 
   // Call it before each split, in order, when no file is open. `rehearse` opens the reader of a
@@ -49,7 +49,7 @@ class InputPrefetch final : public ReadOnlyEnv {
   bool Plan(size_t index);
   void PlanWindow();
   void AddText(size_t index);
-  void AddEnds(size_t index);
+  void AddHeadAndFooter(size_t index);
   std::unique_ptr<ReadableFile> Find(const std::string& path);
 
   const std::vector<wire::Split>& splits_;
@@ -58,7 +58,7 @@ class InputPrefetch final : public ReadOnlyEnv {
   std::unique_ptr<Prefetcher> prefetcher_;  // null if no input is in a store
   size_t current_ = 0;
   size_t planned_ = 0;    // Plan() has seen the splits before this one
-  size_t inspected_ = 0;  // and Enter() has looked at the content of those before this one
+  size_t inspected_ = 0;  // Enter() has inspected the content of the splits before this one
 };
 
 }  // namespace mr::worker

@@ -94,12 +94,12 @@ class LakeFileReader final : public table::ParquetReader {
       stored_path.push_back(static_cast<size_t>(child - found->children.data()));
       found = child;
     }
-    // The bounds of a narrower type have other bytes.
+    // The statistics of a narrower stored type are encoded differently.
     if (found->format != source->format) return table::ColumnStatistics();
     return stored_->Statistics(row_group, stored_path);
   }
 
-  // It selects nested columns whole.
+  // Nested columns are always selected whole.
   Status Select(const table::Column* wanted) override {
     table::Column read = table::Column::Of("", "+s", false);
     selected_ = read;
@@ -141,7 +141,7 @@ class LakeFileReader final : public table::ParquetReader {
   }
 
  private:
-  // Null if the file has this column of the table, or its partition does not.
+  // The partition value for `column`. Null if the file stores the column, or there is no value.
   const wire::PartitionValue* GivenValue(size_t column) const {
     if (!sources_.children[column].name.starts_with(table::kNameEnd)) return nullptr;
     const auto value =

@@ -76,7 +76,7 @@ bool HasListColumn(const table::Column& column) {
 bool IsDividedByRows(const table::ParquetReader& reader, uint64_t size_bytes,
                      const wire::PlanResults& plan) {
   if (plan.divided_group_bytes == 0 || reader.is_placeholder()) return false;
-  // Each split would decode the lists of all rows before it, which only slow records make up for.
+  // Each split would decode the lists of all earlier rows, which pays only if map() is slow.
   if (plan.row_step == 0 && HasListColumn(reader.columns())) return false;
   using Wide = unsigned __int128;
   const uint64_t most_rows = std::ranges::max(reader.row_groups(), {}, &table::RowGroup::rows).rows;
@@ -160,7 +160,7 @@ class ParquetRows final : public TableReader {
     MR_RETURN_IF_ERROR(BeginConversion(reader_->selected()));
     stored_columns_ = table::AsReadBy(columns(), reader_->selected());
     MR_RETURN_IF_ERROR(SkipUnselectedGroups());
-    // An announcement would also fetch the pages behind the last row of the split.
+    // A read-ahead hint would also fetch the pages after the last row of the split.
     if (groups_.size() == 1 && rows_total_ < reader_->row_groups()[groups_[0]].rows) return {};
     for (size_t first = 0; first < groups_.size();) {
       const size_t group = groups_[first];
@@ -250,11 +250,11 @@ class ParquetRows final : public TableReader {
   const std::unique_ptr<ReadableFile> file_;
   const std::unique_ptr<table::ParquetReader> reader_;
   table::Column stored_columns_;
-  // The rows of the split, from 0, if the file is divided by rows. Otherwise they exclude none.
+  // The split's range of rows, from 0, if the file is divided by rows. Otherwise, all rows.
   uint64_t begin_row_ = 0;
   uint64_t end_row_ = UINT64_MAX;
   std::vector<size_t> groups_;  // the row groups of the split
-  size_t started_ = 0;          // how many of them
+  size_t started_ = 0;          // how many of groups_ have been started
   size_t run_end_ = 0;          // see EnterRun()
   uint64_t dictionary_epoch_ = 0;
   uint64_t rows_total_ = 0;

@@ -44,7 +44,7 @@ class Prefetcher::View final : public ReadableFile {
  private:
   void AddMissing(Range wanted) const {
     if (is_sequential_) {
-      // Nobody knows how far it will go, for instance to the end of a long record.
+      // The reader may go on for any distance, as in a long record, so double the read-ahead.
       const uint64_t bytes = std::min(next_bytes_.load(), owner_.piece_bytes());
       next_bytes_ = 2 * bytes;
       wanted.end = std::max(wanted.end, wanted.begin + bytes);
@@ -162,7 +162,7 @@ Result<size_t> Prefetcher::Read(File& file, uint64_t offset, std::span<char> buf
         if (takes_last_byte) Drop(*piece);
         break;
       }
-      // The threads are busy with pieces that nobody waits for yet.
+      // Fetch it on this thread, because the helper threads are busy with less urgent pieces.
       taken = Take(*piece);
     }
     Fetch(*taken);
@@ -170,8 +170,8 @@ Result<size_t> Prefetcher::Read(File& file, uint64_t offset, std::span<char> buf
   return ReadUpTo(*file.source, file.size_bytes, offset, buffer);
 }
 
-// In HDFS, this is a request. For a file that is in memory, the state after its fetch shows both
-// kinds of change: since the submission, and while it was read.
+// In HDFS, Stat() costs a request. For a file fetched in one piece, the stat taken after the fetch
+// reveals both a change since the submission and a change during the read.
 Result<FileStat> Prefetcher::Stat(File& file) {
   bool is_one_piece = false;
   {
@@ -182,7 +182,7 @@ Result<FileStat> Prefetcher::Stat(File& file) {
   }
   if (is_one_piece) {
     char byte = 0;
-    // If the file has changed, its state says more than this error.
+    // If the file has changed, its stat explains more than a read error would.
     [[maybe_unused]] const Result<size_t> arrived = Read(file, 0, {&byte, 1}, /*consumes=*/false);
     const MutexLock lock(mutex_);
     if (file.stat) return *file.stat;
@@ -197,7 +197,7 @@ Prefetcher::Piece* Prefetcher::PieceAt(File& file, uint64_t offset) {
   return offset < piece.range.end ? &piece : nullptr;
 }
 
-// The reader allocates the memory, because each thread's heap would keep what it once had.
+// The reading thread allocates, because each helper thread's heap would retain its freed memory.
 bool Prefetcher::Admit(Piece& piece, uint64_t limit_bytes) {
   DCHECK(piece.state == Piece::State::kWaiting);
   if (held_bytes_ + piece.size() > limit_bytes) return false;
@@ -233,6 +233,7 @@ void Prefetcher::AdmitWaiting() {
 
 void Prefetcher::Drop(Piece& piece) {
   DCHECK(piece.state != Piece::State::kFetching);
+  DCHECK(piece.state == Piece::State::kWaiting || held_bytes_ >= piece.size());
   if (piece.state != Piece::State::kWaiting) held_bytes_ -= piece.size();
   waiting_.erase(piece.turn);
   admitted_.erase(piece.turn);
@@ -270,6 +271,7 @@ void Prefetcher::Fetch(Piece& piece) {
   {
     const MutexLock lock(mutex_);
     if (stat) file.stat = std::move(stat);
+    DCHECK(piece.state == Piece::State::kFetching);
     piece.state = Piece::State::kArrived;
     --fetching_;
     fetching_bytes_ -= piece.size();

@@ -20,14 +20,14 @@ namespace mr::worker {
 
 // Files are numbered in the order in which they will be read. Their ranges are cut into pieces of
 // one request each, which are fetched by file, and then in the order in which they were added.
-// This only ever changes the speed: a byte that no piece holds is read from the store at once.
+// Prefetching affects only speed: bytes that no piece holds are read directly from the store.
 //
 // One thread calls the methods. The results of Open() may be read on any thread.
 class Prefetcher {
  public:
   enum class Keep : uint8_t {
     kUntilRead,
-    kUntilLeft,  // for what several readers look at, such as the head of a file
+    kUntilLeft,  // kept until Enter() passes the file: for bytes that several readers need
   };
   struct Range {
     uint64_t begin = 0;
@@ -52,7 +52,7 @@ class Prefetcher {
   // Whether all pieces of this file have arrived, and no earlier piece waits for memory.
   bool HasCaughtUp(size_t number);
 
-  // Leaves the files before `number`, which must not be open any more.
+  // Releases the files before `number`, which must no longer be open.
   void Enter(size_t number);
   // A view of the file. The error of a piece is reported by the reads that need it.
   std::unique_ptr<ReadableFile> Open(size_t number);
@@ -81,9 +81,9 @@ class Prefetcher {
     std::unique_ptr<ReadableFile> source;
     uint64_t size_bytes = 0;
     Range hinted;
-    // The mutex guards these two.
+    // mutex_ guards `pieces` and `stat`.
     std::map<uint64_t, Piece> pieces = {};  // by their first byte; they do not overlap
-    // If one piece has the whole file: its state after that was fetched.
+    // If one piece covers the whole file: the result of Stat() just after fetching it.
     std::optional<Result<FileStat>> stat = std::nullopt;
   };
 
@@ -116,7 +116,7 @@ class Prefetcher {
   uint32_t fetching_ MR_GUARDED_BY(mutex_) = 0;
   uint64_t fetching_bytes_ MR_GUARDED_BY(mutex_) = 0;
   std::vector<pthread_t> threads_ MR_GUARDED_BY(mutex_);
-  bool may_start_thread_ MR_GUARDED_BY(mutex_) = true;  // false once the system has refused one
+  bool may_start_thread_ MR_GUARDED_BY(mutex_) = true;  // false once thread creation has failed
   bool stopping_ MR_GUARDED_BY(mutex_) = false;
 };
 

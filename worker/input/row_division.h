@@ -1,4 +1,4 @@
-// Which rows of a Parquet file a split has if its row groups are divided. Pure.
+// Assigns the rows of a Parquet file to splits when its row groups are divided. Pure.
 //
 // The coordinator cuts files by bytes and knows no rows. So the rows, in units of
 // PlanResults::row_step, are spread evenly over the bytes, wherever they are really stored. Stored
@@ -24,8 +24,8 @@ class RowDivision {
     return static_cast<uint64_t>(Wide{byte} * units_ / size_bytes_) * step_;
   }
 
-  // The reverse, for a multiple of the step below the number of rows. It is exact unless there are
-  // more units than bytes.
+  // The inverse of RowAt(), for a multiple of the step below the number of rows. It is exact unless
+  // there are more units than bytes.
   uint64_t ByteOf(uint64_t row) const {
     return static_cast<uint64_t>((Wide{row / step_} * size_bytes_ + units_ - 1) / units_);
   }

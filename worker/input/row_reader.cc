@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/content.h"
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
 #include "common/wire/tables.h"
@@ -29,7 +30,7 @@ bool BeginsAsUtf8(std::string_view text) {
   return IsValidUtf8(text.substr(0, size));
 }
 
-// Passes on the records of another reader that are rows.
+// Filters the records of another reader, and keeps only those that are rows.
 class RowReader final : public RecordReader {
  public:
   // `cuts_lines`: the records are lines, which may be several rows. `is_first`: the split is the
@@ -65,7 +66,7 @@ class RowReader final : public RecordReader {
     dropped_.header_records = header_rows_;
     dropped_.empty_rows = empty_rows_;
     dropped_.is_not_utf8 = is_not_utf8_;
-    // Keys without values are the only rows that a CR does not end.
+    // A CR ends a row, except in a file of pair rows that has only keys.
     const bool ends_at_cr = (layout_.flags & MR_JOB_PAIR_ROWS) == 0 || layout_.has_columns;
     if (dropped_.flaw == TextFlaw::kOnlyCr && cuts_lines_ && ends_at_cr)
       dropped_.flaw = TextFlaw::kNone;
@@ -79,7 +80,7 @@ class RowReader final : public RecordReader {
   }
 
  private:
-  // Whether Layout::Judge() certainly takes this row of data as it is.
+  // Fast path: true only if Layout::Judge() would accept this data row unchanged.
   bool IsPlainRecord(const mr_bytes& row) const {
     if (row.size == 0) return false;
     // A row that begins with a quoted field is empty only if that field is.
@@ -91,6 +92,7 @@ class RowReader final : public RecordReader {
 
   // Most batches have nothing to leave out, and stay as they are.
   void Filter(Batch& batch) {
+    DCHECK(!batch.records->empty());
     const char* const begin = batch.records->front().data;
     const mr_bytes& last = batch.records->back();
     const std::string_view text(begin, static_cast<size_t>(last.data + last.size - begin));

@@ -28,7 +28,7 @@ Result<std::unique_ptr<RecordReader>> OpenForJob(Env& env, const wire::Split& sp
 // The rows of a table in a text format, as text.
 struct TableLines {
   std::unique_ptr<RecordReader> reader;
-  // The rest is for CSV, and valid as long as the reader.
+  // The remaining members are for CSV, and valid as long as the reader.
   table::CsvLayout csv;
   uint64_t head_offset = 0;  // the head may be among the records
   std::string head_line;     // with a line end, unless the file has no head

@@ -71,7 +71,7 @@ class SideTableReader {
     const uint32_t first = part == MR_ALL_PARTS ? 0 : part;
     const size_t end = part == MR_ALL_PARTS ? parts.size() : first + 1;
     std::vector<wire::Split> splits;
-    Status all_found;  // an error is reported at the turn of its part
+    Status all_found;  // an error is reported after the earlier parts have been read
     for (size_t i = first; i < end && all_found; ++i) {
       const Result<wire::InputFile> file = FindSidePart(listed, parts[i]);
       if (file) splits.push_back({*file, 0, file->size_bytes});

@@ -24,7 +24,7 @@ bool BeginsAsJsonObject(std::string_view head) {
   return Trim(head).starts_with('{');
 }
 
-// Says what a file with the name of Parquet has instead.
+// The error for a file that has a Parquet suffix but other content.
 tl::unexpected<Error> MisnamedParquetError(Env& env, const std::string& path) {
   const Result<std::string> head = ReadStoredHead(env, path);
   if (!head) return Fail(head.error());
@@ -139,7 +139,7 @@ Result<std::vector<const wire::PartitionValue*>> TableReader::FindGiven(
   return given;
 }
 
-// Moves the columns that directories give from columns_ and job_schema_ to given_.
+// Moves the partition columns from columns_ and job_schema_ to given_.
 Status TableReader::TakeGivenColumns() {
   partition_json_ =
       table::PartitionAsJson(partition_, table::WithPartitionColumns(columns_, partition_types_));
@@ -225,7 +225,7 @@ Result<table::Column> TableReader::ColumnsOfJob() {
   if (!job_schema_text_.empty()) {
     MR_ASSIGN_OR_RETURN(table::InputSchema schema, table::InputSchema::FromText(job_schema_text_));
     if (is_json && schema.reads_json_text) {
-      // Such a job adds partition_json() to each row, which is wasted unless it reads one of them.
+      // The job adds partition_json() to each row, a waste unless it reads a partition column.
       const auto is_given = [this](const table::Column& column) {
         return where::FindPartitionValue(partition_, column.name) != nullptr;
       };
@@ -248,7 +248,7 @@ Result<table::Column> TableReader::ColumnsOfJob() {
   return table::DeclarableFor(found, path_);
 }
 
-// Replaces columns_, `required` and job_schema_ by what they are in the terms of the file.
+// Rewrites columns_, `required` and job_schema_ with the file's column names and nesting.
 Status TableReader::FindSources(const table::Column& found, table::Column& required) {
   MR_ASSIGN_OR_RETURN(table::ColumnSources sources, table::FindSources(columns_, found, path_));
   DCHECK_EQ(sources.paths.size(), required.children.size());
@@ -296,7 +296,7 @@ Status TableReader::Select(const Selection& selection) {
   if (!partition_.empty() && reads_partition_) MR_RETURN_IF_ERROR(TakeGivenColumns());
   table::Column required = columns_;
   for (size_t i = 0; i < required.children.size(); ++i) {
-    // A name without a type may be misspelt.
+    // A column that is named without a type must exist, so that a misspelt name is noticed.
     const bool is_named = job_schema_ && !job_schema_->takes_all && job_schema_->guesses[i];
     required.children[i].nullable &= !selection.needs_all && !is_named;
   }
@@ -353,7 +353,7 @@ bool HasParquetInput(Env& env, const std::vector<wire::Split>& splits,
     const std::string& path = split.file.path;
     const auto format = wire::ExpectedFormat(reading, path);
     if (format && format != table::FileFormat::kParquet) return !wire::HasTextRows(format);
-    // To look into each object would take as long as the task.
+    // Assume Parquet, because inspecting each object would take as long as the task.
     if (!IsLocalPath(path)) return true;
     if (MayBeUncompressed(split.file) &&
         (HasParquetSuffix(path) || BeginsAsParquet(ReadStoredHead(env, path).value_or(""))))

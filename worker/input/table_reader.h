@@ -65,20 +65,19 @@ class TableReader : public RecordReader {
                                                    std::optional<uint64_t> task_bytes = {});
 
   table::FileFormat format() const { return source_file_.format; }
-  // For the footer's facts, or to read batches as they are stored instead of calling Select() and
-  // Next(). Null for text.
+  // For the footer's metadata, or to read batches as they are stored instead of calling Select()
+  // and Next(). Null for text.
   virtual table::ParquetReader* parquet() { return nullptr; }
   virtual const table::CsvLayout* csv_layout() const { return nullptr; }  // null unless it is CSV
   // All columns of the file. For text, they are inferred from the rows in its first MiB, whatever
   // the split; a file without rows may have none. Errors: those of Next().
   virtual Result<table::Column> FindColumns() = 0;
-  // `found`, and then the columns that only directories give, in PlanResults::partition_types.
+  // `found` plus the partition columns that it lacks, typed by PlanResults::partition_types.
   table::Column WithPartitionColumns(table::Column found) const;
-  // For each declared column, the directory that gives it; null if the file has the column, or no
-  // directory does. A row of JSON lines may have it all the same. Errors: those of Select().
+  // For each declared column, its partition value; null if the file has the column, or there is no
+  // value. A row of JSON lines may still have its own value. Errors: those of Select().
   Result<std::vector<const wire::PartitionValue*>> FindGiven(const table::Column& declared);
-  // Those of all row groups of a Parquet file in which the conditions may hold. Errors: those of
-  // Select().
+  // The row groups of the whole Parquet file that may satisfy the conditions. Errors: see Select().
   virtual Result<std::vector<table::RowGroup>> SelectedRowGroups() {
     return std::vector<table::RowGroup>();
   }
@@ -99,11 +98,10 @@ class TableReader : public RecordReader {
   // those of FindColumns() and table::ParquetReader::Select(). With PlanResults::input_schema, a file
   // without rows always fits, so Next() returns the errors about columns.
   Status Select(const Selection& selection);
-  // Of Batch::rows. Valid after Select(). During Prepare(), they are table::ColumnSources::read.
+  // The columns of Batch::rows after Select(). During Prepare(), table::ColumnSources::read.
   const table::Column& columns() const { return columns_; }
   const ArrowSchema& schema() const { return schema_->get(); }
-  // All columns that directories give, as an object of JSON; empty if there are none. Valid after
-  // Select().
+  // All partition columns as a JSON object; empty if there are none. Valid after Select().
   std::string_view partition_json() const { return partition_json_; }
 
   Result<bool> Next(Batch& batch) final;
@@ -114,8 +112,8 @@ class TableReader : public RecordReader {
     source_file_.format = input.format;
   }
 
-  // The columns among which Select() finds those of the job; their types do not matter. None if
-  // each row names its own.
+  // The file's columns, in which Select() looks up the job's columns by name; types are ignored.
+  // Returns nothing if each row names its own columns.
   virtual Result<std::optional<table::Column>> FindNames();
   // `required`: columns(), but those that the file must have are not nullable.
   virtual Status Prepare(const table::Column& required, bool stores_all) = 0;
@@ -145,7 +143,7 @@ class TableReader : public RecordReader {
   const std::string& path_ = split_.file.path;
   std::vector<where::Condition> conditions_;
   std::vector<wire::PartitionValue> partition_;
-  // For Prepare(). Only for JSON lines, columns() includes them.
+  // The partition columns, for Prepare(). columns() includes them only for JSON lines.
   std::vector<table::GivenColumn> given_;
   std::unique_ptr<table::RowSelection> selection_;  // of BindConditions(); null if all rows pass
   Unselected unselected_;
@@ -162,7 +160,7 @@ class TableReader : public RecordReader {
 
   std::unique_ptr<table::BatchConverter> converter_;
   table::Column partition_types_;
-  bool reads_partition_ = true;  // false if the job is known to have no use for it
+  bool reads_partition_ = true;  // false if the job is known to read no partition column
   std::string partition_json_;
   std::vector<ArrowArray*> with_given_;  // the columns of whole_
   std::vector<mr_bytes> places_;
@@ -171,7 +169,7 @@ class TableReader : public RecordReader {
   table::ColumnRequest request_;  // only without job_schema_text_
   table::Column columns_;
   std::optional<table::ColumnProjection> projection_;  // of the batches of ReadRows()
-  Status fits_;                                        // an error is for the first row
+  Status fits_;                                        // a mismatch, reported at the first row
   std::unique_ptr<table::ExportedSchema> schema_;
   Batch whole_;  // from ReadRows()
   size_t size_ = 0;
@@ -181,7 +179,7 @@ class TableReader : public RecordReader {
   std::vector<mr_bytes> part_;
 };
 
-// For a caller that needs only the places of the rows, or their text.
+// For a caller that needs only the positions of the rows, or their text.
 Status SelectNoColumns(TableReader& reader);
 
 // Whether a split may be of a format without text rows, whose reader gets ParquetReaderShare().

@@ -97,7 +97,7 @@ class TextRows final : public TableReader {
 
   Status Prepare(const table::Column& required, bool /*stores_all*/) override {
     using table::TextColumns;
-    // Only a file that the sample has missed can be text among Parquet files with further types.
+    // This fails only if the sample has missed this file, and took Parquet-only types from others.
     if (const Status readable = job_schema_ ? table::CheckReadableFromText(columns()) : Status();
         !readable) {
       return Fail(ErrorCode::kInvalidArgument,

@@ -19,7 +19,7 @@ namespace {
 constexpr uint64_t kWarcBodyBytesMax = 256u << 20;
 // The parser holds a body up to four times, and a reader may use half of the task's memory.
 constexpr uint64_t kWarcBodyDivisor = 8;
-// An archive may mix pages and their texts, so one without text is known only by this many records.
+// An archive may mix pages and texts, so it lacks text only if this many records have none.
 constexpr uint64_t kWarcRecordsWithoutTextMax = 1000;
 
 // Returns the next bytes of the archive, or none at its end.

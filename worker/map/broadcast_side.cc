@@ -55,7 +55,7 @@ Attempted<std::shared_ptr<void>> LoadBroadcastSide(AttemptContext& context,
     return tl::unexpected(std::move(loaded).error());
   }
   if (assignment.attempt.task.index > 0) context.counters = counters;
-  // Programs read these counters of any join.
+  // Users' programs expect these counters from every join.
   for (const char* name :
        {"mr.map_output_records", "mr.map_output_bytes", "mr.map_materialized_bytes",
         "mr.shuffle_bytes", "mr.reduce_input_groups", "mr.reduce_input_records"})

@@ -12,7 +12,7 @@
 
 namespace mr::worker {
 
-// Its calls are virtual, because each takes a whole window of records.
+// Virtual calls are affordable here, because each takes a whole window of records.
 class Collection {
  public:
   virtual ~Collection() = default;

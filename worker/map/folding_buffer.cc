@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "worker/group/key_words.h"
 
 namespace mr::worker {
@@ -35,12 +36,12 @@ FoldingBuffer::FoldingBuffer(uint64_t budget_bytes, const FoldSpec& fold, Combin
       combine_(std::move(combine)),
       partitioner_(partitioner),
       buffer_(budget_bytes, partitioner, kept),
-      // Keys that take turns must have come round before the first judgement.
+      // Large enough for cyclic keys to repeat before the hit rate is first judged.
       sample_(std::clamp<uint64_t>(budget_bytes / 512, 40'000, 1'000'000)),
       next_slots_(kFirstIndexSlots) {}
 
-// Most keys are in their own slot or in the next one. Choosing between them without a branch
-// saves the search from most of its mispredictions.
+// Most keys are in their home slot or in the next one. Choosing between them without a branch saves
+// the search from most of its mispredictions.
 [[gnu::noinline]] void FoldingBuffer::GuessSlots(size_t count) {
   const Slot* const slots = slots_;
   const uint64_t mask = mask_;
@@ -64,12 +65,12 @@ Attempted<void> FoldingBuffer::Consume(std::string_view frames, const Spill& spi
     if (!count) return tl::unexpected(count.error());
     GuessSlots(*count);
     if (auto inserted = InsertAll(*count, spill); !inserted) return inserted;
-    Judge(*count);
+    DropIndexIfFewHits(*count);
   }
   return buffer_.Consume(frames.substr(offset), spill);
 }
 
-// Parses up to kBatch frames into batch_ and moves `offset` behind them.
+// Parses up to kBatch frames into batch_ and moves `offset` past them.
 [[gnu::noinline]] Attempted<size_t> FoldingBuffer::Parse(std::string_view frames, size_t& offset) {
   const char* const begin = frames.data() + offset;
   const char* const end = frames.data() + frames.size();
@@ -267,10 +268,11 @@ char* FoldingBuffer::Allocate(uint64_t bytes) {
   return buffer_.used_bytes() + bytes <= kIndexedBytesMax ? buffer_.Allocate(bytes) : nullptr;
 }
 
-// The index lies between the frames, so the budget covers it. The smaller ones before it stay
-// there unused, which at most doubles its size.
+// The index is allocated among the frames, so the budget covers it. Outgrown indexes are not freed,
+// which at most doubles the memory that it takes.
 bool FoldingBuffer::Grow() {
   const uint64_t count = std::max(2 * (mask_ + 1), next_slots_);
+  DCHECK_EQ(count & (count - 1), 0u) << "probing needs a power of two";
   const uint64_t padding = -buffer_.used_bytes() % sizeof(Slot);
   char* const memory = Allocate(padding + count * sizeof(Slot));
   if (memory == nullptr) return false;
@@ -293,9 +295,9 @@ void FoldingBuffer::DropIndex() {
   keys_ = 0;
 }
 
-// The share of repeated keys grows with the number of records, at first in proportion. So a part of
-// the sample shows if the whole would fail.
-void FoldingBuffer::Judge(size_t records) {
+// Drops the index if too few keys repeat. The share of repeated keys at first grows linearly with
+// the number of records, so a part of the sample predicts the whole.
+void FoldingBuffer::DropIndexIfFewHits(size_t records) {
   seen_records_ += records;
   if (seen_records_ < sample_ / 4) return;
   const auto seen = static_cast<double>(seen_records_);

@@ -21,8 +21,8 @@ using CombineBlock =
 // folds, the value is a block: values are appended to it, and combined in their order when it is
 // full.
 //
-// If hardly any record finds its key, the index is dropped until the next spill. That costs
-// nothing, because the frames are where the buffer would have put them. One thread.
+// If hardly any key repeats, the index is dropped until the next spill. That costs nothing, because
+// the frames are where the buffer would have put them. One thread.
 class FoldingBuffer {
  public:
   // New keys per record. Above this ratio, hashing does not pay.
@@ -80,7 +80,7 @@ class FoldingBuffer {
     uint64_t hash;
     uint32_t guess;  // a slot that may have the key
   };
-  // Lies before the frame of a block.
+  // Precedes the frame of a block.
   struct BlockHead {
     uint32_t entry;     // see EmitBuffer::AddEntry
     uint32_t capacity;  // bytes
@@ -100,22 +100,22 @@ class FoldingBuffer {
   char* Allocate(uint64_t bytes);
   bool Grow();
   void DropIndex();
-  void Judge(size_t records);
+  void DropIndexIfFewHits(size_t records);
 
   const FoldSpec fold_;
   const CombineBlock combine_;
   Partitioner& partitioner_;
   EmitBuffer buffer_;
-  const uint64_t sample_;  // records that are judged together
+  const uint64_t sample_;  // records per measurement of the hit rate
   bool is_hashing_ = true;
   bool gave_up_ = false;
   Slot no_slot_{};  // the index until the first key arrives
   Slot* slots_ = &no_slot_;
   uint64_t mask_ = 0;          // the number of slots, less 1
-  uint64_t next_slots_;        // how many the next index begins with
+  uint64_t next_slots_;        // the initial size of the next index
   uint64_t keys_ = 0;          // in the index
   uint64_t seen_records_ = 0;  // of the current sample
-  uint64_t new_frames_ = 0;    // the same
+  uint64_t new_frames_ = 0;    // of the current sample
   wire::Failure failure_;      // of Outcome::kFailed
   std::array<Incoming, kBatch> batch_{};
   EmitStats stats_;  // without the records that the buffer has counted

@@ -1,6 +1,5 @@
-// What GroupSampler finds out about sorted records, for unsorted ones: the heavy groups from a
-// random sample, and the number of groups with HyperLogLog (Flajolet and others, 2007). Pure; one
-// thread.
+// The counterpart of GroupSampler for unsorted records. Finds hot keys from a random sample, and
+// counts groups with HyperLogLog (Flajolet and others, 2007). Pure; not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -30,8 +29,8 @@ class HashSampler {
 
   // The number of distinct groups, usually within 5 %.
   double groups() const;
-  // `records`: how many were added. The counts of a few thousand records are exact. With more, an
-  // error is four standard deviations.
+  // `records`: how many were added. Counts are exact up to a few thousand records. Beyond that, the
+  // reported error is four standard deviations.
   wire::GroupSummary Summary(uint64_t records) const;
 
  private:

@@ -26,6 +26,7 @@ wire::BadRecord DescribeRecord(const std::string& path, const RecordReader::Batc
 
 void HeldRecords::Add(const std::string& path, const RecordReader::Batch& batch, size_t begin,
                       size_t end, uint64_t number) {
+  DCHECK_LE(begin, end);
   const size_t count = end - begin;
   if (count == 0) return;
   size_ += count;

@@ -1,5 +1,5 @@
-// Remembers the records that a job has got but not finished (mr_records::hold), so that a later
-// failure can name one.
+// Remembers the records that a job has received but not finished (mr_records::hold), so that a
+// later failure can name one.
 #pragma once
 
 #include <cstdint>

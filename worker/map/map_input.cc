@@ -26,7 +26,7 @@ void SetExcerpt(const std::string& text, wire::Failure& failure) {
   failure.excerpt = text.substr(0, sizeof BlackBox::excerpt);
 }
 
-// So that a crash can name its row. `records` begin at the index `begin` of the batch.
+// Stores row numbers for the crash report. `records` begin at the index `begin` of the batch.
 void NoteRows(const RecordReader::Batch& batch, size_t begin, const mr_records& records,
               BlackBox& box) {
   const uint64_t first = batch.RowOf(begin);
@@ -68,7 +68,7 @@ Attempted<void> MapInput::MapAll(const Target& target) {
   box_.where.record_data = nullptr;
   auto finished = target.job.Finish(target.sink);
   if (Attempted<void> sound = target.check(); !sound) return sound;
-  if (!finished) return tl::unexpected(AtBlamed(std::move(finished).error()));
+  if (!finished) return tl::unexpected(AttributeToHeldRecord(std::move(finished).error()));
   const uint64_t skipped = skip_.count();
   DCHECK_LE(skipped, input_records_) << "skipped records are input records too";
   context_.CountIfAny("mr.skipped_records", skipped);
@@ -89,7 +89,7 @@ void MapInput::PrefetchFrom(size_t index) {
   });
 }
 
-// What all records of a split have in common. `split` must outlive the result.
+// Returns the fields that all records of a split share. `split` must outlive the result.
 mr_records MapInput::EnterSplit(const wire::Split& split) {
   std::string_view path = std::string_view(split.file.path).substr(0, sizeof box_.input_path - 1);
   box_.input_path[path.size()] = '\0';
@@ -135,7 +135,7 @@ Attempted<void> MapInput::MapSplit(const Target& target, const wire::Split& spli
     const Result<bool> more = ReadTimedBatch(context_.stages, **reader, batch_);
     if (!more) {
       // If the file is malformed or a record exceeds a limit, another worker would fail, too. The
-      // type tells that from a file that this worker cannot reach.
+      // type distinguishes this case from a file that this worker cannot reach.
       wire::Failure failure = ReadFailure(more.error(), split);
       if (more.error().code == ErrorCode::kInvalidArgument) failure.type = "unusable input";
       return tl::unexpected(std::move(failure));
@@ -201,6 +201,7 @@ Attempted<void> MapInput::MapBatch(const Target& target, const wire::Split& spli
 
 // Calls map() with records.count records of the batch.
 Attempted<void> MapInput::MapRecords(const Target& target, mr_records& records) {
+  DCHECK_GT(records.count, 0u);
   records.records = batch_.records->data() + begin_;
   records.first_offset = batch_.OffsetOf(begin_);
   const mr_bytes& first = records.records[0];
@@ -230,7 +231,9 @@ Attempted<void> MapInput::MapRecords(const Target& target, mr_records& records) 
   records.batch = nullptr;
   if (Attempted<void> sound = target.check(); !sound) return sound;
   mapped_ = {};
-  if (!mapped) return tl::unexpected(AtBlamed(JudgeRow(std::move(mapped).error(), records)));
+  if (!mapped)
+    return tl::unexpected(
+        AttributeToHeldRecord(AnnotateMapFailure(std::move(mapped).error(), records)));
   return mapped;
 }
 
@@ -284,8 +287,8 @@ int MapInput::BlameHeld(void* host, uint32_t index, mr_bytes why) {
   return 0;
 }
 
-// The failure at a held record is that of map(), in whichever call the job has got to it.
-wire::Failure MapInput::AtBlamed(wire::Failure failure) const {
+// Attributes a failure to map() and the blamed held record, whichever call was processing it.
+wire::Failure MapInput::AttributeToHeldRecord(wire::Failure failure) const {
   if (!blamed_) return failure;
   failure.function = FunctionName(MR_PHASE_MAP);
   failure.at_record = true;
@@ -311,8 +314,8 @@ bool MapInput::MayContinueOnNextLine(const mr_records& records, uint64_t index) 
   return !row.Find({line.data, line.size}, false).has_value() && row.in_quotes();
 }
 
-// Completes a failure of map().
-wire::Failure MapInput::JudgeRow(wire::Failure failure, const mr_records& records) const {
+// Adds the row number, an excerpt and advice to a failure of map().
+wire::Failure MapInput::AnnotateMapFailure(wire::Failure failure, const mr_records& records) const {
   const uint64_t index = failure.record_no - records.first_no;
   if (batch_.first_row > 0 && !failure.input_path.empty()) {
     const bool is_known = failure.at_record && index < records.count;

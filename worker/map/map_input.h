@@ -35,7 +35,7 @@ class MapInput {
   // Calls map() for all splits, and then finish(). Adds the counters of the input.
   Attempted<void> MapAll(const Target& target);
 
-  // Open the files of the splits from here, so that nothing is fetched twice.
+  // Open the files of the splits through this Env, so that nothing is fetched twice.
   InputPrefetch& prefetch() { return prefetch_; }
   // The bytes of the records that user code has now.
   std::string_view mapped() const { return mapped_; }
@@ -55,9 +55,9 @@ class MapInput {
   static int LeaveOut(void* host, uint32_t index, mr_bytes why);
   static void Hold(void* host, uint32_t count);
   static int BlameHeld(void* host, uint32_t index, mr_bytes why);
-  wire::Failure AtBlamed(wire::Failure failure) const;
+  wire::Failure AttributeToHeldRecord(wire::Failure failure) const;
   bool MayContinueOnNextLine(const mr_records& records, uint64_t index) const;
-  wire::Failure JudgeRow(wire::Failure failure, const mr_records& records) const;
+  wire::Failure AnnotateMapFailure(wire::Failure failure, const mr_records& records) const;
   wire::Failure ReadFailure(const Error& error, const wire::Split& split) const;
   void ReportDropped(const wire::InputFile& file, const RecordReader::Dropped& dropped);
 
@@ -73,7 +73,7 @@ class MapInput {
   uint64_t input_records_ = 0;
   wire::RowBounds row_bounds_;
   RecordReader::Batch batch_;
-  // User code has the records of batch_ from this one on.
+  // The index in batch_ of the first record that user code is processing.
   size_t begin_ = 0;
   const mr_records* records_ = nullptr;
   std::string_view mapped_;

@@ -15,7 +15,7 @@ namespace {
 
 constexpr uint64_t kMinPackBudget = 64u << 10;
 constexpr uint64_t kFirstPackBytes = 96;
-// A short record is copied as this many bytes, so each pack has them to spare.
+// A short record is copied with this fixed size, so each pack has this much slack.
 constexpr size_t kPackSlackBytes = 16;
 constexpr size_t kPackPrefetchBytes = 64;
 
@@ -117,10 +117,10 @@ template <class Batch>
       break;
     room.cursor = to + bytes;
     places[end] = to;
-    // The processor does not follow this many streams by itself.
+    // The hardware prefetcher cannot track this many streams.
     __builtin_prefetch(to + bytes + kPackPrefetchBytes, 1);
   }
-  // In their order, because the copy of a short record overwrites the room of the next one.
+  // Copy in order, because the fixed-size copy of a short record overruns into the next record.
   for (size_t i = first; i < end; ++i) {
     const PackedRecord record = records[i];
     const size_t payload = size_t{record.key_size} + record.value_size;

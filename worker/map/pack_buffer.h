@@ -35,7 +35,7 @@ class PackBuffer {
   const HashSampler& sampler() const { return sampler_; }
 
  private:
-  // Lies before the records of a pack.
+  // Precedes the records of a pack.
   struct PackHead {
     PackHead* next;
     uint64_t bytes;  // of its records, once it is closed
@@ -45,7 +45,7 @@ class PackBuffer {
     PackHead* first = nullptr;
     PackHead* last = nullptr;
   };
-  // The free space in the last pack of a chain. Apart from the rest, because each record needs it.
+  // The free space in a chain's last pack. Stored apart from Chain, because every record needs it.
   struct Room {
     char* cursor = nullptr;
     char* end = nullptr;

@@ -13,22 +13,22 @@
 namespace mr::worker {
 namespace {
 
-// A reduce copies packed records once more than sorted ones. For larger ones, that costs more than
+// A reduce copies packed records once more than sorted ones. Above these sizes, that outweighs
 // sorting and merging. Jobs with combiners have small values, and their keys are copied only once.
 constexpr double kPackedRecordBytesMax = 64, kCombinedRecordBytesMax = 128;
 // A reduce spills what exceeds its budget. On one machine, grouping still pays up to this multiple.
 constexpr uint64_t kLocalBudgetsMax = 4;
-// A table of folded keys up to this size is in the cache, where it beats everything else.
+// Up to this size, a table of folded keys fits the CPU cache and is the fastest collector.
 constexpr double kCachedTableBytes = 4 << 20;
 constexpr double kTableBytesPerKey = 32;  // besides its record
 // A plugin's combiner pays, without a network, if its output is smaller than this share of the
 // map's input.
 constexpr double kCombinedShareMax = 1.0 / 3;
 constexpr double kFewestJudgedRecords = 1024;
-// Lists pay if keys repeat, have this size, and make up at least half of the bytes.
+// Lists pay if keys repeat, have at least this size, and make up at least half of the bytes.
 constexpr double kListedKeyBytesMin = 16;
 constexpr double kFewestListedRecords = 256;
-// With keys that repeat this much more, the first window is enough.
+// The first window decides alone if its distinct keys are below this share of the threshold.
 constexpr double kClearMargin = 0.9;
 
 uint64_t SampleBytesMax(const wire::JobLimits& limits, CombineMode mode) {
@@ -36,7 +36,7 @@ uint64_t SampleBytesMax(const wire::JobLimits& limits, CombineMode mode) {
   return std::min(wanted, BudgetWithinLimit(limits.task_memory_bytes) / 16);
 }
 
-// Takes the map's input as the size of every map's output.
+// Estimates the output size of every map by this map's input size.
 bool ReduceWouldSpillMuch(const wire::Assignment& assignment, uint64_t input_bytes) {
   const uint64_t partition_bytes =
       input_bytes / assignment.config.shuffle.reducers * assignment.map_count;
@@ -70,7 +70,7 @@ PackingChoice::PackingChoice(const wire::Assignment& assignment, const wire::Map
   const mr_job_def& def = job.def();
   // Only the engine's own folds work on packs, and a network is slower than any combiner.
   const bool must_combine = mode == CombineMode::kUser && !assignment.attempt.task.job.local();
-  // Its reduce holds only one bucket, whatever the size of the records and of the partition.
+  // Such a job's reduce holds only one bucket, whatever the size of records and partitions.
   const bool is_by_bucket = mode == CombineMode::kNone && (def.flags & MR_JOB_ANY_ORDER) != 0;
   const bool spills_much =
       mode == CombineMode::kNone && !is_by_bucket && ReduceWouldSpillMuch(assignment, input_bytes_);
@@ -146,8 +146,8 @@ PackingChoice::Sample PackingChoice::SampleWith(std::string_view last) const {
   return sample;
 }
 
-// Combining pays up to some number of keys. The map has more if its sample has more than one that
-// is drawn evenly from as many. A `margin` below 1 lowers that bar.
+// Whether the map has too many keys for combining to pay. Compares the sample's distinct keys with
+// those of a uniform sample from the break-even number of keys, multiplied by `margin`.
 bool PackingChoice::HasManyKeys(const Sample& sample, double margin) const {
   if (sample.records == 0 || sample.payload > sample.records * kCombinedRecordBytesMax)
     return false;

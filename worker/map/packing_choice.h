@@ -21,11 +21,11 @@ class PackingChoice {
   PackingChoice(const wire::Assignment& assignment, const wire::MapWork& work, const UserJob& job,
                 CombineMode mode);
 
-  // The answer, if it does not depend on the records.
+  // The layout, if it does not depend on the records.
   std::optional<RunLayout> known() const { return known_; }
   // Keeps a copy of the window, or returns false if it is time to decide.
   bool Keep(std::string_view frames);
-  // Judges by the kept windows and `last`.
+  // Chooses the layout from the kept windows and `last`.
   RunLayout Decide(std::string_view last) const;
   // Passes the kept windows on, and frees them. They are readable 16 bytes past their ends.
   Attempted<void> Replay(const WindowSink::Consumer& consumer);
@@ -37,7 +37,7 @@ class PackingChoice {
     double key_bytes = 0;
     double keys = 0;  // distinct ones; counted only for a combiner or for lists
 
-    // The distinct keys of a sample of this size that is drawn evenly from `all` keys.
+    // The expected number of distinct keys in a uniform sample of this size from `all` keys.
     double ExpectedKeys(double all) const;
   };
 

@@ -1,4 +1,4 @@
-// The files in OUT/_bad. Like all steps of finish_job.cc, these may be interrupted and run again.
+// Writes and removes the files in OUT/_bad. Like all steps of finish_job.cc, both are idempotent.
 #pragma once
 
 #include <vector>
@@ -11,7 +11,7 @@ namespace mr::worker {
 Status WriteBadRecords(Env& env, const OutputLayout& layout,
                        const std::vector<wire::BadRecordFile>& files);
 
-// Leaves a file alone if it has another text.
+// Keeps any file whose content differs from that in `files`.
 Status RemoveBadRecords(Env& env, const OutputLayout& layout,
                         const std::vector<wire::BadRecordFile>& files);
 

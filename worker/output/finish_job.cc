@@ -152,7 +152,7 @@ Status Finisher::Commit(const std::function<void()>& on_progress) {
   MR_ASSIGN_OR_RETURN(const bool done, CommittedBefore());
   if (done) return RemoveTemporaries();
   MR_RETURN_IF_ERROR(TakeKeptFiles(env_, job_, config_, work_.files));
-  Result<wire::FinishWork> agreed = MakePartsAgree(env_, layout_, config_, work_, on_progress);
+  Result<wire::FinishWork> agreed = UnifyPartSchemas(env_, layout_, config_, work_, on_progress);
   if (!agreed) {
     // An earlier run may have committed the job and removed the descriptions of its parts.
     if (!OwnsReceipt().value_or(false)) return Fail(agreed.error());

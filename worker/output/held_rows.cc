@@ -23,7 +23,7 @@ uint64_t HeldRows::ChecksumOf(std::string_view rows, const Piece& next) {
   return Hash64(rows, Hash64({reinterpret_cast<const char*>(&next), sizeof next}));
 }
 
-// The first partition from this one on that has rows in memory.
+// The first partition at or after `partition` that has rows in memory.
 HeldRows::Piece HeldRows::PieceFrom(size_t partition) const {
   while (partition < rows_.size() && rows_[partition].empty()) ++partition;
   return {partition, partition < rows_.size() ? rows_[partition].size() : 0};

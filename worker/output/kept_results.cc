@@ -23,8 +23,8 @@ namespace {
 constexpr int kKeptResultVersion = 1;
 constexpr size_t kKeptSealDigits = 64;
 
-// Precedes the encoded result in its file. It covers all that the task depends on, so a result that
-// is damaged, or of other splits or another version, has a wrong seal.
+// A digest that precedes the encoded result in its file. It covers all that the task depends on, so
+// it does not match a damaged result, or one for other splits or of another version.
 std::string SealOfKeptResult(const wire::Assignment& assignment, std::string_view encoded) {
   const wire::JobConfig& config = assignment.config;
   std::string text =
@@ -45,7 +45,7 @@ std::string KeptResultPathOf(const wire::Assignment& assignment) {
                         assignment.attempt.task.index);
 }
 
-// A rule of the bucket may have aborted it.
+// A lifecycle rule of the bucket may have aborted the upload.
 bool IsKeptUploadOpen(StoreOutput& kept, const wire::OutputFile& file) {
   const Result<AnnouncedUpload> announced = kept.FindAnnounced(file.attempt, file.name);
   if (!announced) return false;
@@ -84,7 +84,7 @@ Status PrepareForKeptFiles(Env& env, const wire::Assignment& assignment) {
 Status KeepFiles(Env& env, const wire::Assignment& assignment, wire::MapResult& result) {
   const OutputLayout layout(assignment.attempt.task.job, assignment.config);
   MR_ASSIGN_OR_RETURN(const ObjectStore* const store, env.StoreOf(layout.out));
-  if (store != nullptr) return {};  // the uploads were noted there from the beginning
+  if (store != nullptr) return {};  // uploads are recorded as kept from the start
   MR_RETURN_IF_ERROR(PrepareForKeptFiles(env, assignment));
   const std::string place = KeptDirectory(layout.out, assignment.config.plan.kept_name);
   MR_ASSIGN_OR_RETURN(const bool is_there, IsThere(env, place));

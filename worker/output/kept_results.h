@@ -13,14 +13,14 @@ namespace mr::worker {
 
 // Moves the files of a granted attempt out of the job's directory, and changes `result` to match.
 Status KeepFiles(Env& env, const wire::Assignment& assignment, wire::MapResult& result);
-// After that, offers them to later jobs.
+// Records the result so that later jobs can find it. Call it after KeepFiles().
 Status KeepResult(Env& env, const wire::Assignment& assignment, const wire::EarlierOutput& kept);
 
 // The result that an earlier job has kept for exactly this task, if all its files are intact.
 // Reads them to find out, and calls `on_progress` meanwhile.
 std::optional<wire::EarlierOutput> FindKeptResult(Env& env, const wire::Assignment& assignment,
                                                   const std::function<void()>& on_progress);
-// Creates what the finish task expects of any task. Call it before such a result is reported.
+// Creates the directories that the finish task expects. Call it before reporting a kept result.
 Status PrepareForKeptFiles(Env& env, const wire::Assignment& assignment);
 
 // For the finish task in a file system: moves the directories with kept `files` into that of the

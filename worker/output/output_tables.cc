@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/json/seal.h"
 #include "common/output/receipt_tables.h"
@@ -30,8 +31,8 @@ struct SchemaGroup {
   bool has_rows = false;
 };
 
-// In the order of their first parts. Empty if a part has rows but no description, as one from a
-// worker of an earlier release has: nothing is known of such an output.
+// Groups are ordered by their first parts. Returns none if a part has rows but no description (a
+// worker of an earlier release wrote it), because the output's schema is then unknown.
 std::vector<SchemaGroup> GroupBySchema(const std::vector<wire::OutputFile>& files,
                                        const std::vector<size_t>& parts) {
   std::vector<SchemaGroup> groups;
@@ -52,8 +53,8 @@ bool HasFixedSchema(const SchemaGroup& group) {
   return (group.first->schema_hash & wire::kFixedSchemaBit) != 0;
 }
 
-// The groups whose descriptions decide. The types of a part without rows are no evidence: an empty
-// column of pandas has floats.
+// The groups that determine the output's schema. The types of a part without rows are unreliable:
+// pandas types an empty column as float.
 std::vector<SchemaGroup> DecidingGroups(std::vector<SchemaGroup> groups) {
   if (groups.empty()) return groups;
   if (HasFixedSchema(groups.front()) || std::ranges::none_of(groups, &SchemaGroup::has_rows))
@@ -96,9 +97,10 @@ Json UniteFields(const std::vector<Json>& descriptions) {
   return united;
 }
 
-// `schemas`: of `groups`.
+// `schemas` has one entry for each of `groups`.
 Result<table::Column> UniteColumns(const std::vector<SchemaGroup>& groups,
                                    const std::vector<table::Column>& schemas) {
+  DCHECK(!groups.empty() && groups.size() == schemas.size());
   const auto unite = [&](const table::Column& first, size_t named_after, size_t second) {
     return table::UniteInferredSchemas(first, groups[named_after].first->name, schemas[second],
                                        groups[second].first->name);
@@ -123,7 +125,7 @@ Result<table::Column> UniteColumns(const std::vector<SchemaGroup>& groups,
   return largest ? schemas[*largest] : united;
 }
 
-// The parts of a filter lack the columns that the directories of its input have given.
+// Adds the partition columns of a filter's input, which its parts do not store.
 void AddKeptColumns(const wire::PlanResults& plan, Json& table) {
   const Json given = ParseJson(plan.partition_types);
   if (!given.is_array()) return;
@@ -288,7 +290,7 @@ Result<wire::OutputFile> OutputTables::Rewrite(size_t index, const std::string& 
   return to.info();
 }
 
-// A part in a partition lacks the columns that its directories give.
+// A part in a partition does not store the partition columns.
 table::Column OutputTables::ColumnsOfPart(const wire::OutputFile& part) const {
   table::Column columns = united_.at(std::string(wire::OutputOfFile(part.name)));
   if (wire::PartitionOfFile(part.name).empty()) return columns;
@@ -297,7 +299,7 @@ table::Column OutputTables::ColumnsOfPart(const wire::OutputFile& part) const {
   return columns;
 }
 
-// In these two, `from` is null if the part has no rows.
+// In ConvertCsv() and Convert(), `from` is null if the part has no rows.
 Status OutputTables::ConvertCsv(const wire::OutputFile& part, std::unique_ptr<ReadableFile> from,
                                 PartFile& to) {
   const MutexLock lock(converting_);

@@ -17,8 +17,7 @@
 
 namespace mr::worker {
 
-// The result depends only on the job's committed files, so every run of a finish task gets the
-// same.
+// The result depends only on the job's committed files, so all runs of a finish task agree.
 class OutputTables {
  public:
   using Descriptions = std::map<uint64_t, std::string>;  // by wire::OutputFile::schema_hash
@@ -35,13 +34,13 @@ class OutputTables {
   // `find`.
   Status Unite(const FindDescriptions& find);
 
-  // The indexes in work.files of the parts that need other columns. All are Parquet or CSV.
+  // The indexes in work.files of the parts that must be rewritten. All are Parquet or CSV.
   const std::vector<size_t>& differing() const { return differing_; }
   // Fails like Rewrite() if the part's own description names an integer that would become a float.
   Status CheckIntegers(const wire::OutputFile& part, const std::string& description) const;
-  // Writes such a part, which is at `path`, to `file` with the columns of its output, and syncs and
-  // closes `file`. Thread-safe. Errors: kInvalidArgument if a value would change; those of the
-  // files.
+  // Writes a differing part, which is at `path`, to `file` with the columns of its output, and
+  // syncs and closes `file`. Thread-safe. Errors: kInvalidArgument if a value would change; those
+  // of the files.
   Result<wire::OutputFile> Rewrite(size_t index, const std::string& path,
                                    std::unique_ptr<WritableFile> file);
 

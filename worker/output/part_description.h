@@ -30,7 +30,7 @@ PartDescription DescribeBatches(const table::Column& columns, wire::PartFormat f
 using InexactIntegers = std::map<std::vector<std::string>, std::string>;
 void FindInexactIntegers(const table::Column& columns, const ArrowArray& batch,
                          InexactIntegers& found);
-// Adds them to the text under this name. They are not part of the hash, nor of the receipt.
+// The description's member for inexact integers. It is part of neither the hash nor the receipt.
 inline constexpr char kInexactMember[] = "inexact";
 PartDescription WithInexactIntegers(PartDescription description, const InexactIntegers& found);
 
@@ -42,7 +42,7 @@ Result<PartDescription> DescribeKeptRows(const table::SourceFile& file,
 // "members" and, for TSV, "fields", as in common/output/receipt_tables.h. The names of the types
 // have a meaning only for the job's own SDK.
 inline constexpr char kFieldTypesFile[] = ".field-types";
-// `text`: that of the file. Errors: kInvalidArgument.
+// `text`: the content of kFieldTypesFile. Errors: kInvalidArgument.
 Result<PartDescription> DescribeFields(std::string_view text);
 
 }  // namespace mr::worker

@@ -19,7 +19,7 @@
 namespace mr::worker {
 namespace {
 
-// A task reports its files in one message of 2 MiB. Each takes its directory and about this much.
+// A task reports its files in one 2 MiB message. A file takes about this much plus its directory.
 constexpr size_t kReportedFileBytes = 72;
 constexpr size_t kReportedFilesBytesMax = 1'800'000;
 constexpr size_t kDecodedBatchBytes = 256u << 10;
@@ -80,8 +80,8 @@ class DirectoryWriter final : public PartitionWriter {
               target_.held_bytes) {}
 
   Status Write(const ArrowArray& rows) override {
-    if (!key_bytes_) MR_RETURN_IF_ERROR(Noted(Begin()));
-    MR_RETURN_IF_ERROR(Noted(NumberRows(keys_.Of(rows))));
+    if (!key_bytes_) MR_RETURN_IF_ERROR(ReportIfError(Begin()));
+    MR_RETURN_IF_ERROR(ReportIfError(NumberRows(keys_.Of(rows))));
     for (size_t i = 0; i < std::min(open_max_, partitions_.size()); ++i) {
       if (partitions_[i].file == nullptr) MR_RETURN_IF_ERROR(Open(partitions_[i]));
     }
@@ -94,7 +94,7 @@ class DirectoryWriter final : public PartitionWriter {
                                             target_.config->plan.infers_output_schema),
                             inexact);
     if (partitions_.empty()) {
-      MR_RETURN_IF_ERROR(Noted(SetFileColumns(columns_)));
+      MR_RETURN_IF_ERROR(ReportIfError(SetFileColumns(columns_)));
       MR_RETURN_IF_ERROR(Open(partitions_.emplace_back()));
     }
     for (size_t i = 0; i < partitions_.size(); ++i) {
@@ -105,7 +105,7 @@ class DirectoryWriter final : public PartitionWriter {
         MR_RETURN_IF_ERROR(std::exchange(partition.parquet, nullptr)->Finish());
       partition.file->CountRecords(partition.rows);
       partition.file->Describe(description);
-      MR_RETURN_IF_ERROR(Noted(target_.writer->Close(*partition.file)));
+      MR_RETURN_IF_ERROR(ReportIfError(target_.writer->Close(*partition.file)));
     }
     return {};
   }
@@ -120,7 +120,7 @@ class DirectoryWriter final : public PartitionWriter {
 
   bool is_parquet() const { return format_ == wire::PartFormat::kParquet; }
 
-  Status Noted(Status status) const {
+  Status ReportIfError(Status status) const {
     if (!status) target_.on_error(status.error());
     return status;
   }
@@ -131,7 +131,7 @@ class DirectoryWriter final : public PartitionWriter {
         StrCat("--partition-by ", Printable(target_.config->writing.partition_by), ": ", why));
   }
 
-  // Not before the first row, because the types of a batch without rows are no evidence.
+  // Called at the first row, because the types of an empty batch are unreliable.
   Status Begin() {
     for (const std::string& name : wire::PartitionColumns(target_.config->writing)) {
       const table::Column* const column = columns_.Find(name);
@@ -234,8 +234,9 @@ class DirectoryWriter final : public PartitionWriter {
   }
 
   Status Open(Partition& partition) {
+    DCHECK(partition.file == nullptr) << partition.directory << " is already open";
     const auto file = target_.writer->OpenIn(partition.directory, "", format_);
-    if (!file) return Noted(Fail(file.error()));
+    if (!file) return ReportIfError(Fail(file.error()));
     partition.file = *file;
     if (!is_parquet()) return target_.append(**file, head_);
     const auto append = [this, to = *file](std::string_view bytes) {
@@ -247,6 +248,7 @@ class DirectoryWriter final : public PartitionWriter {
   }
 
   Status DivideColumns(const ArrowArray& rows) {
+    DCHECK_EQ(std::ssize(numbers_), rows.length);
     std::vector<std::vector<uint8_t>> bitmaps(open_max_);
     std::string bytes;
     for (int64_t row = 0; row < rows.length; ++row) {
@@ -258,7 +260,7 @@ class DirectoryWriter final : public PartitionWriter {
       }
       bytes.clear();
       row_bytes_->Encode(rows, row, bytes);
-      MR_RETURN_IF_ERROR(Noted(held_.Add(number, bytes)));
+      MR_RETURN_IF_ERROR(ReportIfError(held_.Add(number, bytes)));
     }
     for (size_t i = 0; i < bitmaps.size(); ++i) {
       if (bitmaps[i].empty()) continue;
@@ -267,7 +269,7 @@ class DirectoryWriter final : public PartitionWriter {
     return {};
   }
 
-  // Lines of JSON are cheaper in pieces. A row of CSV may have line ends inside it.
+  // Formats JSON in batches, which is faster, but CSV row by row, since a row may contain newlines.
   Status DivideText(const ArrowArray& rows) {
     const bool is_csv = format_ == wire::PartFormat::kCsv;
     std::string text;
@@ -283,7 +285,7 @@ class DirectoryWriter final : public PartitionWriter {
       rest.remove_prefix(line.size());
       const size_t number = numbers_[row];
       MR_RETURN_IF_ERROR(number < open_max_ ? target_.append(*partitions_[number].file, line)
-                                            : Noted(held_.Add(number, line)));
+                                            : ReportIfError(held_.Add(number, line)));
     }
     return {};
   }
@@ -292,12 +294,12 @@ class DirectoryWriter final : public PartitionWriter {
     DCHECK_GE(number, open_max_) << "its rows were written as they arrived";
     Partition& partition = partitions_[number];
     MR_RETURN_IF_ERROR(Open(partition));
-    Status written;  // its errors are not those of the scratch file
+    Status written;  // keeps write errors apart from those of the scratch file
     const Status taken = held_.Take(number, [&](std::string_view rows) {
       return written = is_parquet() ? WriteEncoded(*partition.parquet, rows)
                                     : target_.append(*partition.file, rows);
     });
-    return written ? Noted(taken) : written;
+    return written ? ReportIfError(taken) : written;
   }
 
   Status WriteEncoded(table::ParquetWriter& parquet, std::string_view rows) {
@@ -329,7 +331,7 @@ class DirectoryWriter final : public PartitionWriter {
   std::unordered_map<std::string, size_t> by_key_;
   std::vector<Partition> partitions_;
   size_t reported_bytes_ = 0;
-  std::vector<size_t> numbers_;  // for each row of the current batch, that of its partition
+  std::vector<size_t> numbers_;  // the partition of each row of the current batch
 };
 
 }  // namespace

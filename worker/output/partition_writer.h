@@ -18,7 +18,7 @@
 
 namespace mr::worker {
 
-// What the pointers refer to must outlive the writer.
+// The objects pointed to must outlive the writer.
 struct PartitionTarget {
   const wire::JobConfig* config = nullptr;
   OutputWriter* writer = nullptr;
@@ -26,7 +26,7 @@ struct PartitionTarget {
   std::string scratch_dir;
   uint64_t held_bytes = 0;  // the memory for rows that wait
   std::function<Status(OutputWriter::File&, std::string_view)> append;
-  // Learns of each error that is not about the encoding of rows, before that error is returned.
+  // Called with each error that is not about the encoding of rows, before that error is returned.
   // kInvalidArgument: the rows cannot be partitioned as the job asks. Others are about files.
   std::function<void(const Error&)> on_error;
 };

@@ -47,7 +47,7 @@ Status RewriteAndOffer(Env& env, const OutputLayout& layout, const wire::FinishW
   return offered || offered.error().code == ErrorCode::kAlreadyExists ? Status() : offered;
 }
 
-// Returns the name of the directory whose parts count.
+// Returns the name of the directory whose rewritten parts are published.
 Result<std::string> ChooseRewrittenParts(Env& env, const OutputLayout& layout,
                                          const wire::FinishWork& work, OutputTables& tables) {
   const std::string choice = JoinPath(layout.job, kRewrittenFile);
@@ -68,9 +68,10 @@ Result<std::string> ChooseRewrittenParts(Env& env, const OutputLayout& layout,
 
 }  // namespace
 
-Result<wire::FinishWork> MakePartsAgree(Env& env, const OutputLayout& layout,
-                                        const wire::JobConfig& config, const wire::FinishWork& work,
-                                        const std::function<void()>& on_progress) {
+Result<wire::FinishWork> UnifyPartSchemas(Env& env, const OutputLayout& layout,
+                                          const wire::JobConfig& config,
+                                          const wire::FinishWork& work,
+                                          const std::function<void()>& on_progress) {
   OutputTables tables(env, config, work, on_progress);
   MR_RETURN_IF_ERROR(tables.Unite([&](const std::vector<wire::OutputFile>& files) {
     return FindAnnouncedDescriptions(env, layout.job, files);

@@ -55,7 +55,7 @@ class BatchWriter {
   const RowTarget target_;
   const std::unique_ptr<table::BatchChecker> checker_;
   std::unique_ptr<PartitionWriter> partitions_;
-  std::unique_ptr<table::ParquetWriter> parquet_;  // without either, it writes text
+  std::unique_ptr<table::ParquetWriter> parquet_;  // if this and partitions_ are null, writes text
   std::string text_;
   uint64_t replaced_ = 0;
   InexactIntegers inexact_;
@@ -65,8 +65,8 @@ class BatchWriter {
 // the type null, because many programs refuse a file without columns.
 Status WritePlaceholder(const RowTarget& target);
 
-// Writes chosen rows of an input file as that file has them. Errors: those of table::ParquetWriter.
-// One thread.
+// Writes chosen rows of an input file in that file's format. Errors: those of table::ParquetWriter.
+// Not thread-safe.
 class KeptRowWriter {
  public:
   // Writes the head of a CSV file. Ignores RowTarget::format.
@@ -74,7 +74,7 @@ class KeptRowWriter {
                                                        RowTarget target);
 
   // Writes the rows whose bits are set in `keep`, and returns their number. With an editor,
-  // Create() must have got its file().
+  // Create() must have been called with editor->file().
   Result<uint64_t> Write(const table::SourceRows& rows, const uint8_t* keep,
                          table::RowEditor* editor = nullptr);
   Status Finish() { return parquet_ ? parquet_->Finish() : Status(); }

@@ -17,7 +17,7 @@
 
 namespace mr::worker {
 
-// Text can be many times larger than its batch, so it is made of this many rows at a time.
+// Text can be many times larger than its batch, so only this many rows are formatted at a time.
 inline constexpr int64_t kTextRowsPerPiece = 64;
 
 // The text of the value at `position` (worker/table/arrays.h), or none for null. It may point into

@@ -8,7 +8,7 @@
 namespace mr::worker {
 namespace {
 
-// The beginnings of the names of variables that belong to the SDK, the compiler or its libraries.
+// The name prefixes of variables that belong to the SDK, the compiler or its libraries.
 constexpr std::string_view kRuntimeVariables[] = {
     "_ZN2mr", "_ZZN2mr", "_ZGV", "_ZStL8__ioinit", "__dso_handle", "completed.", "DW.ref."};
 constexpr std::string_view kRuntimeLibraries[] = {

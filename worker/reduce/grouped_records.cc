@@ -71,7 +71,7 @@ void GroupedRecords::Prepare() {
   }
 }
 
-// Replaces the list of the group that was just entered, and those of its other parts, by entries.
+// Builds sorted index entries for the records of the current group, which may span several frames.
 [[gnu::noinline]] void GroupedRecords::SortMembers() {
   const char* const arena = arena_.data();
   IndexEntry* end = members_;
@@ -119,7 +119,7 @@ std::string_view GroupedRecords::NextMember() {
 }
 
 // Called when the arena has no more groups.
-Step GroupedRecords::NextElsewhere() {
+Step GroupedRecords::NextAfterArena() {
   while (!has_failed_) {
     if (merger_) {
       const Step step = merger_->Next();
@@ -151,7 +151,7 @@ bool GroupedRecords::Load() {
     return false;
   }
   if (runs_.empty()) {
-    // A table has each group once, unless it holds keys of groups or has divided a sum.
+    // Each group occurs once in a table, unless the group has several keys or a sum has overflowed.
     const bool has_whole_groups = table_count_ == 1 && options_.fold.kind == MR_FOLD_NONE &&
                                   (options_.groups_are_keys || options_.group_size != nullptr);
     SortGroups(!by_bucket_ || !has_whole_groups);
@@ -214,6 +214,7 @@ std::unique_ptr<Merger> GroupedRecords::MergerOf(std::vector<SegmentInput> input
 
 // Merging packs orders them by bucket, and within a bucket by segment.
 bool GroupedRecords::OpenPacks(size_t count) {
+  DCHECK_LE(next_input_ + count, inputs_.size());
   const auto slice =
       std::span(inputs_).subspan(std::exchange(next_input_, next_input_ + count), count);
   packs_ = MergerOf({slice.begin(), slice.end()}, cursor_bytes_);
@@ -231,18 +232,19 @@ bool GroupedRecords::NextPack() {
 }
 
 bool GroupedRecords::GroupBucket() {
+  DCHECK(packs_ != nullptr);
   const uint64_t bucket = packs_->prefix();
   while (packs_ && packs_->prefix() == bucket) {
     const std::string_view pack = packs_->value();
-    if (!table_.HasRoomFor(pack) && !EmptyTable()) return false;
+    if (!table_.HasRoomFor(pack) && !FlushTable()) return false;
     if (Status added = table_.Add(pack); !added) return Fail(std::move(added).error());
     if (!NextPack()) return false;
   }
-  return EmptyTable();
+  return FlushTable();
 }
 
 // Moves the table's groups to the arena.
-bool GroupedRecords::EmptyTable() {
+bool GroupedRecords::FlushTable() {
   const uint64_t frame_bytes = table_.GroupBytes();
   // Only the largest group touches the room for members. One more member covers its alignment.
   const uint64_t members = options_.group_size != nullptr ? table_.records() + 1 : 0;
@@ -270,7 +272,7 @@ IndexEntry* GroupedRecords::IndexEnd() const {
   return reinterpret_cast<IndexEntry*>(arena_.data() + arena_.size() / 16 * 16);
 }
 
-// Afterwards, Next() returns the arena's groups, and new ones may overwrite them when it is done.
+// Prepares the arena's groups for Next(). New groups may overwrite them once all are returned.
 void GroupedRecords::SortGroups(bool needs_order) {
   member_count_ = table_count_ = 0;
   entry_count_ = std::exchange(group_count_, 0);

@@ -22,9 +22,9 @@ struct GroupingOptions {
   // For a job with MR_JOB_PREFIX_GROUPS and without a fold; otherwise null.
   BucketTable::GroupSize group_size = nullptr;
   bool groups_are_keys = true;  // false if the job has any mr_job_def.group_size
-  // Keys need to ascend only within a group. That has an effect if all segments are packed.
+  // Keys need to ascend only within a group. Takes effect only if all segments are packed.
   bool any_order = false;
-  // Its memory_bytes are for everything, and its fan_in is the limit of each merge.
+  // merge.memory_bytes is the budget for grouping and merging together; fan_in limits each merge.
   MergeOptions merge;
   Arena* kept = nullptr;  // memory to use, if not null
 };
@@ -49,7 +49,7 @@ class GroupedRecords {
     repeats_ = has_next_value();
     if (!repeats_) {
       if (next_entry_ == entries_end_) [[unlikely]]
-        return NextElsewhere();
+        return NextAfterArena();
       EnterGroup();
     }
     value_ = NextValue();
@@ -68,7 +68,7 @@ class GroupedRecords {
   const std::optional<AttemptId>& damaged_source() const { return damaged_source_; }
   uint64_t scratch_runs() const { return extra_merges_; }
 
-  // As much of the segments' bytes as corresponds to the records that were returned.
+  // Estimates progress: the segments' bytes that correspond to the records returned so far.
   uint64_t bytes_read() const;
   uint64_t folded_records() const { return folded_records_; }  // which were never returned
   uint64_t spills() const { return spill_count_; }
@@ -88,13 +88,13 @@ class GroupedRecords {
   void SortMembers();
   std::string_view NextMember();
   void FetchAhead() const;
-  Step NextElsewhere();
+  Step NextAfterArena();
   bool Load();
   bool GroupPartition();
   bool OpenPacks(size_t count);
   bool NextPack();
   bool GroupBucket();
-  bool EmptyTable();
+  bool FlushTable();
   IndexEntry* IndexEnd() const;
   void SortGroups(bool needs_order);
   bool Spill();
@@ -109,11 +109,11 @@ class GroupedRecords {
   const GroupingOptions options_;
   const bool by_bucket_;  // each bucket is returned before the next one is read
   uint64_t input_bytes_ = 0;
-  uint64_t cursor_bytes_ = 0;  // the parts of the memory
+  uint64_t cursor_bytes_ = 0;  // the budgets of the cursors and of the arena
   uint64_t arena_bytes_ = 0;
 
   size_t next_input_ = 0;
-  std::unique_ptr<Merger> packs_;  // is at the next pack; null if there is none
+  std::unique_ptr<Merger> packs_;  // positioned at the next pack; null if there is none
   BucketTable table_;
 
   // Frames grow from the front. Their entries grow from the back, with room for sorting them.
@@ -122,8 +122,8 @@ class GroupedRecords {
   uint64_t group_count_ = 0;
   uint64_t member_count_ = 0;      // with group_size: records, which need room for sorting too
   uint64_t table_count_ = 0;       // how often the table was emptied into the arena
-  IndexEntry* members_ = nullptr;  // that room
-  uint64_t reach_ = 0;             // the last byte of a group that is fetched ahead
+  IndexEntry* members_ = nullptr;  // the space for sorting a group's records
+  uint64_t reach_ = 0;             // the offset of the last byte that FetchAhead() loads
 
   std::vector<SegmentInput> runs_;  // sorted ones, which wait for merger_
   std::vector<std::string> spill_paths_;

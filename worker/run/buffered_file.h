@@ -11,7 +11,7 @@
 
 namespace mr::worker {
 
-// Unlike other readable files, it belongs to one thread.
+// Unlike other ReadableFiles, this class is not thread-safe.
 class BufferedFile final : public ReadableFile {
  public:
   // `file` must outlive this object. Reads of `buffer_bytes` or more go straight to it.

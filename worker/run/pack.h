@@ -15,7 +15,7 @@ namespace mr::worker {
 
 // With more partitions, a map would write to more places than the caches have room for.
 inline constexpr uint32_t kMaxPackedPartitions = 256;
-// Only a pack of one record is larger.
+// Only a pack with a single record may exceed this size.
 inline constexpr size_t kPackBytes = 16u << 10;
 
 // A power of two. All maps of a job must agree on it, so it is part of the format.
@@ -34,8 +34,8 @@ class BucketKey {
   std::array<char, 2> bytes_;
 };
 
-// A record with a smaller key and value has their sizes in one byte each. Any other is this byte,
-// followed by the record's frame.
+// If its key and value are both shorter than this, a record starts with their sizes in one byte
+// each. Any other record is stored as this byte, followed by its frame.
 inline constexpr uint32_t kLongSize = 255;
 
 struct PackedRecord {

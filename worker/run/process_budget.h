@@ -11,7 +11,7 @@
 namespace mr::worker {
 
 // Returns `budget_bytes` (--task-memory), or less if the limit of the process (--memory, ulimit)
-// would leave too little for user code: that keeps half of the limit, up to 256 MiB.
+// would leave too little for user code, which keeps half of the limit, up to 256 MiB.
 inline uint64_t BudgetWithinLimit(uint64_t budget_bytes) {
   constexpr uint64_t kUserBytesMax = 256u << 20;
   for (const auto resource : {RLIMIT_DATA, RLIMIT_AS}) {

@@ -33,7 +33,7 @@ struct UniformRecords {
 };
 
 // A record begins with the sizes of its key and value: two uint32_t in a frame, and two uint8_t in
-// a pack. If the records at `at` are uniform, this calls visit(UniformRecords), moves `at` behind
+// a pack. If the records at `at` are uniform, this calls visit(UniformRecords), moves `at` past
 // them, and returns true.
 template <class Size, class Visit>
 [[gnu::always_inline]] inline bool VisitUniformRecords(const char*& at, const char* end,

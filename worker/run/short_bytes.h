@@ -60,7 +60,7 @@ template <class Word>
   return size == 0 || (a[0] == b[0] && a[size / 2] == b[size / 2] && a[size - 1] == b[size - 1]);
 }
 
-// The same for two keys with equal prefixes (KeyPrefix).
+// SameBytes() for two keys whose prefixes (KeyPrefix) are known to be equal.
 [[gnu::always_inline]] inline bool SamePastPrefix(std::string_view a, std::string_view b) {
   const size_t size = a.size();
   if (size != b.size()) return false;

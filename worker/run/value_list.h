@@ -23,7 +23,7 @@ inline size_t BytesInList(size_t value_size) {
   CopyBytes(to, value.data(), size);
 }
 
-// Returns the value at `at`, and moves `at` behind it.
+// Returns the value at `at`, and moves `at` past it.
 [[gnu::always_inline]] inline std::string_view TakeFromList(const char*& at) {
   uint32_t size = static_cast<uint8_t>(*at++);
   if (size == kLongSize) [[unlikely]] {

@@ -9,7 +9,7 @@
 namespace mr::worker {
 namespace {
 
-// Each takes some tens of KiB that no budget counts, and a descriptor that user code cannot have.
+// A connection takes tens of KiB outside any budget, and a file descriptor away from user code.
 constexpr uint64_t kMaxKeptConnections = 256;
 constexpr size_t kConnectionsWithBuffers = 4;  // as many as a fetch uses at once
 constexpr Duration kKeepConnectionFor = kForgetPeerAfter * 3 / 4;
@@ -25,7 +25,7 @@ std::unique_ptr<net::ByteStream> ConnectionPool::Take(const std::string& key, Ti
   return found ? std::move(found.mapped().stream) : nullptr;
 }
 
-// Reduces visit all servers in turn, so a full pool that evicted would never have the next one.
+// A full pool never evicts: reduces visit all servers in turn, so LRU eviction would always miss.
 void ConnectionPool::Keep(const std::string& key, std::unique_ptr<net::ByteStream> stream,
                           Time now) {
   if (kept_.size() >= max_kept_) return;

@@ -20,7 +20,7 @@ class ConnectionPool {
   // `key` names the server and the job's key. Returns null if no such connection is kept. The
   // server may have closed the one that is returned.
   std::unique_ptr<net::ByteStream> Take(const std::string& key, Time now);
-  // `stream` must have no request without an answer. It is closed if the pool is full.
+  // `stream` must have no outstanding request. It is closed if the pool is full.
   void Keep(const std::string& key, std::unique_ptr<net::ByteStream> stream, Time now);
   size_t size() const { return kept_.size(); }
 

@@ -78,7 +78,7 @@ tl::unexpected<wire::Failure> FailureOfCopy(const OpenCopy& copy, const AttemptI
   return tl::unexpected(std::move(failure));
 }
 
-// Threads wait for the store, and only the caller's thread touches sources and segments.
+// Helper threads do the I/O, and only the caller's thread touches sources and segments.
 class CopyFetch {
  public:
   CopyFetch(AttemptContext& context, uint32_t partition, SegmentStore& store)
@@ -115,7 +115,7 @@ class CopyFetch {
   }
 
  private:
-  // `work` keeps its own error.
+  // `work` must record its own error.
   void InParallel(size_t count, const std::function<Status(size_t)>& work) {
     const WaitScope waiting(WaitKind::kShuffle);
     [[maybe_unused]] const Status first_error =
@@ -151,7 +151,7 @@ class CopyFetch {
       next += read.bytes();
     }
     InParallel(reads.size(), [&](size_t i) { return reads[i].done = Read(reads[i]); });
-    // Reads behind a failed one may not have been made, so nothing counts unless all succeed.
+    // Reads after a failed one may have been skipped, so no data is used unless all succeed.
     for (const CopyRead& read : reads) {
       if (!read.done)
         return FailureOfCopy(*read.copy, read.slices.front().segment->map, read.done.error());

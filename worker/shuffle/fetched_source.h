@@ -1,4 +1,4 @@
-// The segment of one map output for a reduce, as far as it has arrived.
+// The state of a reduce's fetch of one map output's segment.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ struct FetchedSource {
   bool begun = false;     // segment.bytes is known
   uint64_t received = 0;  // bytes stored
   bool fetched = false;   // the segment is complete and in its final place
-  // Why its worker cannot give it. kNotFound and kDataLoss are that worker's own statement that the
-  // map output is lost.
+  // Why the worker cannot serve the segment. kNotFound and kDataLoss are that worker's own
+  // statement that the map output is lost.
   std::optional<Error> problem = std::nullopt;
 
   bool is_complete() const { return begun && received == segment.bytes && !problem; }

@@ -31,7 +31,7 @@ class MergePlanner {
   explicit MergePlanner(uint64_t memory_bytes) : memory_bytes_(memory_bytes) {}
 
   void AddOutput(const AttemptId& map, uint64_t file_bytes, uint32_t partitions);
-  // Few maps will follow, so their batch will not become full.
+  // Allows partial batches, because few maps finish once the job's reduces have begun.
   void ReducesBegin(JobId job);
   void Stop(JobId job);  // no more of its outputs are merged
   void Forget(JobId job) { jobs_.erase(job); }

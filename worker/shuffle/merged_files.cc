@@ -20,7 +20,7 @@ Result<std::string> WriteMergedFile(Env& env, const std::vector<std::string>& ou
   // The folder is not created here: if it is missing, the job has ended.
   const std::string folder = JoinPath(directory, JobFileName(maps.front().task.job));
   MR_ASSIGN_OR_RETURN(const FileStat owner, env.Stat(folder));
-  // A sweep for leftovers takes this for a file of that attempt, and leaves it alone.
+  // With this name, the sweep for orphaned files attributes the file to that attempt, and keeps it.
   std::string path = RunFilePath(folder, maps.front()) + ".merging";
   MR_ASSIGN_OR_RETURN(const auto file, env.CreateNew(path));
   const auto append = [&](std::string_view bytes) -> Status {
@@ -49,7 +49,7 @@ Status LinkToMergedFile(Env& env, const std::vector<std::string>& output_dirs,
   }
   for (const std::string& directory : output_dirs) {
     const std::string other = RunFilePath(JoinPath(directory, JobFileName(map.task.job)), map);
-    // An original that cannot be removed has the same segments, and goes with its job.
+    // An original that cannot be removed has the same segments, and is deleted with its job.
     if (other != name) [[maybe_unused]]
       const Status removed = env.RemoveFile(other);
   }
@@ -57,7 +57,7 @@ Status LinkToMergedFile(Env& env, const std::vector<std::string>& output_dirs,
 }
 
 void ReleaseMergedFile(Env& env, const std::string& merged) {
-  [[maybe_unused]] const Status removed = env.RemoveFile(merged);  // or it goes with its job
+  [[maybe_unused]] const Status removed = env.RemoveFile(merged);  // else deleted with its job
 }
 
 }  // namespace mr::worker

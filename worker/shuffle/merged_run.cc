@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/run/buffered_file.h"
 #include "worker/run/run_index.h"
@@ -52,6 +53,7 @@ class MergedRunWriter {
   }
 
   Status Write() {
+    DCHECK_EQ(parts_.size(), maps_.size()) << "Open() must succeed first";
     uint64_t index_offset = 0;
     for (uint32_t partition = 0; partition < partitions(); ++partition) {
       MR_RETURN_IF_ERROR(ReadEntries(partition));
@@ -105,6 +107,7 @@ class MergedRunWriter {
   }
 
   Status Copy(const ReadableFile& file, const PartitionExtent& extent) {
+    DCHECK_LT(piece_.size(), kMergedPieceBytes);
     for (uint64_t done = 0; done < extent.bytes;) {
       const size_t had = piece_.size();
       const size_t bytes = std::min<uint64_t>(extent.bytes - done, kMergedPieceBytes - had);
@@ -126,7 +129,7 @@ class MergedRunWriter {
   const std::vector<AttemptId> maps_;
   const std::function<Status(std::string_view)>& append_;
   std::deque<Input> inputs_;  // one for each file
-  std::vector<Part> parts_;   // as maps_
+  std::vector<Part> parts_;   // parallel to maps_
   std::string piece_;
 };
 

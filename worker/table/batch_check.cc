@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/arrays.h"
 #include "worker/table/json_rows.h"
@@ -151,6 +152,7 @@ class TableBatchChecker final : public BatchChecker {
   }
 
   Status CheckValues(CheckedColumn& checked, const ArraySlice& slice) {
+    DCHECK_EQ(checked.children.size(), slice.column.children.size());
     const Column& column = slice.column;
     checked.result.Reset(slice, column, BufferCount(column));
     if (!column.nullable || slice.parent == nullptr) {
@@ -173,6 +175,7 @@ class TableBatchChecker final : public BatchChecker {
   }
 
   Status CheckDictionary(CheckedColumn& checked, const ArraySlice& slice) {
+    DCHECK(slice.array.dictionary != nullptr) << "CheckLayout() must succeed first";
     const ArrowArray& values = *slice.array.dictionary;
     for (int64_t at = slice.begin; at < slice.end; ++at) {
       const uint64_t index = LoadUnsigned(slice.array.buffers[1], slice.column.width, at);

@@ -92,6 +92,7 @@ void ColumnBuilder::Truncate(int64_t length) {
 }
 
 const ArrowArray& ColumnBuilder::View() {
+  DCHECK(nulls_.empty() || nulls_.back() < length_);
   const size_t bitmap_bytes = (length_ + 7) / 8;
   buffers_[0] = nullptr;
   if (!nulls_.empty()) {

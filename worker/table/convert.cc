@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/arrays.h"
 #include "worker/table/column_builder.h"
@@ -108,6 +109,7 @@ class ConversionPlanner {
 
   // The caller has set step.declared and step.path.
   Status Plan(ConversionStep& step, const Column& found, bool is_map_entry = false) {
+    DCHECK(step.declared != nullptr);
     const Column& declared = *step.declared;
     step.found = &found;
     if (found.kind == Kind::kNull) return PlanNulls(step);
@@ -199,6 +201,7 @@ class PlannedConverter final : public BatchConverter {
 
  private:
   ArrowArray* Run(ConversionStep& step, const ArraySlice& slice) {
+    DCHECK(step.found != nullptr) << "the file lacks the column " << step.path;
     const Column& declared = *step.declared;
     if (!declared.nullable && slice.parent != nullptr) {
       for (int64_t at = slice.NextNull(slice.begin); at < slice.end; at = slice.NextNull(at + 1))
@@ -264,6 +267,7 @@ class PlannedConverter final : public BatchConverter {
 
   // A fixed-size list has item slots even if it is null. Copies the items only if they must move.
   void PlaceItems(ConversionStep& step, const ArraySlice& slice) {
+    DCHECK(step.declared->list_size >= 0 && step.found->list_size < 0);
     const int64_t size = step.declared->list_size;
     const auto first_item = [&](int64_t at) { return OffsetAt(slice.column, slice.array, at); };
     int64_t at = slice.begin;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/json/json.h"
 #include "worker/table/convert.h"
@@ -11,8 +12,8 @@
 namespace mr::table {
 namespace {
 
-// The path of a member of `found`, at any depth, that `known` lacks. `guesses` is for its children:
-// a declared one may leave members out. None if there is no such member.
+// Returns the path of a member of `found`, at any depth, that `known` lacks, if any. `guesses` is
+// for the children of `known`: a child with a declared type may omit members.
 std::optional<std::string> FindUnknownMember(
     const Column& known, const Column& found, const std::string& path, bool takes_all,
     const std::vector<std::optional<ColumnGuess>>* guesses = nullptr) {
@@ -55,6 +56,7 @@ Result<ColumnRequest> ColumnRequest::Of(const wire::ReadRequest& read) {
 }
 
 std::string InputSchema::ToText() const {
+  DCHECK_EQ(guesses.size(), table.children.size());
   Json columns = ParseJson(SchemaToText(table));
   for (size_t i = 0; i < guesses.size(); ++i) {
     if (const std::optional<ColumnGuess>& guess = guesses[i])
@@ -99,6 +101,7 @@ std::string SchemaTextOfSide(const std::string& all, const std::string& name) {
 
 Status CheckFitsJob(const InputSchema& schema, const Column& required, const Column& found,
                     FileFormat format, std::string_view path) {
+  DCHECK_EQ(schema.guesses.size(), schema.table.children.size());
   Column typed = found;
   for (Column& column : typed.children) {
     if (format == FileFormat::kCsv) column = Column::Of(column.name, "n", true);

@@ -25,19 +25,19 @@ struct ColumnRequest : wire::ReadRequest {
   Column declared = Column::Of("", "+s", false);
 };
 
-// How a column's type was inferred. A value of CSV or JSON that it would change fails the job.
+// How a column's type was inferred. A CSV or JSON value that this type would alter fails the job.
 struct ColumnGuess {
   // For floats in CSV. A fraction has at least this many digits, and no zeros pad it beyond that.
   // So no two fields, such as 3.1 and 3.10, have the same value. 0: any spelling is allowed.
   int decimals = 1;
-  // The sample had no values. The column is text, and takes no field that looks like another type.
+  // The sample had no values. The column is text, and rejects fields that look like another type.
   bool is_unseen = false;
   // A fraction that breaks these rules, or loses digits, draws a warning instead.
   bool is_lenient = false;
 };
 
-// PlanResults::input_schema. With mr_tags, that has only the member "tags", with a schema for each.
-// With mr_lookups, it also has the member "sides".
+// The parsed form of PlanResults::input_schema. With mr_tags, that JSON has only the member "tags",
+// with a schema for each tag. With mr_lookups, it also has the member "sides".
 struct InputSchema {
   // Errors: kInvalidArgument.
   static Result<InputSchema> FromText(std::string_view text);
@@ -53,9 +53,9 @@ struct InputSchema {
 std::string SchemaTextOfInput(const std::string& all, const std::string& tag);
 std::string SchemaTextOfSide(const std::string& all, const std::string& name);
 
-// Checks a file whose columns have the names in `found`, which `schema` and `required` use too.
-// Unless the file is CSV, `found` also has their types. `required`: schema.table, but the columns
-// that the file must have are not nullable. Errors: kInvalidArgument.
+// Checks a file's columns, `found`, against the job's. All arguments use the file's column names.
+// For CSV, the types in `found` are ignored. `required`: schema.table, but the columns that the
+// file must have are not nullable. Errors: kInvalidArgument.
 Status CheckFitsJob(const InputSchema& schema, const Column& required, const Column& found,
                     FileFormat format, std::string_view path);
 

@@ -116,6 +116,7 @@ Result<FileConditions> FileConditions::Of(std::span<const where::Condition> all,
 Result<ColumnCondition> ColumnCondition::Create(const where::Condition& condition,
                                                 const Column& found, ColumnPath path,
                                                 std::string_view file) {
+  DCHECK(!path.empty());
   ColumnCondition result;
   result.column_ = ColumnAtPath(found, path);
   result.path_ = std::move(path);
@@ -235,6 +236,7 @@ void RowSelection::Begin(const Column& stored) {
 }
 
 const ArrowArray& RowSelection::Apply(const ArrowArray& batch, std::vector<BadRow>& unreadable) {
+  DCHECK(projection_ != nullptr) << "Begin() comes first";
   rows_.resize(excludes_file_ ? 0 : static_cast<size_t>(batch.length));
   std::iota(rows_.begin(), rows_.end(), 0u);
   const ArrowArray tested = projection_->Apply(batch);

@@ -1,4 +1,4 @@
-// The rows of an input file as it has them, for a job that keeps some of them (mr_sink.keep).
+// The unconverted rows of an input file, for a job that keeps some of them (mr_sink.keep).
 #pragma once
 
 #include <span>
@@ -25,10 +25,10 @@ struct SourceFile {
 // The rows of the current call of map().
 struct SourceRows {
   const ArrowArray* batch = nullptr;  // unless HasTextRows(): in SourceFile::schema
-  // The other formats: without their line ends. Unless a row ends the file, its line end follows it
-  // in memory.
+  // If HasTextRows(): the rows without their line ends. Unless a row ends the file, its line end
+  // follows it in memory.
   std::span<const mr_bytes> lines;
-  // Where the file's bytes end in that memory: behind the line end of the last row, or later.
+  // The end of the file's bytes in the buffer of `lines`, at or after the last row's line end.
   const char* text_end = nullptr;
 };
 

@@ -2,8 +2,8 @@
 // Jobs allocate and free the same few sizes for each record, as mr::fields does for its vector. So
 // the thread that runs them keeps one freed block of each small size for the next request.
 //
-// All blocks come from the operator new that these functions hide, and may go back to any form of
-// its operator delete. Sanitizer builds lack this file's code, because sanitizers have their own.
+// All blocks come from the operator new that this file overrides, and may go back to any form of
+// its operator delete. Sanitizer builds omit this code, because sanitizers have their own.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 
 #include <dlfcn.h>
@@ -31,7 +31,7 @@ constinit thread_local size_t kept_sizes_end = 0;
     kept_sizes_end = kept_blocks.size();
 }
 
-// Libraries allocate before this program's constructors run, so the first call of each hidden
+// Libraries allocate before this program's constructors run, so the first call of each overridden
 // function looks it up.
 static_assert(std::is_same_v<size_t, unsigned long>, "the mangled names below say so");
 void* FirstNew(size_t size);
@@ -57,9 +57,9 @@ void FirstDelete(void* block, size_t size) noexcept {
 
 }  // namespace
 
-// The last call must be a jump. A frame of mrtask would hide the plugin's frames from the report of
-// a std::bad_alloc (cxa_throw.cc).
-// NOLINTNEXTLINE(misc-new-delete-overloads): the library's unsized delete takes these blocks
+// The last call must be a tail call. A frame of mrtask would hide the plugin's frames from the
+// report of a std::bad_alloc (cxa_throw.cc). NOLINTNEXTLINE(misc-new-delete-overloads): the
+// library's unsized delete takes these blocks
 [[gnu::visibility("default")]] void* operator new(size_t size) {
   if (size < kept_sizes_end && kept_blocks[size] != nullptr)
     return std::exchange(kept_blocks[size], nullptr);

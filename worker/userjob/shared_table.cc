@@ -29,7 +29,7 @@ constexpr size_t kImageWriteBytes = 2u << 20;
 // many, the processes stop waiting for each other.
 constexpr int kImageBuildsMax = 3;
 // A builder that is stuck in the kernel survives its time-out, and keeps its lock.
-constexpr Duration kImagePatience = std::chrono::minutes(30);
+constexpr Duration kImageWaitTimeout = std::chrono::minutes(30);
 
 // Collects the many small pieces of an image. After an error, it discards them.
 class ImageWriter {
@@ -97,7 +97,7 @@ class SharedTable {
     const StageScope waiting(context_.stages, wire::Stage::kWait);
     for (Duration waited{}; !env_.Exists(image_path_);) {
       Result<std::unique_ptr<FileLock>> lock = env_.Lock(JoinPath(directory_, "lock"));
-      if (lock || lock.error().code != ErrorCode::kUnavailable || waited > kImagePatience)
+      if (lock || lock.error().code != ErrorCode::kUnavailable || waited > kImageWaitTimeout)
         return lock;
       context_.black_box.Beat();
       // The last pause adds at most 3 % to the wait.
@@ -108,7 +108,7 @@ class SharedTable {
     return std::unique_ptr<FileLock>();
   }
 
-  // Each build leaves an empty file.
+  // Counts builds across processes, by creating an empty file for each.
   Status CountBuild() {
     for (int number = 1; number <= kImageBuildsMax; ++number) {
       const auto mark = env_.CreateNew(JoinPath(directory_, StrCat("build-", number)));
@@ -119,7 +119,7 @@ class SharedTable {
                 StrCat(kImageBuildsMax, " tasks on this worker have failed to write it"));
   }
 
-  // The image gets its name when it is complete.
+  // Writes the image under a temporary name, and renames it when it is complete.
   Status Publish(const Build& build) {
     const std::string unfinished = JoinPath(directory_, "unfinished");
     MR_RETURN_IF_ERROR(env_.RemoveTree(unfinished));  // of a builder that has died
@@ -138,7 +138,7 @@ class SharedTable {
     return writer.Close();
   }
 
-  // Pages of a file that cannot be written count toward no limit on private memory.
+  // A read-only file mapping does not count against the limits on private memory.
   Result<std::string_view> Map() {
     MR_ASSIGN_OR_RETURN(const std::unique_ptr<ReadableFile> file, env_.OpenForRead(image_path_));
     MR_ASSIGN_OR_RETURN(const FileStat stat, file->Stat());

@@ -26,7 +26,7 @@ def _original_environment() -> dict[bytes, bytes]:
 
 def _launch(name: str) -> None:
     """Replaces this process by the program, which thus keeps its id and gets its signals."""
-    # Python ignores these, and exec would keep that.
+    # Python ignores these signals, and they would stay ignored after exec.
     for number in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(number, signal.SIG_DFL)
     path = os.path.join(PREFIX, "bin", name)

@@ -1,4 +1,4 @@
-// Keeps a listing out of the directories NAME=VALUE that the conditions of --where rule out.
+// Partition pruning: makes a listing skip the NAME=VALUE directories that --where rules out.
 #pragma once
 
 #include <map>
@@ -17,19 +17,19 @@ class DirectoryFilter {
   explicit DirectoryFilter(std::vector<where::Condition> conditions)
       : conditions_(std::move(conditions)) {}
 
-  // The paths of the next calls have been found by this input; see wire::PartitionOf().
+  // Sets the input to which the paths of later calls belong; see wire::PartitionOf().
   void BeginInput(std::string input);
-  // The input has turned out to be a table, whose directories mean nothing.
+  // Undoes the pruning of the current input: it is a lake table, so directory names do not count.
   void ForgetInput();
-  // For a directory whose parent is not skipped.
+  // Whether to skip `directory`, whose parent must not have been skipped.
   bool Skips(std::string_view directory);
-  // For any directory above the path.
+  // Whether any ancestor of `path` is skipped.
   bool SkipsAbove(std::string_view path);
-  // Whether a condition is about a column that one of these directories gives. Thread-safe.
+  // Whether any condition refers to a partition column in the path `directories`. Thread-safe.
   bool IsAboutAny(std::string_view directories) const;
 
-  // Even if no row can match, one file must show the columns. After this call, the first directory
-  // that the input has skipped is listed. False if there is none.
+  // Exempts the current input's first skipped directory from pruning, because one file must supply
+  // the schema even if no row can match. Returns false if there is no such directory.
   bool AdmitFirstSkipped();
   bool has_skipped_in_input() const { return !first_skipped_.empty(); }
 

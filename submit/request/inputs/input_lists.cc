@@ -15,7 +15,7 @@ namespace {
 
 // Whether `text` names something that exists. In a pattern such as date=*/f.txt, only the first
 // name with a wildcard must match.
-bool IsThereWithoutBraces(Env& env, std::string_view text) {
+bool InputExistsWithoutBraces(Env& env, std::string_view text) {
   const size_t wildcard = text.find_first_of("*?[");
   const Result<std::string> path = AbsolutePath(text);
   if (path && env.Exists(*path)) return true;
@@ -29,12 +29,12 @@ bool IsThereWithoutBraces(Env& env, std::string_view text) {
                               [&](const auto& one) { return MatchName(name, one); });
 }
 
-bool IsThere(Env& env, std::string_view text) {
-  if (IsThereWithoutBraces(env, text)) return true;
+bool InputExists(Env& env, std::string_view text) {
+  if (InputExistsWithoutBraces(env, text)) return true;
   if (text.find('{') == std::string_view::npos) return false;
   const Result<std::vector<std::string>> texts = ExpandBraces(text);
   return texts && std::any_of(texts->begin(), texts->end(),
-                              [&](const auto& one) { return IsThereWithoutBraces(env, one); });
+                              [&](const auto& one) { return InputExistsWithoutBraces(env, one); });
 }
 
 // People leave spaces around a name in a list, and file managers copy it with quotes.
@@ -42,7 +42,7 @@ void TidyListedName(Env& env, std::string& name) {
   std::string_view bare = Trim(name);
   if (bare.size() > 2 && bare.front() == '"' && bare.back() == '"')
     bare = bare.substr(1, bare.size() - 2);
-  if (bare.size() < name.size() && !IsThere(env, name) && IsThere(env, bare))
+  if (bare.size() < name.size() && !InputExists(env, name) && InputExists(env, bare))
     name = std::string(bare);
 }
 
@@ -51,7 +51,7 @@ void TidyListedName(Env& env, std::string& name) {
 Result<InputPattern> ParseTaggedInput(Env& env, std::string_view text, char separator) {
   const size_t end = text.find(separator);
   const bool tagged =
-      end != std::string_view::npos && IsPlainWord(text.substr(0, end)) && !IsThere(env, text);
+      end != std::string_view::npos && IsPlainWord(text.substr(0, end)) && !InputExists(env, text);
   const std::string_view path = tagged ? text.substr(end + 1) : text;
   const Result<std::string> local = ParseDataPath(path);
   if (!local && path.empty())
@@ -73,8 +73,8 @@ Result<std::vector<InputPattern>> ParseInputList(Env& env, std::string_view text
   if (has_lines && FindTextFlaw(text, "\n") == TextFlaw::kOnlyCr) end = '\r';
   for (std::string_view name : Split(text, end)) {
     // Lists written on Windows end their lines with CR LF.
-    if (end == '\n' && name.ends_with('\r') && !IsThere(env, name)) name.remove_suffix(1);
-    if (name.empty() || (has_lines && Trim(name).empty() && !IsThere(env, name))) continue;
+    if (end == '\n' && name.ends_with('\r') && !InputExists(env, name)) name.remove_suffix(1);
+    if (name.empty() || (has_lines && Trim(name).empty() && !InputExists(env, name))) continue;
     MR_ASSIGN_OR_RETURN(InputPattern input, ParseTaggedInput(env, name, '\t'));
     if (has_lines) TidyListedName(env, input.text);
     input.is_listed = true;

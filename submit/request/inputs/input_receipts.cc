@@ -17,7 +17,7 @@ constexpr size_t kReceiptsMax = 100;  // each costs round trips on a network dis
 
 using PartSizes = std::map<std::string, uint64_t>;  // by the name in the receipt
 
-// Empty if nothing is wrong.
+// Describes how the output in `directory` is incomplete; empty if nothing is wrong.
 std::string CheckOneReceipt(Env& env, const std::string& directory, const PartSizes& parts) {
   const Result<std::optional<Receipt>> read = ReadReceipt(env, JoinPath(directory, kSuccessFile));
   if (!read) return "";
@@ -26,7 +26,7 @@ std::string CheckOneReceipt(Env& env, const std::string& directory, const PartSi
     if (!env.Stat(JoinPath(directory, kHiddenDirectory))) return "";
     return "it has no _SUCCESS, and a job is writing to it or was interrupted";
   }
-  std::map<std::string, Result<std::vector<std::string>>> listings;  // made at the first need
+  std::map<std::string, Result<std::vector<std::string>>> listings;  // filled lazily
   for (const wire::OutputFile& file : receipt->files) {
     const auto part = parts.find(file.name);
     if (part != parts.end()) {
@@ -55,7 +55,7 @@ std::vector<std::string> CheckInputReceipts(Env& env, const std::vector<wire::In
   for (const wire::InputFile& file : inputs) {
     const std::string_view name = std::string_view(file.path).substr(file.path.rfind('/') + 1);
     if (!name.starts_with("part-")) continue;
-    // Partitions may be those of one output, or each may be an output of its own.
+    // The receipt may be above all partitions, or each partition may be a separate output.
     for (const std::string& directory :
          {wire::RootOfPartition(file.path, file.partition), ParentPath(file.path)}) {
       if (directories.size() < kReceiptsMax || directories.contains(directory)) {

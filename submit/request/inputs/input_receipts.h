@@ -9,9 +9,9 @@
 
 namespace mr::submit {
 
-// A warning for each such directory that is unfinished, or whose parts are missing or have other
-// sizes than when they were written. None is an error, because users may edit an output. Looks at
-// the first 100 directories with parts, and ignores what it cannot read.
+// Returns a warning for each input directory whose job is unfinished, or whose parts are missing or
+// have changed size. These are not errors, because users may edit an output. Checks the first 100
+// directories with parts, and ignores what it cannot read.
 std::vector<std::string> CheckInputReceipts(Env& env, const std::vector<wire::InputFile>& inputs);
 
 }  // namespace mr::submit

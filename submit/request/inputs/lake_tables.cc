@@ -71,7 +71,7 @@ Result<Json> AskTableLibrary(Env& env, const LakeName& name) {
   request["snapshot"] = name.snapshot;
   request["log"] = log;
   MR_ASSIGN_OR_RETURN(request["s3"], S3AccessForLibraries(env, name.path));
-  // Keys must reach neither a disk nor a command line.
+  // Credentials must not be written to disk or appear on a command line.
   MR_ASSIGN_OR_RETURN(const SealedFile question, SealedFile::Make("request", DumpJson(request)));
   MR_ASSIGN_OR_RETURN(const SealedFile program,
                       SealedFile::Make("lake_tables.py", LakeProgramFiles().front().text));
@@ -98,9 +98,9 @@ Result<Json> AskTableLibrary(Env& env, const LakeName& name) {
   return Fail(ErrorCode::kUnsupported, Printable(answer["refusal"].get<std::string>(), 4096));
 }
 
-// Logs have no ETags. A listing gives a thousand of them for each request.
-Status TakeListedObjects(Env& env, const std::string& directory,
-                         std::vector<LakeSnapshot::File>& files) {
+// Fills in sizes and ETags from a listing (1,000 objects per request). Table logs have no ETags.
+Status FillStatsFromListing(Env& env, const std::string& directory,
+                            std::vector<LakeSnapshot::File>& files) {
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(directory));
   if (store == nullptr) return {};
   DCHECK(std::ranges::is_sorted(files, {}, &LakeSnapshot::File::path));
@@ -122,7 +122,7 @@ Status TakeListedObjects(Env& env, const std::string& directory,
   return {};
 }
 
-// For the files that no listing has shown. Their `stat` is still empty.
+// Fills in `stat` for the files that the listing did not cover.
 Status StatRemainingFiles(Env& env, std::vector<LakeSnapshot::File>& files) {
   std::vector<std::string> paths;
   for (const LakeSnapshot::File& file : files) {
@@ -157,7 +157,7 @@ Result<LakeSnapshot> LoadLakeSnapshot(Env& env, const LakeName& name) {
   if (snapshot.files.empty()) return Fail(ErrorCode::kNotFound, "this snapshot has no files");
   std::ranges::sort(snapshot.files, {}, &LakeSnapshot::File::path);
   MR_RETURN_IF_ERROR(
-      TakeListedObjects(env, answer.at("directory").get<std::string>(), snapshot.files));
+      FillStatsFromListing(env, answer.at("directory").get<std::string>(), snapshot.files));
   MR_RETURN_IF_ERROR(StatRemainingFiles(env, snapshot.files));
   return snapshot;
 }

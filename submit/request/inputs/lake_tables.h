@@ -16,7 +16,7 @@
 
 namespace mr::submit {
 
-// What an input says about a table.
+// The table and the snapshot that an input names.
 struct LakeName {
   std::string_view format;    // kDeltaLake or kIceberg
   std::string path;           // of its directory, or of a metadata file of Iceberg
@@ -25,7 +25,7 @@ struct LakeName {
 
 // Whether a file has exactly the name that Iceberg gives to its metadata.
 bool IsIcebergMetadata(std::string_view path);
-// None unless `path` is the directory of such a table or a metadata file, here or in S3.
+// Returns nullopt unless `path` is a table's directory or metadata file, either local or in S3.
 std::optional<LakeName> FindLakeName(Env& env, LakeTableFinder& lakes, std::string path);
 // The same for PATH@SNAPSHOT.
 std::optional<LakeName> FindLakeSnapshotName(Env& env, const std::string& path);

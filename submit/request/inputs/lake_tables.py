@@ -44,7 +44,7 @@ _FORMATS = {
     "void": "u",
     "unknown": "u",
 }
-# A variant is refused as the type of a column, and a deletion vector as a part of a file.
+# Accepted features. Columns of type variant and files with deletion vectors are refused separately.
 _DELTA_FEATURES = {
     "columnMapping",
     "deletionVectors",
@@ -66,7 +66,7 @@ def _unsupported(feature: str, remedy: str = "Export it as plain Parquet") -> Re
 
 
 def _columns(struct: Json, timestamp: str, source: Callable[[Json], Json]) -> list[Json]:
-    """Both formats write their schemas alike. `source` tells how to find a field in a file."""
+    """Converts a Delta Lake or Iceberg schema. `source` tells how to find a field in a file."""
 
     def column(name: str, kind: Any, path: str, nullable: bool = True) -> Json:
         entry = {"name": name, "nullable": nullable}
@@ -110,7 +110,7 @@ def _engine_path(location: str) -> str:
 
 
 def _given(options: Json) -> dict[str, str]:
-    """The libraries take their options as texts."""
+    """Drops unset options and converts booleans to strings, as the libraries expect."""
     return {
         name: str(value).lower() if isinstance(value, bool) else value
         for name, value in options.items()
@@ -193,7 +193,7 @@ def read_delta(request: Json) -> Json:
 
 
 def _iceberg_io(s3: Json) -> Any:
-    """The table's own properties are left out: they could send the keys to another endpoint."""
+    """Ignores the table's own properties, which could send credentials to another endpoint."""
     from pyiceberg.io.pyarrow import PyArrowFileIO
 
     if not s3:
@@ -211,7 +211,7 @@ def _iceberg_io(s3: Json) -> Any:
 
 
 def _committed_metadata(request: Json, io: Any) -> str:
-    """A writer that loses its race for the catalog leaves a metadata file behind."""
+    """Finds the committed metadata file. The newest may be left over from a failed commit."""
     directory = os.path.join(request["path"], "metadata")
     versions = {
         name: int(match[1])
@@ -302,7 +302,7 @@ def read_iceberg(request: Json) -> Json:
         scan = table.scan(snapshot_id=int(snapshot)) if is_id else scan.use_ref(snapshot)
     schema = scan.projection()
     columns = _iceberg_columns(table, schema)
-    # Conditions cannot be compared with the text of a UUID or of bytes. Files have such columns.
+    # Conditions cannot compare UUIDs or bytes as text, so these columns are read from the files.
     comparable = {
         field.field_id: (field.name, schema_to_pyarrow(field.field_type))
         for field in schema.fields

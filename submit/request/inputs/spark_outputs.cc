@@ -49,7 +49,7 @@ Result<std::string> ReadSparkLog(Env& env, const std::string& path) {
   return RefuseSparkLog(path, StrCat("cannot be read (", text.error().text, ")"));
 }
 
-// A batch is the line "v1", and then a JSON object for each file. The names are unique, so they
+// A batch is the line "v1", and then a JSON object for each file. File names are unique, so they
 // still identify the files after the directory has been moved.
 Status AddStreamBatch(Env& env, const std::string& path, SparkNames& committed) {
   MR_ASSIGN_OR_RETURN(const std::string text, ReadSparkLog(env, path));
@@ -70,7 +70,8 @@ Status AddStreamBatch(Env& env, const std::string& path, SparkNames& committed) 
   return {};
 }
 
-// None if there is no such log. Its files are N or N.compact, which includes all earlier batches.
+// Returns the committed file names, or nullopt if `log` cannot be listed. Its batches are named N
+// or N.compact; a compacted batch includes all earlier ones.
 Result<std::optional<SparkNames>> ReadStreamLog(Env& env, const std::string& log) {
   const Result<std::vector<std::string>> names = env.ListDirectory(log);
   if (!names) return std::nullopt;
@@ -111,7 +112,7 @@ class Transactions {
     return {};
   }
 
-  // VACUUM removes old markers, so a file without any counts.
+  // VACUUM removes old markers, so a file without a marker counts as committed.
   bool IsCommitted(std::string_view name) const {
     if (removed_.contains(name)) return false;
     return added_.contains(name) || !known_.contains(TransactionOf(name));
@@ -207,7 +208,7 @@ Result<SparkCommits> ReadSparkCommits(Env& env, const std::vector<wire::InputFil
   return commits;
 }
 
-std::string TellUncommitted(const SparkCommits& commits) {
+std::string DescribeUncommitted(const SparkCommits& commits) {
   DCHECK(!commits.uncommitted.empty());
   return StrCat(FormatCounted(commits.uncommitted.size(), "file"),
                 " that Spark has not committed, or has replaced, such as ",

@@ -20,12 +20,12 @@ struct SparkCommits {
   std::vector<std::string> warnings;  // about unfinished directories
 };
 
-// Looks only at files whose names begin with "part-". `listed` spares requests to a store. A
+// Looks only at files whose names begin with "part-". `listed` saves requests to a store. A
 // directory that cannot be listed has no log. Errors: kUnsupported if a log cannot be understood.
 Result<SparkCommits> ReadSparkCommits(Env& env, const std::vector<wire::InputFile>& files,
                                       const LakeTableFinder& listed);
 
-// "2 files that Spark has not committed, or has replaced, such as PATH". There must be one.
-std::string TellUncommitted(const SparkCommits& commits);
+// "2 files that Spark has not committed, or has replaced, such as PATH". Needs at least one file.
+std::string DescribeUncommitted(const SparkCommits& commits);
 
 }  // namespace mr::submit

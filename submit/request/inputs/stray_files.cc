@@ -26,7 +26,7 @@ std::string ConfigsOfCard(std::string_view card) {
   return "";
 }
 
-// They decide only whether to warn, so any word that may be a path will do.
+// The patterns only decide whether to warn, so any word that may be a path is accepted.
 std::vector<std::string> PatternsOfConfigs(std::string configs) {
   if (configs.find("data_files") == configs.npos) return {};
   const std::string_view above = configs.find("data_dir") == configs.npos ? "" : "*";
@@ -59,7 +59,7 @@ std::string_view OriginalOfLeftover(std::string_view path) {
   return {};
 }
 
-std::string TellCompressedCopies(const std::vector<const wire::InputFile*>& tables) {
+std::string CompressedCopyWarning(const std::vector<const wire::InputFile*>& tables) {
   std::unordered_set<std::string_view> plain;
   std::vector<std::string_view> compressed;
   for (const wire::InputFile* const file : tables) {
@@ -77,8 +77,8 @@ std::string TellCompressedCopies(const std::vector<const wire::InputFile*>& tabl
   return "";
 }
 
-std::string TellUnselectedTables(Env& env, const std::string& readme,
-                                 const std::vector<const wire::InputFile*>& tables) {
+std::string UnselectedTableWarning(Env& env, const std::string& readme,
+                                   const std::vector<const wire::InputFile*>& tables) {
   constexpr uint64_t kCardBytesMax = 4u << 20;
   std::vector<std::string> patterns =
       PatternsOfConfigs(ConfigsOfCard(ReadWholeFile(env, readme, kCardBytesMax).value_or("")));

@@ -15,11 +15,11 @@ namespace mr::submit {
 std::string_view OriginalOfLeftover(std::string_view path);
 
 // A warning about a pair such as a.jsonl and a.jsonl.gz; empty if there is none.
-std::string TellCompressedCopies(const std::vector<const wire::InputFile*>& tables);
+std::string CompressedCopyWarning(const std::vector<const wire::InputFile*>& tables);
 
 // A warning if the README.md of a Hugging Face data set does not select all of the tables below it.
 // Empty if it does, and for any other file.
-std::string TellUnselectedTables(Env& env, const std::string& readme,
-                                 const std::vector<const wire::InputFile*>& tables);
+std::string UnselectedTableWarning(Env& env, const std::string& readme,
+                                   const std::vector<const wire::InputFile*>& tables);
 
 }  // namespace mr::submit

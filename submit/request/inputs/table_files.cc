@@ -25,7 +25,7 @@
 namespace mr::submit {
 namespace {
 
-constexpr size_t kOddFilesLookedInto = 20;  // each costs round trips in a store
+constexpr size_t kInspectedFilesMax = 20;  // each costs round trips in a store
 constexpr size_t kOddHeadBytes = 64u << 10;
 
 // Why the file does not seem to be a table; empty if it may be one.
@@ -54,18 +54,18 @@ std::string NameSomeFiles(const std::vector<std::string>& paths) {
   return StrCat(NameSome(names), " in ", Printable(ParentPath(paths.front()), 4096));
 }
 
-std::string TellCompanions(const std::vector<std::string>& paths) {
+std::string CompanionsWarning(const std::vector<std::string>& paths) {
   return "not read as rows, because such files only describe a data set: " + NameSomeFiles(paths);
 }
 
-// The name of `table` says that it has rows, and that of `odd` does not. `why`: see WhyNoTable().
-// `how_to_read`: the sentence that says how to have `odd` read as CSV.
+// `table` has a table suffix, and `odd` has none. `why` comes from WhyNoTable(). `how_to_read` is
+// the sentence that tells the user how to read `odd` as CSV.
 std::string OddFileWarning(const std::vector<InputPattern>& patterns, const wire::InputFile& odd,
                            std::string_view why, const wire::InputFile& table,
                            std::string_view how_to_read) {
   const auto names_it = [&](const InputPattern& each) { return DataPath(each.text) == odd.path; };
   if (std::ranges::any_of(patterns, names_it)) {
-    // The shell may have named it.
+    // The name may come from a shell glob, so it still deserves a warning.
     return StrCat("input ", Printable(odd.path, 4096), " ", why,
                   ", but is read as a table, because the command names it");
   }
@@ -92,9 +92,9 @@ tl::unexpected<Error> RefuseLakeTable(const LakeTable& table) {
              "with --input-list FILE"));
 }
 
-// Sorts the files of a job that reads rows by their names.
-struct SortedFiles {
-  SortedFiles(Env& env, const std::vector<wire::InputFile>& files) {
+// Classifies the input files of a row-reading job by their names.
+struct ClassifiedFiles {
+  ClassifiedFiles(Env& env, const std::vector<wire::InputFile>& files) {
     for (const wire::InputFile& file : files) {
       const bool is_parquet = file.path.ends_with(".parquet");
       if (!is_parquet && IsDatasetCompanion(env, file.path)) {
@@ -108,7 +108,7 @@ struct SortedFiles {
         odd.push_back(&file);
       }
     }
-    // Alone, such a file is meant to be read.
+    // If the input has nothing else, the user means these files to be read.
     if (companions.size() == files.size()) companions.clear();
     const auto is_alone = [&](const auto* file) { return !first_tables.contains(file->tag); };
     std::erase_if(leftovers, is_alone);
@@ -116,18 +116,18 @@ struct SortedFiles {
   }
 
   std::vector<std::string> companions;         // that describe a data set, such as README.md
-  std::vector<const wire::InputFile*> tables;  // whose names say that they have rows
-  // The next two have only files of tags that also have tables.
+  std::vector<const wire::InputFile*> tables;  // files with a table suffix
+  // `leftovers` and `odd` hold only files whose tag also has tables.
   std::vector<const wire::InputFile*> leftovers;                    // see OriginalOfLeftover()
-  std::vector<const wire::InputFile*> odd;                          // whose names say nothing
+  std::vector<const wire::InputFile*> odd;                          // without a known suffix
   std::map<std::string_view, const wire::InputFile*> first_tables;  // by tag
 };
 
 Status CheckOddFiles(Env& env, const std::vector<InputPattern>& patterns, RowReading reading,
-                     const SortedFiles& sorted, std::string_view how_to_read,
+                     const ClassifiedFiles& sorted, std::string_view how_to_read,
                      std::vector<std::string>& warnings) {
   if (sorted.odd.empty()) return {};
-  std::vector<std::string> whys(std::min(sorted.odd.size(), kOddFilesLookedInto));
+  std::vector<std::string> whys(std::min(sorted.odd.size(), kInspectedFilesMax));
   const auto look = [&](size_t i, size_t) {
     const wire::InputFile& file = *sorted.odd[i];
     if (reading != RowReading::kAnyText || file.path.ends_with(".json"))
@@ -145,9 +145,9 @@ Status CheckOddFiles(Env& env, const std::vector<InputPattern>& patterns, RowRea
   return {};
 }
 
-// Warns of what is read although it may not be meant. `leftovers`: those that are read.
-void WarnOfTables(Env& env, const SortedFiles& sorted, const std::vector<std::string>& leftovers,
-                  std::vector<std::string>& warnings) {
+// Warns of files that may be read by mistake. `leftovers`: the backups and partial files kept.
+void WarnOfTables(Env& env, const ClassifiedFiles& sorted,
+                  const std::vector<std::string>& leftovers, std::vector<std::string>& warnings) {
   const auto add = [&](std::string warning) {
     if (!warning.empty()) warnings.push_back(std::move(warning));
   };
@@ -155,17 +155,17 @@ void WarnOfTables(Env& env, const SortedFiles& sorted, const std::vector<std::st
     add(StrCat("read as rows, although they look like backups or unfinished downloads: ",
                NameSomeFiles(leftovers), ". To leave them out, give a narrower pattern"));
   }
-  add(TellCompressedCopies(sorted.tables));
+  add(CompressedCopyWarning(sorted.tables));
   size_t cards = 0;
   for (const std::string& path : sorted.companions) {
-    if (path.ends_with("/README.md") && cards++ < kOddFilesLookedInto)
-      add(TellUnselectedTables(env, path, sorted.tables));
+    if (path.ends_with("/README.md") && cards++ < kInspectedFilesMax)
+      add(UnselectedTableWarning(env, path, sorted.tables));
   }
 }
 
-// An empty file of no known format would count as JSON lines, and a filter would write such a part
-// among its parts of Parquet.
-bool IsEmptyAmongParquet(const wire::InputFile& odd, const SortedFiles& sorted) {
+// An empty file of unknown format would be read as JSON lines, so a filter would write a JSON lines
+// part among its Parquet parts.
+bool IsEmptyAmongParquet(const wire::InputFile& odd, const ClassifiedFiles& sorted) {
   const std::string& table = sorted.first_tables.at(odd.tag)->path;
   return odd.size_bytes == 0 && !wire::IsStream(wire::FormatByName(odd.path)) &&
          (HasParquetSuffix(table) || wire::IsStream(wire::FormatByName(table)));
@@ -239,7 +239,7 @@ std::string_view RowSuffixOf(std::string_view path) {
 Status KeepCommittedFiles(Env& env, const std::vector<InputPattern>& patterns,
                           LakeTableFinder& lakes, std::vector<wire::InputFile>& files,
                           std::vector<std::string>& warnings) {
-  // The libraries have chosen the files of whole tables.
+  // Files of lake tables need no check, because the table's library has selected them.
   const auto is_plain = [](const wire::InputFile& file) { return file.table.empty(); };
   std::vector<wire::InputFile> copied;
   const bool has_tables = !std::ranges::all_of(files, is_plain);
@@ -265,16 +265,16 @@ Status KeepCommittedFiles(Env& env, const std::vector<InputPattern>& patterns,
   warnings.insert(warnings.end(), commits->warnings.begin(), commits->warnings.end());
   if (commits->uncommitted.empty()) return {};
   if (are_chosen()) {
-    warnings.push_back("reading " + TellUncommitted(*commits));
+    warnings.push_back("reading " + DescribeUncommitted(*commits));
     return {};
   }
   std::erase_if(files, [&](const auto& file) { return commits->uncommitted.contains(file.path); });
   if (files.empty()) {
     return Refuse(kCodeTable, ErrorCode::kUnsupported,
-                  StrCat("the input has only ", TellUncommitted(*commits),
+                  StrCat("the input has only ", DescribeUncommitted(*commits),
                          ". Let Spark's job finish, or choose files with --input-list FILE"));
   }
-  warnings.push_back("left out " + TellUncommitted(*commits));
+  warnings.push_back("left out " + DescribeUncommitted(*commits));
   return {};
 }
 
@@ -302,9 +302,9 @@ Result<std::set<std::string>> FindFilesWithoutRows(Env& env,
                                                    std::vector<std::string>& warnings) {
   if (reading == RowReading::kFiles) WarnOfHiddenFiles(env, files, warnings);
   if (reading == RowReading::kNone || reading == RowReading::kFiles) return std::set<std::string>();
-  const SortedFiles sorted(env, files);
+  const ClassifiedFiles sorted(env, files);
   std::set<std::string> left_out(sorted.companions.begin(), sorted.companions.end());
-  if (!left_out.empty()) warnings.push_back(TellCompanions(sorted.companions));
+  if (!left_out.empty()) warnings.push_back(CompanionsWarning(sorted.companions));
   constexpr std::string_view kHowToRead = "If it is CSV, add --input-format csv";
   MR_RETURN_IF_ERROR(CheckOddFiles(env, patterns, reading, sorted, kHowToRead, warnings));
   std::vector<const wire::InputFile*> strays = sorted.leftovers;
@@ -346,11 +346,11 @@ Result<std::vector<std::string>> CheckSideDirectory(Env& env, const std::string&
   MR_ASSIGN_OR_RETURN(SparkCommits commits, ReadSparkCommits(env, files, lakes));
   if (!commits.uncommitted.empty()) {
     return Refuse(kCodeTable, ErrorCode::kUnsupported,
-                  StrCat(path, " has ", TellUncommitted(commits),
+                  StrCat(path, " has ", DescribeUncommitted(commits),
                          ". Remove such files, or let a job copy the table and use its output"));
   }
   std::vector<std::string> warnings = std::move(commits.warnings), leftovers;
-  SortedFiles sorted(env, files);
+  ClassifiedFiles sorted(env, files);
   std::set<std::string> partitions;
   for (std::string& each : skipped) {
     if (IsHiddenPartition(BaseName(each)))
@@ -363,7 +363,7 @@ Result<std::vector<std::string>> CheckSideDirectory(Env& env, const std::string&
         StrCat("not read, because names that begin with '_' are skipped: the partition ",
                Printable(*partitions.begin(), 4096), ". Rename such directories"));
   }
-  if (!sorted.companions.empty()) warnings.push_back(TellCompanions(sorted.companions));
+  if (!sorted.companions.empty()) warnings.push_back(CompanionsWarning(sorted.companions));
   constexpr std::string_view kHowToRead =
       "If it is CSV, give it a name that ends with .csv or .tsv";
   MR_RETURN_IF_ERROR(CheckOddFiles(env, {}, RowReading::kTables, sorted, kHowToRead, warnings));

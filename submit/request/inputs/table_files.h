@@ -1,4 +1,4 @@
-// Decides which of the files of a directory a job reads as rows, and says what that loses.
+// Decides which of the files of a directory a job reads as rows, and warns of the rest.
 // common/output/directory_kinds.h recognises what other tools have written.
 #pragma once
 
@@ -20,34 +20,33 @@ enum class RowReading : uint8_t {
   kNone,     // not as rows, so every file counts
   kFiles,    // each file is a row, so every file counts
   kTables,   // each file has a known format
-  kAnyText,  // as rows, but any text may begin a table
+  kAnyText,  // as rows, but a file may begin with arbitrary text
 };
 
 // ".parquet" or ".jsonl.gz" if the name says that the file has rows; otherwise empty. A ".json"
 // does not, because it is also the suffix of a single document.
 std::string_view RowSuffixOf(std::string_view path);
 
-// Applies the logs of tables and of Spark's outputs, as ExpandInputs() describes. `patterns` have
-// led to the files, and `lakes` knows their listings.
+// Applies the commit logs of lake tables and Spark outputs, as ExpandInputs() describes. `files`
+// were expanded from `patterns`, and `lakes` holds the listings made for them.
 Status KeepCommittedFiles(Env& env, const std::vector<InputPattern>& patterns,
                           LakeTableFinder& lakes, std::vector<wire::InputFile>& files,
                           std::vector<std::string>& warnings);
 
-// A warning about those of the skipped directories in which no other input has found `files`; empty
-// if there are none.
+// A warning about the `skipped` directories that contain none of `files`; empty if there are none.
 std::string TellHiddenPartitions(std::set<std::string> skipped,
                                  const std::vector<wire::InputFile>& files);
 
-// Returns the paths of those `files` that are not tables of their own, such as a README.md or a
-// backup. `patterns` have led to the files. `warnings` gets what is left out, and the files among
-// tables that do not look like one.
+// Returns the paths of the `files` that are not tables, such as a README.md or a backup. `files`
+// were expanded from `patterns`. Adds warnings about the excluded files, and about files that are
+// read although they do not look like tables.
 Result<std::set<std::string>> FindFilesWithoutRows(Env& env,
                                                    const std::vector<InputPattern>& patterns,
                                                    RowReading reading,
                                                    const std::vector<wire::InputFile>& files,
                                                    std::vector<std::string>& warnings);
 
-// The same rules for a side table. Returns warnings. Other problems of its listing are ignored.
+// Applies the checks above to a side table, and returns warnings. Listing errors are ignored.
 Result<std::vector<std::string>> CheckSideDirectory(Env& env, const std::string& path);
 
 }  // namespace mr::submit

@@ -21,7 +21,7 @@ from settings import Settings
 MAPS_PER_WORKER = 10
 REDUCES_PER_WORKER = 5
 KEYS = 300
-# A worker that keeps to its notice has this long to exit, before its machine is gone.
+# After its notice period, a worker has this long to exit before it is killed.
 EXIT_TIME_S = 0.5
 
 
@@ -29,7 +29,7 @@ EXIT_TIME_S = 0.5
 class Churned:
     outcome: Outcome
     runs_per_map: float
-    life_s: float  # as it turned out, because a busy machine starts workers late
+    life_s: float  # measured, because a busy machine starts workers late
 
 
 MEASURES: list[tuple[str, str, Callable[[Churned], float]]] = [
@@ -130,7 +130,7 @@ def run_with_churn(cluster: Cluster, settings: Settings, kill: bool) -> Churned:
 
 
 def run_together(settings: Settings, clusters: list[tuple[Cluster, bool]]) -> list[Churned]:
-    """Each cluster comes with whether its workers are killed without notice."""
+    """Runs the clusters concurrently. A cluster's flag says to kill its workers without notice."""
     with ThreadPoolExecutor(len(clusters)) as threads:
         results = [threads.submit(run_with_churn, one, settings, kill) for one, kill in clusters]
         return [result.result() for result in results]

@@ -41,7 +41,7 @@ def figure(work: str, unit: str, ours: float, peer: str = "", theirs: float | No
 
 
 def measure(cluster: Cluster, start: Callable[[], Job], limit_s: float) -> Outcome:
-    """Runs a job. Only a peer's job may be in trouble."""
+    """Times a job. A failure or a timeout is tolerated only for a peer."""
     cpu_before, began = cpu_seconds(), time.monotonic()
     try:
         trouble = "" if wait_until(start(), limit_s) else "not ended"

@@ -42,7 +42,7 @@ class Sort:
 
     @property
     def segments(self) -> float:
-        """How many each machine writes, and as many it reads."""
+        """The number of segments that each machine writes. It reads the same number."""
         return MAPS * REDUCES / self.machines
 
     @property

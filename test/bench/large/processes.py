@@ -125,7 +125,7 @@ class Processes:
             raise BenchError(f"the {name} does not start:\n{self.end_of_log(process)}")
 
     def stop(self, patience_s: float = 0) -> None:
-        """With patience, each process can wait for its children, so that their CPU time counts."""
+        """A grace period lets each process reap its children, so that their CPU time counts."""
         for process in reversed(self._logs):
             if patience_s > 0:
                 process.send_signal(signal.SIGINT)

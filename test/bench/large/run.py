@@ -64,7 +64,7 @@ def main() -> None:
     given = {name: Path(path) for name, path in (one.split("=", 1) for one in arguments.given)}
     arguments.work.mkdir()
     isolate(arguments.work)
-    # An exception stops the clusters on its way.
+    # Turn SIGTERM into an exception, so that unwinding stops the clusters.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         ROWS[arguments.row](Bench(arguments.work, settings, given))

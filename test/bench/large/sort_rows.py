@@ -99,7 +99,7 @@ def sort_and_remove(cluster: Millrace, records: Path, output: Path, limit_s: flo
         maps = [job["phases"]["map"] for job in cluster.ask("ls")["jobs"]]
         return has_succeeded() or any(one["done"] == one["total"] > 0 for one in maps)
 
-    # Each question costs CPU time that is charged to the sort.
+    # Each poll costs CPU time that is charged to the sort.
     if not wait_until(has_mapped, limit_s, pause_s=1):
         raise JobFailed(f"its maps have not ended within {limit_s:g} s")
     for part in parts_of(records):

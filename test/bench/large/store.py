@@ -64,7 +64,7 @@ class Store:
 
 @contextlib.contextmanager
 def slow_store(directory: Path, delay_ms: int) -> Iterator[Store]:
-    """Clusters that are created within it reach the store with the delay."""
+    """Starts a store. Clusters created in this context reach it with `delay_ms` of latency."""
     processes = Processes(directory)
     try:
         store = Store(processes)

@@ -39,7 +39,7 @@ case_runs_of_a_map_are_not_mixed() {
   wait_gone "$worker_w1" 20
   start_worker w2
   wait_for 30 'status has the finding' bash -c "'$bin/mrsubmit' status $job | grep -q 'warning .*MR2019'"
-  # The finding does not depend on the coordinator that has compared the outputs.
+  # The warning must survive a restart of the coordinator that compared the outputs.
   wait_for 30 'the maps are done' bash -c "'$bin/mrsubmit' explain $job | grep -q 'map 2 of 2 done'"
   crash_coordinator
   revive_coordinator --heartbeat 100ms

@@ -30,7 +30,7 @@ start_merged() {
   wait_for 30 'the outputs are merged' has_merged a 8
 }
 
-# All maps have to run again, but that may not cost a failed reduce for each.
+# All maps have to run again, but a reduce must not fail once for each lost map.
 finish_after_loss() {
   touch gates/open-reduce
   expect 0 mr wait "$job"

@@ -59,8 +59,8 @@ case_tmpdir_without_exec() {
   expect 0 mr test "$plugins/wordcount.so" in.txt
 }
 
-# start_behind_mounts NAME COUNT: starts a worker that has so many more mounts before that of the
-# control groups. That one is read-only, so that the worker changes no group.
+# start_behind_mounts NAME COUNT: starts a worker whose mount table has COUNT extra entries before
+# the cgroup mount. The cgroup mount is read-only, so that the worker changes no group.
 start_behind_mounts() {
   # shellcheck disable=SC2016  # the inner shell expands
   local within=(unshare -m bash -c '

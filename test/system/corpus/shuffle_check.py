@@ -185,7 +185,7 @@ def tables() -> None:
 
 
 def held_out() -> None:
-    """Equal rows are held out alike, whatever their format and the other files."""
+    """Whether a row is held out depends on neither its file's format nor the other inputs."""
     import pyarrow as pa
     import pyarrow.parquet as pq
 

@@ -33,7 +33,7 @@ case_embed() {
   "$python" -m embed_check write texts.parquet
   expect 0 "$python" "$examples/embed.py" texts.parquet vectors --local 2
   "$python" -m embed_check check vectors
-  # The folder has the same files as the name, so nothing is left to do.
+  # Giving the model by folder instead of by name selects the same files, so nothing runs again.
   fingerprint vectors >before.txt
   local folder
   folder=$("$python" -c 'import embed; print(embed.model_folder(embed.Embed.model))')

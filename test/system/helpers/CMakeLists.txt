@@ -33,7 +33,7 @@ target_link_libraries(next_mrcoordinator PRIVATE mr_flags mr_test_other_version 
 add_executable(hold_process hold_process.cc)
 target_link_libraries(hold_process PRIVATE mr_flags)
 
-# Preloaded into a daemon to make its disk silent.
+# Preloaded into a daemon to make its disk hang.
 add_library(slow_disk SHARED slow_disk.cc)
 target_link_libraries(slow_disk PRIVATE ${CMAKE_DL_LIBS})
 

@@ -8,7 +8,7 @@ put() {
   printf '%s\n' "${@:2}" >"$1"
 }
 count() { mr run --local=1 wordcount --columns text -o - "$@"; }
-# Only their outlines: no file is opened before the refusal.
+# Creates the tables' layouts with dummy files, since the job is refused before it opens any.
 lakes() {
   local file
   for file in delta/{_delta_log/00000000000000000000.json,a.parquet,b.parquet,day=1/c.parquet} \

@@ -286,7 +286,7 @@ case_broken_rows() {
   says 'line break inside a key or value breaks 4 rows.*MR2015'
   says 'output-format jsonl'
   says $'^k\ta\tb\tv$' out.txt
-  # A TAB in the last field moves nothing.
+  # A TAB in the last field shifts no other field.
   fields -r 0 -P as=value --quiet
   says 'breaks 3 rows'
   fields -r 1 --output-format jsonl

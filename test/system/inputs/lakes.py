@@ -262,7 +262,7 @@ class Jobs(Case):
         delta = write_delta(
             "d e", sample(3, 6).append_column("added", [[1, 2, 3]]), schema_mode="merge"
         )
-        write_delta("d e", sample(6, 9), schema_mode="merge")  # the object does not see it
+        write_delta("d e", sample(6, 9), schema_mode="merge")  # `delta` does not see this version
         iceberg = create_iceberg("filtered")
         iceberg.append(sample(0, 6))
         iceberg.update_schema().delete_column("text").rename_column("at", "when").commit()

@@ -73,7 +73,7 @@ data = Path("a.warc").read_bytes()
 Path("in/c").write_bytes(bz2.compress(data, 1))
 Path("in/d.xz").write_bytes(lzma.compress(data, preset=0))
 PYTHON
-  # Without the name of an archive, a file is cut into splits. The first one gets all records.
+  # A file without a WARC suffix is cut into splits, and the first split gets all its records.
   expect 0 mr run --local=2 "$pages" in -o out --split-size 500k
   same <(sorted_parts out) <(awk -v OFS='\t' '{ print $1, 4 * $2 }' expected.txt)
   expect 0 mr run --local=1 "$pages" a.warc -o one --split-size 10k -r 0

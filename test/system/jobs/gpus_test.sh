@@ -6,9 +6,9 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 unset CUDA_VISIBLE_DEVICES SLURM_CPUS_ON_NODE
 
-# Writes eight lines to in.txt, and sets $job_options to those of a job with a map for each. A task
-# prints its devices and its process, and waits while the file "closed" exists. It fails if the
-# processes that have used one of its devices and still exist, idle or not, have more than all of it.
+# Writes eight lines to in.txt, and sets $job_options for a job with one map per line. A task prints
+# its devices and its process, and waits while the file "closed" exists. It fails if one of its GPUs
+# is oversubscribed, counting every live process that has used the GPU, idle or not.
 prepare() {
   seq 8 >in.txt
   mkdir holders
@@ -103,8 +103,8 @@ case_cluster() {
   stop_cluster
 }
 
-# All maps of a job with a higher priority wait for their own files. The one slot that becomes free
-# goes to the job with a GPU.
+# Each map of a high-priority job blocks until the test creates a file for it. The one slot that
+# becomes free must go to the job that needs a GPU.
 case_no_starvation() {
   prepare
   start_coordinator

@@ -80,7 +80,7 @@ case_factor_of_an_earlier_run() {
   says 'assumed' out.txt
 }
 
-# Word count makes little of this input, and the second stage expects the same of its own.
+# The first stage shrinks its input, and the second stage is sized with the same factor.
 case_factor_of_the_previous_stage() {
   awk 'BEGIN { for (i = 0; i < 2500; ++i) { w = i; gsub(/./, "&&", w); print w } }' | tr 0-9 a-j |
     sed "s/\$/$(printf '%01000d' 0 | tr 0 z)/" >words

@@ -247,7 +247,7 @@ class Peers(Case):
             self.assertEqual(rows_of(write_rows(form)), ROWS, form)
             for read in (with_pyarrow, with_duckdb, with_polars):
                 expected = ROWS
-                if read is with_polars and form != "parquet":  # it knows partitions only there
+                if read is with_polars and form != "parquet":  # Polars finds no partitions in text
                     expected = [{"n": row["n"], "text": row["text"]} for row in ROWS]
                 self.assertEqual(by_number(read(form)), expected, (form, read))
 

@@ -141,8 +141,8 @@ case_filters_keep_partitions() {
 
 has_reached() { compgen -G "$1" || [[ -e out/_SUCCESS ]]; }
 
-# One task meets them all, with more rows than its memory holds. Its worker is killed while it
-# writes them, and the next one while the finish task puts them in place.
+# One task writes all partitions, with more rows than fit in its memory. Its worker is killed during
+# the writing, and the next worker while the finish task publishes the files.
 case_10000_partitions_with_killed_workers() {
   needs_python
   python3 -c "for n in *range(1, 10001), *range(9900, 10000): print('x' * n)" >in.txt

@@ -67,7 +67,7 @@ case_unit_tests() {
   return "$status"
 }
 
-# The portable code would pass all other cases too.
+# Inspects the machine code, because the portable fallback would pass all other cases too.
 case_instructions() {
   local file
   disassemble() { aarch64-linux-gnu-objdump -d --no-show-raw-insn "${builds[arm]}/$1" >code.txt; }

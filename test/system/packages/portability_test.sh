@@ -42,7 +42,7 @@ END
   same <(printf '%s\n' closefrom gettid) <(missing_in_glibc_2_28 uses)
 }
 
-# Every part of this environment would end the configuration, or be recorded in the cache.
+# If CMake used any part of these environments, it would fail or record the path in its cache.
 case_active_conda_is_ignored() {
   local name
   mkdir -p {active,base}/{bin,conda-meta,lib/cmake/{glog,Parquet},lib/pkgconfig}

@@ -144,7 +144,7 @@ case_nothing_stale_is_reused() {
   prepare
   job+=(-o out --local=1)
   local change
-  # The last two leave the size, the time and the content as they were.
+  # The last two changes affect only the file's ctime, and not its size, mtime or content.
   for change in 'echo : >>map.sh' 'job+=(--env A=1)' 'echo two >side.txt' 'seq 21 26 >in.txt' \
     'touch -r in.txt in.txt' 'touch -r side.txt side.txt'; do
     fails_after 2 "${job[@]}"

@@ -210,7 +210,7 @@ case_misspelt_counters() {
   looping 0 left dangling
   says 'stage start has never counted dangling, so it is taken as 0. It has left. .* write dangling\?'
   rm -r out
-  # Once for the first round, and once for the four others.
+  # Expect one warning for the first round, and one for the other four together.
   looping 0 left lines
   warnings_are 'stage start has never counted lines' 'stage halve has never counted lines'
   looping 0 left 'dangling?'
@@ -245,7 +245,7 @@ case_loop_reads_its_plugin_once() {
   ends_with first 0
 }
 
-# The rounds that remain are complete, but not what they were made of.
+# The remaining rounds are complete, but they derive from a round with a failed task.
 case_loop_with_a_failed_task_is_never_up_to_date() {
   mkdir in
   echo 20 >in/1
@@ -338,7 +338,8 @@ case_batches_run_two_at_a_time_and_only_when_needed() {
   stop_cluster
 }
 
-# At the rate of a tiny batch, the next one takes long. At that of a large one, it is brief.
+# A batch's duration is estimated from an earlier batch's throughput. The estimate is long after a
+# tiny batch, and short after a large one.
 case_a_brief_batch_has_one_task_for_each_slot() {
   local first parts
   printf '%s\n' '[stage.find]' 'plugin = "grep"' 'input = ["@input"]' 'params = { pattern = "y" }' \

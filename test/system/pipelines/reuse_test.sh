@@ -100,7 +100,7 @@ case_stream_with_shipped_files_and_environment() {
   same <(sorted_parts out) <(echo two2)
 }
 
-# Otherwise the output of "newer" would be up to date as soon as "old" is back.
+# Otherwise, output computed from the new side file would be reused once the old file is restored.
 case_side_file_that_changes_during_the_job_fails_it() {
   echo a >in.txt
   echo old >side

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Python classes in their tasks: keys, values, slips, input formats, the task's process, and tables.
+# Python classes in tasks: keys, values, mistakes, input formats, the task's process, and tables.
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 

@@ -18,7 +18,7 @@ case_rounds() {
   same <(sorted_parts groups | cut -f 1,2) <(printf 'a\ta\nb\ta\nc\ta\nd\td\ne\td\nf\tf\n')
 }
 
-# A map folds its records some time after it has emitted them, so its current record is innocent.
+# Folding is deferred, so its failure must not be blamed on the map's current record.
 case_failing_fold() {
   ! grep -q 'MR_SANITIZE:STRING=.' "$build_dir/CMakeCache.txt" || skip 'the plugin would need the sanitizer too'
   cat >fold.cpp <<'CPP'

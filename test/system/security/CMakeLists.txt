@@ -6,6 +6,6 @@ mr_system_test(privacy 120)
 mr_system_test(sandbox 120 MAIN files_are_bounded)
 mr_system_test(security 120 MAIN grant_and_revoke_while_running)
 mr_system_test(two_accounts 120)
-# With a kernel of its own, because most machines lack the groups that these cases need.
+# Runs in user-mode Linux, because most machines lack the cgroups that these cases need.
 mr_script_test(uml_cgroup ../../uml/boot.sh 600 security/cgroup_test.sh)
 add_dependencies(tests_security pad_registers)

@@ -174,7 +174,7 @@ case_credential_process() {
   signed_by 'PROCESS us-east-1'
 }
 
-# A task may be able to write the file.
+# A task may be able to write the worker's AWS config, and so plant a credential_process.
 case_worker_runs_no_command_that_appears_later() {
   start_mock
   start_coordinator

@@ -128,7 +128,7 @@ case_pipelines() {
   kept '12 14 20 22 40' --where day=2026-01-31
   kept '8 10' --where 'id<12'
 
-  # A row that is left out is no reason to remove another one, and the positions of rows stay.
+  # A row that --where excludes makes no other row a duplicate, and shifts no row's position.
   put docs/lang=en/a.jsonl '{"n":0,"text":"tea"}' '{"n":1,"text":"tea"}' '{"n":2,"text":"tea"}' '{"n":3,"text":"milk"}'
   put docs/lang=de/a.jsonl '{"n":4,"text":"milk"}'
   [[ -e $build_dir/lib/millrace/parquet/parquet.so ]] || skip 'this build lacks Apache Arrow'

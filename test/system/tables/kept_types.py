@@ -231,7 +231,7 @@ class KeptTypes(unittest.TestCase):
         }
         self.assertEqual(self.compare(source, part), declared)
 
-        # No member keeps the other columns. The nearest one is refused, or gets a warning.
+        # No C++ type preserves the other columns. The closest type is refused, or gets a warning.
         nearest = {"local_ns": "AsLocal", "utc_ns": "AsTimestamp", "wide": "AsDouble"}
         for name in sorted(set(COLUMNS) - set(pq.read_schema(part).names)):
             alone = write({"value": pq.read_table(source)[name]})

@@ -177,7 +177,7 @@ case_outputs_count_by_their_receipt() {
   rm made/part-m-00001.parquet
   expect 6 run ByName right.jsonl -f items=made -o out
   says 'made is an incomplete output: part-m-00001.parquet is missing'
-  # Tasks look again.
+  # Tasks repeat the check, since a part can disappear after submission.
   cp whole.parquet made/part-m-00001.parquet
   # shellcheck disable=SC2119  # no options
   start_coordinator

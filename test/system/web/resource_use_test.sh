@@ -143,7 +143,7 @@ case_slow_peer() {
   sleep 2.5
   kill -CONT "$holder"
   expect 0 mr wait j1
-  # The time at the gate is the job's own.
+  # Waiting at the gate counts as other_s, and may exceed the network time.
   holds /jobs/j1 'a["time_use"]["network_s"] > 1.2 and (a["limited_by"] == "network" or a["time_use"]["other_s"] > 1)'
 }
 

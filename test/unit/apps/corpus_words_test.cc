@@ -95,7 +95,7 @@ TEST(CorpusWords, FoldedCharactersAreFinal) {
       at += part.bytes;
     }
   }
-  // None is lost, as it would be if its number did not fit into an entry.
+  // Every fold is reachable. A fold would be lost if its index overflowed a table entry.
   EXPECT_EQ(folds, std::ranges::count(unicode_table::kFolds, ' ') +
                        std::ranges::count(unicode_table::kCompounds, '|'));
 }

@@ -14,7 +14,7 @@ namespace fold_table {
 
 using mr::View;
 
-// Joins consecutive ranges of numbers. Before it refuses others, it damages its state.
+// Joins adjacent ranges of numbers. At a gap, it throws after it has already modified its state.
 using Range = std::pair<int32_t, int32_t>;
 struct Join {
   static void step(Range& range, const Range& next) {

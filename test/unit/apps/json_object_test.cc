@@ -408,7 +408,7 @@ TEST(JsonThreads, ConcurrentReaders_GetEveryMemberOfTheCurrentLine) {
       const std::jthread second(read, 1), third(read, 2);
       read(0);
     }
-    // A race seldom shows in the values. But threads that unescape into one buffer have one.
+    // A race seldom corrupts the values, so check that the threads unescape into separate buffers.
     ASSERT_TRUE(texts[0][0].data() != texts[1][0].data());
     for (const std::vector<View>& seen : texts) {
       for (int i = 0; i < kMembers; ++i) ASSERT_EQ(seen[i], '\t' + std::to_string(i + round));

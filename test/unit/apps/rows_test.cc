@@ -209,7 +209,7 @@ std::vector<Everything> DrawRows(size_t count) {
   return all;
 }
 
-// Each row is a key on its way, and is written both whole and spread.
+// Shuffles each row as a key, and writes it through both kv() and row().
 struct Through : mr::Job<Everything, mr::None> {
   using Input = mr::Rows<Everything>;
   using Output = mr::Rows<Everything>;

@@ -1,4 +1,4 @@
-// Slips that show only when a job runs, and jobs that resemble a slip. See also compile_fail.
+// Mistakes that show only at run time, and correct jobs that resemble them. See also compile_fail.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// Which process has which GPU. A process gets its devices when it starts, and holds them until it
-// has exited, because its model stays in their memory: also while it is idle, stopping or killed.
+// Assigns GPUs to task processes. A process holds its devices from start to exit, even while it is
+// idle, stopping or killed, because its model stays in their memory.
 #include <algorithm>
 
 #include "common/base/logging.h"
@@ -18,7 +18,7 @@ bool Attempts::IdlesOnGpus(const Slot& slot) {
   return slot.stage == Stage::kIdle && slot.has_process && !slot.gpus.devices.empty();
 }
 
-// What no process holds, and no attempt has reserved while it waits for its plugin.
+// The share of each GPU that is neither held by a process nor reserved during a plugin fetch.
 std::vector<uint32_t> Attempts::FreeGpus() const {
   std::vector<uint32_t> free = unheld_gpu_milli_;
   for (const Slot& slot : slots_) {
@@ -60,8 +60,8 @@ GpuLease Attempts::ChooseGpus(const wire::GpuNeed& need) const {
   return {devices, need.milli};
 }
 
-// Returns whether the attempt can be placed now. If not, stops the idle processes that are in its
-// way. A slot must be free.
+// Returns whether the attempt can be placed now. If not, evicts idle processes from the GPUs that
+// it needs. A slot must be free.
 bool Attempts::ClearGpusFor(const QueuedAttempt& attempt) {
   const wire::GpuNeed need = GpusNeededBy(attempt);
   if (need.devices == 0) return true;
@@ -69,7 +69,7 @@ bool Attempts::ClearGpusFor(const QueuedAttempt& attempt) {
   if (need.FitsInto(free) ||
       CanReuseProcess(slots_[ChooseSlot(attempt)], attempt.assignment, *attempt.config))
     return true;
-  // No later attempt overtakes this one, so the room that it has made stays its own.
+  // No later attempt overtakes this one, so none can take the GPUs that were freed for it.
   if (evicted_for_ == attempt.assignment.attempt) return false;
   const GpuLease wanted = ChooseGpus(need);
   for (const uint32_t device : wanted.devices) {

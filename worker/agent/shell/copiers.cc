@@ -16,8 +16,8 @@ namespace {
 constexpr size_t kCopiersMax = 8;
 // A job whose store does not answer must leave room for the copies of other jobs.
 constexpr size_t kCopiersOfJobMax = 4;
-// How long a copier may take to remove what it has left, once its outcome is no longer awaited.
-constexpr Duration kCopierTidyTime = std::chrono::seconds(10);
+// How long a copier may take to clean up, once its outcome is no longer awaited.
+constexpr Duration kCopierCleanupTimeout = std::chrono::seconds(10);
 constexpr Duration kUnsentOrderPause = std::chrono::milliseconds(1);
 
 JobId JobOfOrder(const wire::CopyOrder& order) { return order.maps.front().task.job; }
@@ -56,7 +56,7 @@ void Copiers::Abandon(JobId job) {
   for (auto& [id, copier] : copiers_) {
     if (!copier.is_awaited || JobOfOrder(copier.order) != job) continue;
     Dismiss(copier);
-    // A signal would keep it from removing its unfinished copy.
+    // A signal would keep the copier from removing its unfinished copy.
     if (copier.process) SendToCopier(*copier.process, wire::TaskGoodbye{});
   }
   StartWaiting();
@@ -71,7 +71,7 @@ bool Copiers::HasRoomFor(JobId job) const {
   return all < kCopiersMax && of_job < kCopiersOfJobMax;
 }
 
-// Searches anew in each step, because an answer can make the core add or abandon orders.
+// Restarts the search each time, because Answer() can make the core add or abandon orders.
 void Copiers::StartWaiting() {
   for (;;) {
     const auto next = std::ranges::find_if(
@@ -103,14 +103,14 @@ void Copiers::OnSpawned(const Spawned& spawned) {
   copier.process = std::move(*process);
   copier.is_link_open = true;
   loop_.poller.AddFd(copier.process->link().descriptor(), LinkKey(spawned.id));
-  if (!copier.is_awaited) return spawner_.Signal(spawned.id, SIGKILL);  // it has begun nothing
+  if (!copier.is_awaited) return spawner_.Signal(spawned.id, SIGKILL);  // nothing to clean up
   tasks_.store_keys().FindFor(
       copier.order.config.stores,
       [this, id = spawned.id](const wire::S3KeyRing& ring) { SendOrder(id, ring); });
 }
 
-// The keys are not renewed. They are valid for some minutes more, and a copy that outlasts them
-// fails like any other.
+// The credentials are not renewed. They are valid for some minutes more, and a copy that outlasts
+// them fails like any other.
 void Copiers::SendOrder(uint64_t id, const wire::S3KeyRing& ring) {
   const auto found = copiers_.find(id);
   if (found == copiers_.end() || !found->second.is_awaited) return;
@@ -130,7 +130,7 @@ void Copiers::OnReadable(int key) {
   StartWaiting();
 }
 
-// A copier sends one message. If that is missing or wrong, OnExited answers for it.
+// A copier sends one message. If that is missing or malformed, OnExited() reports the failure.
 void Copiers::ReadLink(uint64_t id, Copier& copier) {
   if (!copier.is_link_open) return;
   const Result<std::optional<std::string>> bytes = copier.process->link().Next();
@@ -162,8 +162,9 @@ void Copiers::OnExited(const Exited& exited) {
 }
 
 void Copiers::Dismiss(Copier& copier) {
+  DCHECK(copier.is_awaited) << "a second call would postpone the kill";
   copier.is_awaited = false;
-  copier.kill_at = loop_.clock.Read().mono + kCopierTidyTime;
+  copier.kill_at = loop_.clock.Read().mono + kCopierCleanupTimeout;
 }
 
 void Copiers::Answer(Copier& copier, Result<uint64_t> size_bytes) {
@@ -173,7 +174,7 @@ void Copiers::Answer(Copier& copier, Result<uint64_t> size_bytes) {
                             size_bytes ? "" : std::move(size_bytes.error().text)}});
 }
 
-// The process has ended or has never begun. `why` is the error if it has not answered.
+// Drops a copier that has exited or failed to start. Reports `why` if its outcome is still awaited.
 void Copiers::Forget(uint64_t id, const std::string& why) {
   auto ended = copiers_.extract(id);
   DCHECK(!ended.mapped().is_link_open) << "the poller would watch a closed descriptor";

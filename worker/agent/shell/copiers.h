@@ -1,6 +1,6 @@
 // Makes the copies of map outputs that the core asks for. This process may be root, so it never
-// touches a job's place itself. It starts a copier for each copy (worker/task/attempt/copier.h),
-// which needs no slot.
+// touches a job's copy directory itself. It starts a copier for each copy
+// (worker/task/attempt/copier.h), which needs no slot.
 #pragma once
 
 #include <cstdint>
@@ -23,11 +23,11 @@ class Copiers {
   // All arguments must outlive this object.
   Copiers(const AgentLoop& loop, const AgentSettings& settings, Spawner& spawner, Tasks& tasks);
 
-  // OutputsCopied follows, unless the job is abandoned first.
+  // The core later gets an OutputsCopied event, unless the job is abandoned first.
   void Add(wire::CopyOrder order);
   void Abandon(JobId job);
 
-  // These ignore processes that are no copiers.
+  // These handlers ignore processes that are not copiers.
   void OnSpawned(const Spawned& spawned);
   void OnExited(const Exited& exited);
   void OnReadable(int key);

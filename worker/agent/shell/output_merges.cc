@@ -72,7 +72,7 @@ void OutputMerges::Advance() {
       Chores::kMerges);
 }
 
-// A merged run always goes to a disk. In memory, it would have to move with all of its names.
+// A merged run always goes to a disk: evicting it from memory would mean moving all its hard links.
 Result<std::string> OutputMerges::Write(Merge& merge) const {
   const std::vector<std::string>& directories = scratch_.output_dirs();
   std::vector<AttemptId>& maps = merge.batch.maps;
@@ -90,8 +90,8 @@ Result<std::string> OutputMerges::Write(Merge& merge) const {
   return Fail(ErrorCode::kNoSpace, "no scratch directory has room for a merged run");
 }
 
-// The links are made in the lane that moves and removes outputs, so that they cannot bring one
-// back. One by one, because other work goes first.
+// The links are made on the work queue that moves and removes outputs, so that they cannot restore
+// a removed output. Each link is a separate task, so that urgent work can run in between.
 void OutputMerges::Publish(const Merge& merge) {
   if (!merge.file) return OnFailure(merge.job, merge.file.error());
   VLOG(1) << "merged " << merge.batch.maps.size() << " map outputs into " << *merge.file;

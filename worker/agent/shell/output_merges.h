@@ -24,7 +24,7 @@ class OutputMerges {
   OutputMerges(Chores& chores, Env& env, const ScratchFiles& scratch, uint64_t memory_bytes)
       : chores_(chores), env_(env), scratch_(scratch), planner_(memory_bytes) {}
 
-  // Call them with each event before the core gets it, and with each action before it is performed.
+  // Call with each event before the core gets it, and with each action before it is performed.
   void Notice(const AgentEvent& event);
   void Notice(const AgentAction& action);
 
@@ -36,7 +36,7 @@ class OutputMerges {
     MergeBatch batch;
     JobId job;
     EndFlag ended;
-    std::vector<ScratchDisks::Disk> disks;  // it goes to the first one that has room
+    std::vector<ScratchDisks::Disk> disks;  // the run goes to the first disk that has room
     Result<std::string> file = {};
   };
 
@@ -53,7 +53,7 @@ class OutputMerges {
   std::map<JobId, EndFlag> end_flags_;  // of the jobs that have had a merge
   size_t next_disk_ = 0;
   bool is_writing_ = false;
-  bool is_stopping_ = false;  // the worker is
+  bool is_stopping_ = false;  // the worker is shutting down
 };
 
 }  // namespace mr::worker

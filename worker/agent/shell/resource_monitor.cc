@@ -8,10 +8,10 @@
 namespace mr::worker {
 namespace {
 
-// A worker that has just started has better things to do, and a short job needs no samples.
+// The delay keeps sampling out of the worker's startup, and a short job needs no samples.
 constexpr Duration kFirstReadingAfter = std::chrono::milliseconds(400);
 constexpr Duration kSampleEvery = std::chrono::seconds(1);
-// With thousands of processes, samples become rarer, so that they take little of the time.
+// The interval as a multiple of a reading's duration. Limits the cost with thousands of processes.
 constexpr int kPausePerReading = 20;
 constexpr Duration kSampleAtLeastEvery = std::chrono::seconds(4);
 
@@ -44,7 +44,7 @@ void ResourceMonitor::Observe(Time now) {
 void ResourceMonitor::OnRead(wire::ResourceSample sample) {
   sample.unix_ms = loop_.clock.Read().unix_ms;
   if (sample.memory_bytes) *sample.memory_bytes += memory_.used_bytes();
-  // Some network file systems claim to be endless.
+  // Some network file systems report a practically infinite size.
   if (const SpaceInfo space = scratch_.space();
       space.total_bytes > 0 && space.total_bytes <= wire::kMaxScratchBytes) {
     sample.scratch_total_bytes = space.total_bytes;

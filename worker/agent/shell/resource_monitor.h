@@ -13,7 +13,7 @@ namespace mr::worker {
 
 class ResourceMonitor {
  public:
-  // All must outlive this object.
+  // The arguments must outlive this object.
   ResourceMonitor(const AgentLoop& loop, const ScratchFiles& scratch, const OutputMemory& memory);
 
   void Observe(Time now);  // ResourcesMeasured follows if a sample is due

@@ -15,10 +15,10 @@
 namespace mr::worker {
 namespace {
 
-constexpr Duration kLimitsLast = std::chrono::minutes(1);
-constexpr uint64_t kSectorBytes = 512;  // in /proc/diskstats, whatever the disk has
+constexpr Duration kLimitsRefreshInterval = std::chrono::minutes(1);
+constexpr uint64_t kSectorBytes = 512;  // in /proc/diskstats, whatever the real sector size
 
-// The fields of a line, which runs of spaces separate.
+// The space-separated fields of a line.
 class KernelFields {
  public:
   explicit KernelFields(std::string_view line) : words_(Split(Trim(line), ' ')) {
@@ -51,7 +51,7 @@ std::vector<int> OwnProcessTree() { return WithDescendants({::getpid()}); }
 wire::ResourceSample ResourceReader::Read(Time now) {
   seconds_ = std::chrono::duration<double>(now - read_at_.value_or(now)).count();
   if (!read_at_ || now >= limits_until_) {
-    limits_until_ = now + kLimitsLast;
+    limits_until_ = now + kLimitsRefreshInterval;
     ReadLimits();
   }
   read_at_ = now;
@@ -106,8 +106,8 @@ void ResourceReader::ReadProcesses(wire::ResourceSample& sample) {
   sample.memory_bytes = resident;
   uint64_t counted = 0;
   for (const auto& [id, ticks] : gone) counted += ticks.own + ticks.reaped;
-  // A parent may have been read just before it reaped a child, so the rest carries over, but only
-  // once: the time of a child that no one waits for never arrives.
+  // A parent may have been read just before it reaped a child, so the remainder carries over, but
+  // only once: the time of a child that no one waits for never arrives.
   reaped -= std::min(reaped, unreaped_ticks_);
   unreaped_ticks_ = counted - std::min(counted, reaped);
   reaped -= std::min(reaped, counted);

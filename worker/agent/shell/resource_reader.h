@@ -23,8 +23,8 @@ class ResourceReader {
   ResourceReader(Env& env, std::function<std::vector<int>()> processes)
       : env_(env), list_processes_(std::move(processes)) {}
 
-  // Rates are means since the previous call, so the first call has none. Leaves out the time and
-  // the scratch space.
+  // Rates are means since the previous call, so the first call has none. Does not set the timestamp
+  // or the scratch space.
   wire::ResourceSample Read(Time now);
 
  private:
@@ -55,11 +55,11 @@ class ResourceReader {
   std::map<std::string, bool> is_hardware_;
 
   std::map<ProcessId, ProcessTicks> processes_;
-  uint64_t unreaped_ticks_ = 0;  // of processes that have gone, and not yet seen in their parents
+  uint64_t unreaped_ticks_ = 0;  // of exited processes, not yet added to their parents
   std::map<std::string, uint64_t> counters_, previous_counters_;
 };
 
-// This process and all below it.
+// This process and all its descendants.
 std::vector<int> OwnProcessTree();
 
 }  // namespace mr::worker

@@ -77,7 +77,7 @@ Status AdoptUnmarkedScratch(Env& env, const std::string& root, std::string_view 
   if (CarriesMark(env, root, kScratchMark) || !IsUnmarkedScratch(env, paths)) return {};
   MR_RETURN_IF_ERROR(CheckPrivateDirectory(env, root));
   MR_ASSIGN_OR_RETURN(const auto lock, env.Lock(JoinPath(root, kScratchLockName)));
-  // The mark comes last, because a marked directory keeps files with these names forever.
+  // The marker is written last, because files with these names are never removed once it exists.
   for (const std::string& directory : {paths.map_outputs, paths.attempts}) {
     MR_ASSIGN_OR_RETURN(const std::vector<std::string> names, env.ListDirectory(directory));
     for (const std::string& name : names)

@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/column_sources.h"
 #include "worker/table/convert.h"
@@ -201,6 +202,7 @@ class SchemaDecision {
   Result<std::vector<ColumnPath>> Locate(const Column& found, const std::string& path,
                                          bool is_strict) {
     MR_ASSIGN_OR_RETURN(std::vector<ColumnPath> paths, LocateColumns(found, names_, path));
+    DCHECK_EQ(paths.size(), columns_.size());
     std::vector<size_t> owners(found.children.size(), SIZE_MAX);
     for (size_t i = 0; i < paths.size(); ++i) {
       if (paths[i].size() == 1) owners[paths[i][0]] = i;
@@ -332,6 +334,7 @@ class SchemaDecision {
   }
 
   CsvVerdict JudgeFields(const SeenColumn& seen) const {
+    DCHECK(seen.fields != nullptr && seen.csv_files > 0);
     return seen.fields->Judge({seen.name, sample_.files[seen.first_csv].layout, seen.csv_files,
                                is_everything_, sample_.place});
   }

@@ -4,6 +4,7 @@
 #include <mr/csv_row.hpp>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/arrays.h"
 #include "worker/table/column_builder.h"
@@ -28,6 +29,7 @@ struct GuessedColumn {
 class InferredCsv final : public TextColumns {
  public:
   Status Open(const InputSchema& schema, const CsvLayout& layout, std::string_view path) {
+    DCHECK_EQ(schema.guesses.size(), schema.table.children.size());
     Column fields = WithExactInstants(schema.table);
     for (size_t i = 0; i < fields.children.size(); ++i) {
       Column& column = fields.children[i];

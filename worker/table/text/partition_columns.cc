@@ -4,6 +4,7 @@
 #include <mr/column_names.hpp>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/conditions.h"
 #include "worker/table/arrays.h"
@@ -78,6 +79,7 @@ ArrowArray* PartitionColumn::Repeat(int64_t count) {
 
 void InsertGivenColumns(std::span<const GivenColumn> given, ArrowArray& batch,
                         std::vector<ArrowArray*>& children) {
+  DCHECK(std::ranges::is_sorted(given, {}, &GivenColumn::index));
   children.assign(batch.children, batch.children + batch.n_children);
   for (const GivenColumn& column : given) {
     children.insert(children.begin() + static_cast<ptrdiff_t>(column.index),

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "worker/table/arrays.h"
 #include "worker/table/column_builder.h"
@@ -79,6 +80,7 @@ class KeptRowEditor final : public RowEditor {
   }
 
   Result<const ArrowArray*> EditBatch(const ArrowArray& batch) override {
+    DCHECK(!HasTextRows(file_.format));
     if (cells_.empty() && added_.empty()) return &batch;
     structs_.clear();
     edited_.clear();

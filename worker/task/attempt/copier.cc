@@ -19,8 +19,8 @@
 namespace mr::worker {
 namespace {
 
-// Shorter than that of a task: a failed copy costs little, and other copies wait for this process.
-constexpr int64_t kCopierPatienceMs = 30'000;
+// Shorter than a task's store timeout: a failed copy costs little, and other copies are waiting.
+constexpr int64_t kCopierStoreTimeoutMs = 30'000;
 
 Status EnterCopierSandbox(const wire::TaskHello& hello, const wire::JobConfig& config) {
   std::vector<std::string> own = OutputFoldersOf(hello);
@@ -37,8 +37,8 @@ Status ServeCopy(Env& env, FrameSocket& link, const wire::TaskHello& hello,
   if (order.maps.empty()) return Fail(ErrorCode::kInvalidArgument, "the order names no map output");
   const JobId job = order.maps.front().task.job;
   const wire::JobConfig& config = order.config;
-  // Slurm gives its notice to every process, and copies matter most just then. The copier still
-  // ends with its worker.
+  // Slurm sends SIGTERM to every process before it ends a job, which is when copies matter most.
+  // The copier still exits with its worker.
   std::signal(SIGTERM, SIG_IGN);
   ::umask(config.writing.umask & 0777);
 
@@ -46,7 +46,7 @@ Status ServeCopy(Env& env, FrameSocket& link, const wire::TaskHello& hello,
   const auto find_keys = [&keys](const std::string& profile) { return keys.Find(profile); };
   // `env` creates private files, as a --copy-dir needs them.
   const auto stores = MakeStoreEnv(config.shuffle.copy_dir.empty() ? ForOutputs(env) : env,
-                                   {config.stores, config.user, find_keys, kCopierPatienceMs});
+                                   {config.stores, config.user, find_keys, kCopierStoreTimeoutMs});
   CopyWriter writer(*stores, job, config, [&link] {
     const auto message = link.Next();
     return !message || message->has_value();

@@ -62,7 +62,7 @@ Status CopyWriter::Fill(WritableFile& file, const Content& content) const {
 Status CopyWriter::MakeFolder() {
   // A reduce that has failed removes the job's directory if that is empty.
   if (place_.is_in_output()) return MakeJobDirectory(env_, place_.folder);
-  // If this machine lacks the directory, creating it would put the copy where no other can read it.
+  // If this machine lacks the directory, creating it would hide the copy from other machines.
   MR_RETURN_IF_ERROR(env_.Stat(config_.shuffle.copy_dir));
   MR_RETURN_IF_ERROR(env_.CreateDirectories(place_.folder));
   if (!IsLocalPath(place_.folder)) return env_.SetMode(place_.folder, 0700);
@@ -94,10 +94,10 @@ Result<uint64_t> CopyWriter::WriteObject(ObjectStore& store, const std::string& 
   UploadFile file(uploads, kCopyAuthor, upload_name_, path);
   MR_RETURN_IF_ERROR(Fill(file, content));
   MR_ASSIGN_OR_RETURN(const AnnouncedUpload sent, file.SendRest());
-  // The upload is noted by now, so a cleanup that begins after this check finds it.
+  // The upload is recorded by now, so a cleanup that begins after this check finds it.
   MR_RETURN_IF_ERROR(CheckClaim());
   const Result<std::string> completed = store.Complete(sent.upload, sent.parts, IfExists::kReplace);
-  // The answer proves nothing: it can be lost, and some stores report success without an effect.
+  // The response proves nothing: it can be lost, and some stores report success without an effect.
   const Result<ObjectInfo> object = store.Head(key);
   if (object && object->size_bytes == file.size_bytes()) return file.size_bytes();
   MR_RETURN_IF_ERROR(completed);

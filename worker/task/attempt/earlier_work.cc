@@ -37,7 +37,7 @@ std::optional<wire::MapResult> TakeOverRun(Env& env, const wire::TaskHello& hell
   return result;
 }
 
-// `mrsubmit set` may have given the job another plugin than its recipe names.
+// `mrsubmit set` may have replaced the plugin that the job's recipe names.
 bool SharesKeptWork(const wire::Assignment& assignment) {
   const wire::JobConfig& config = assignment.config;
   return !config.plan.kept_name.empty() && config.code.plugin_sha256 == config.plan.kept_plugin &&

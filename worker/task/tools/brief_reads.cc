@@ -10,7 +10,7 @@
 
 namespace mr::worker {
 
-// A file with the bytes of its last request.
+// A file that caches the bytes of its last request.
 class BriefReadEnv::Source {
  public:
   explicit Source(std::unique_ptr<ReadableFile> file) : file_(std::move(file)) {}
@@ -22,7 +22,7 @@ class BriefReadEnv::Source {
     const bool continues = !kept_.empty() && offset >= begin_ && offset <= begin_ + kept_.size();
     const size_t done = continues ? kept_.copy(buffer.data(), buffer.size(), offset - begin_) : 0;
     if (done == buffer.size() || (continues && has_end_)) return done;
-    // A reader goes on to the end of its last record. After a magic number, it may jump away.
+    // Readers continue to the end of their last record, but may seek away after a magic number.
     extra_bytes_ = buffer.size() < kMagicReadBytes ? kMagicReadBytes
                                                    : std::clamp(continues ? 2 * extra_bytes_ : 0,
                                                                 kOverreadBytes, kExtraBytesMax);

@@ -11,9 +11,9 @@
 
 namespace mr::worker {
 
-// Its files ignore advice, for which a store would fetch megabytes. Instead, each request fetches a
-// little more than was asked for. A file that is opened again soon, for its compression, its header
-// or its rows, still has those bytes. Thread-safe, but the readers of one file take turns.
+// Files opened through this Env ignore read-ahead hints, for which a store would fetch megabytes.
+// Instead, each request fetches a few extra bytes, which stay cached if the file is soon reopened
+// to read its compression, header or rows. Thread-safe; reads of one file are serialised.
 class BriefReadEnv final : public ReadOnlyEnv {
  public:
   using ReadOnlyEnv::ReadOnlyEnv;

@@ -21,7 +21,7 @@ struct RecordedColumns {
 // Reads one receipt for each output among the files.
 RecordedColumns FindRecordedColumns(const TableFiles& tables, const table::ColumnRequest& request);
 
-// If all files are CSV with recorded columns, declares those whose types `request` leaves open.
+// If all files are CSV with recorded types, declares these for the untyped columns of `request`.
 void DeclareRecordedCsv(const TableFiles& tables, const RecordedColumns& recorded,
                         table::ColumnRequest& request);
 

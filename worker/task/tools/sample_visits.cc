@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/options/input_format.h"
 #include "common/output/request_threads.h"
@@ -33,6 +34,7 @@ SampleVisit VisitOfProbe(size_t index, const wire::SampleProbe& probe) {
 
 // One probe for the head of the file, instead of all of its probes.
 wire::SampleProbe MergeProbes(SampleProbes probes) {
+  DCHECK(!probes.empty());
   const wire::InputFile& file = probes.front().split.file;
   wire::SampleProbe merged{.split = {file, 0, file.size_bytes}, .is_head = true, .places = 0};
   for (const wire::SampleProbe& probe : probes) {
@@ -44,8 +46,8 @@ wire::SampleProbe MergeProbes(SampleProbes probes) {
   return merged;
 }
 
-// Parquet can be entered only at a row group, and its rows are often sorted. So the visits go to
-// row groups of the whole file, and read as much of each as the probe may.
+// Reading Parquet can start only at a row group, and its rows are often sorted. So the visits are
+// spread over the file's row groups, and read as much of each as the probe's budget allows.
 std::vector<SampleVisit> VisitsOfRowGroups(size_t index, const wire::SampleProbe& probe,
                                            std::span<const table::RowGroup> groups) {
   table::RowGroup all;
@@ -124,7 +126,7 @@ uint64_t RecordsPerStride(const wire::ReadingConfig& reading, const SampleVisit&
 Result<std::vector<SampleVisit>> PlanVisits(Env& env, const wire::SampleOrder& order) {
   const SampleProbes probes = order.probes;
   if (probes.empty()) return std::vector<SampleVisit>();
-  std::vector<size_t> firsts;  // of each file, and the end
+  std::vector<size_t> firsts;  // the index of each file's first probe, and then the end
   for (size_t i = 0; i < probes.size(); ++i) {
     if (i == 0 || probes[i].split.file != probes[i - 1].split.file) firsts.push_back(i);
   }
@@ -191,7 +193,7 @@ Status VisitReader::ReadBatch() {
     if (batch_.first_row > visit_.first_row) covered_ = batch_.first_row - 1 - visit_.first_row;
     is_done_ = covered_ >= visit_.limit;
   } else {
-    // Bytes count when a buffer is read. So those before this batch are the ones that were used.
+    // input_bytes advances a buffer at a time, so a discarded last batch must not count as covered.
     is_done_ = batch_.input_bytes > visit_.limit && seen_ > 0;
     if (!is_done_) covered_ = batch_.input_bytes;
   }
@@ -200,6 +202,7 @@ Status VisitReader::ReadBatch() {
 }
 
 void VisitReader::Choose(size_t size) {
+  DCHECK_GE(next_, seen_) << "a chosen record of an earlier batch was skipped";
   const uint64_t first = seen_;
   seen_ += size;
   while (next_ < seen_) {
@@ -210,7 +213,7 @@ void VisitReader::Choose(size_t size) {
       left_ = per_stride_;
       stride_ *= 2;
     }
-    // With equal gaps, the sample could miss every second kind of record.
+    // Gaps are random, because a fixed stride could miss records that recur periodically.
     next_ += count + random_.Below(2 * stride_ - 1);
   }
 }

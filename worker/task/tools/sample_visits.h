@@ -30,8 +30,8 @@ struct SampleVisit {
 // archive by its head. Errors: those of TableReader::Open().
 Result<std::vector<SampleVisit>> PlanVisits(Env& env, const wire::SampleOrder& order);
 
-// Chooses records from all over a visit, although their number is unknown until its end. It takes
-// all at first, and half as many each time that it has taken enough. One thread at a time.
+// Samples records evenly from a visit whose length is unknown. It takes every record at first, and
+// halves the sampling rate whenever it has taken a fixed quota. One thread at a time.
 class VisitReader {
  public:
   // Adjacent records of batch(), each of which stands for `weight` records.
@@ -45,8 +45,7 @@ class VisitReader {
   VisitReader(Env& env, const wire::JobConfig& config, const mr_job_def& job,
               const SampleVisit& visit);
 
-  // Reads up to the next batch with chosen records, but not for long. Errors: those of
-  // RecordReader.
+  // Reads a limited number of batches, until one has chosen records. Errors: those of RecordReader.
   Status Advance();
   bool is_done() const { return is_done_; }
   const std::vector<Choice>& choices() const { return choices_; }  // of the last Advance()
@@ -54,7 +53,7 @@ class VisitReader {
   mr_records Records(const Choice& choice) const;  // without the rows
 
   uint64_t covered() const { return covered_; }  // how much of the visit has been read
-  uint64_t seen() const { return seen_; }        // the records in that
+  uint64_t seen() const { return seen_; }        // the number of records read
 
  private:
   Status ReadBatch();
@@ -70,7 +69,7 @@ class VisitReader {
   RecordReader::Batch batch_;
   std::vector<Choice> choices_;
   const uint64_t per_stride_;  // how many records are taken before the stride doubles
-  uint64_t left_;              // of these
+  uint64_t left_;              // records still to take at the current stride
   uint64_t stride_ = 1;
   uint64_t next_ = 0;  // the number of the next record to take
   uint64_t seen_ = 0;

@@ -26,7 +26,7 @@ class ConditionCheck {
   Result<Json> Run() {
     for (size_t i = 0; i < tables_.files.size(); ++i) {
       const bool is_witness = !has_witness_ && !tables_.files[i].partition.empty();
-      if (is_witness || !missing_.empty()) MR_RETURN_IF_ERROR(Look(i, is_witness));
+      if (is_witness || !missing_.empty()) MR_RETURN_IF_ERROR(InspectFile(i, is_witness));
     }
     Json warnings = Json::array();
     if (first_ && !missing_.empty()) {
@@ -43,7 +43,7 @@ class ConditionCheck {
     table::Column columns;
   };
 
-  Status Look(size_t index, bool is_witness) {
+  Status InspectFile(size_t index, bool is_witness) {
     const wire::InputFile& file = tables_.files[index];
     const std::unique_ptr<TableReader> reader = OpenOrNull(tables_, index, 1);
     if (reader == nullptr || (reader->parquet() != nullptr && reader->parquet()->is_placeholder()))
@@ -64,7 +64,7 @@ class ConditionCheck {
     return {};
   }
 
-  // Polars repeats the value of a directory in its files. That must not prevent skipping.
+  // Polars also stores partition values in its files. That must not prevent partition pruning.
   void FindOverridden(size_t index, table::FileFormat format, const table::Column& found) {
     has_witness_ = true;
     const auto partition = wire::ParsePartitionPath(tables_.files[index].partition);
@@ -87,7 +87,7 @@ class ConditionCheck {
     }
   }
 
-  // Statistics usually answer for a whole Parquet file. Of other files, it reads the beginning.
+  // Tests a whole Parquet file, usually by its statistics, but only the beginning of other files.
   bool MayHaveRow(size_t index, table::FileFormat format, const std::string& condition) const {
     TableFiles one{tables_.env, tables_.config, {tables_.files[index]}};
     one.config.reading.where = {condition};
@@ -102,7 +102,7 @@ class ConditionCheck {
     return false;
   }
 
-  // The job's own check explains what is wrong with such a file.
+  // Ignores errors, because the job's own input check reports them.
   static std::unique_ptr<TableReader> OpenOrNull(const TableFiles& tables, size_t index,
                                                  uint64_t bytes) {
     Result<std::unique_ptr<TableReader>> reader = tables.Open(index, bytes);
@@ -128,7 +128,7 @@ class ConditionCheck {
 
   const TableFiles& tables_;
   const std::vector<where::Condition> conditions_;
-  std::vector<where::Condition> missing_;  // whose columns no file has had so far
+  std::vector<where::Condition> missing_;  // their columns are in no file so far
   std::optional<SeenFile> first_;
   bool has_seen_all_names_ = true;  // a row of JSON beyond the sample may have further members
   bool has_witness_ = false;

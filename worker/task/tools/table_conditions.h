@@ -5,8 +5,8 @@
 
 namespace mr::worker {
 
-// Opens files in their order until it has found each column, and passes over unreadable ones.
-// Returns {"warnings": [...], "overridden": [...]}. The latter has the columns for which the first
+// Opens files in their order until it has found each column, and skips unreadable ones. Returns
+// {"warnings": [...], "overridden": [...]}. The latter has the columns for which the first
 // partitioned file has values of its own that its directories would misrepresent. Errors:
 // kInvalidArgument if no file has a column, or a value does not suit its type.
 Result<Json> CheckConditions(const TableFiles& tables);

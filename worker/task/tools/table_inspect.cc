@@ -38,7 +38,7 @@ constexpr size_t kDescribedTextFiles = 300;
 // The sample from which a job's types are inferred.
 constexpr uint64_t kSchemaSampleBytes = 8u << 20;
 constexpr uint64_t kSchemaSampleFileBytes = 2u << 20;
-constexpr uint64_t kUnseenColumnFactor = 8;  // if it has no value of a column that the job names
+constexpr uint64_t kUnseenColumnFactor = 8;  // enlarges it if a named column has no value in it
 
 // Calls `inspect` for each file, several at a time. Returns the error of the first file with one.
 template <class T, class Inspect>
@@ -64,7 +64,7 @@ Result<std::vector<T>> InspectEach(const TableFiles& tables, const Inspect& insp
 
 // The first rows of a text file.
 struct TextSample {
-  // Adds the bytes that the scanners read past the end.
+  // Also appends padding, because the scanners read past the end.
   std::vector<mr_bytes> Rows() {
     text.append(kSlackBytes, '\n');
     std::vector<mr_bytes> rows;
@@ -127,7 +127,7 @@ std::vector<Column> ColumnsOfJson(const Json& list) {
 
 struct CheckedTable {
   bool is_parquet = false;
-  // The optional columns that it lacks. None: it has no rows that could tell.
+  // The optional columns that the file lacks. Unset if it has no rows to judge by.
   std::optional<std::vector<std::string>> missing = {};
   std::vector<std::string> warnings = {};
   // Why its rows do not fit, if they are few enough for --skip-bad-records.
@@ -175,7 +175,7 @@ Result<CheckedTable> CheckTextFile(const TableFiles& tables, size_t index, Table
         !is_text)
       missing = Fail(is_text.error());
   }
-  // As in a file that holds only the error message of a server.
+  // For example, a file that holds only a server's error message.
   if (!missing && !is_csv && sample.is_all &&
       sample.sizes.size() <= tables.config.faults.skip_bad_records)
     return CheckedTable{.misfit = missing.error()};
@@ -484,6 +484,7 @@ Column CommonCsvColumn(const Column& a, const Column& b) {
 }
 
 void AddToTable(const DescribedTable& file, DescribedTable& all) {
+  DCHECK(IsSameTable(all, file));
   ++all.files;
   all.size_bytes += file.size_bytes;
   all.rows = all.rows && file.rows ? std::optional(*all.rows + *file.rows) : std::nullopt;

@@ -34,7 +34,7 @@ class PiecePrinter {
     return piece_.size() < kRowGroupBytes / 4 ? Status() : EndPiece();
   }
 
-  // kCancelled if `print` has had enough.
+  // Fails with kCancelled if `print` returns false.
   Status EndPiece() {
     MR_RETURN_IF_ERROR(Begin());
     MR_RETURN_IF_ERROR(std::exchange(writer_, nullptr)->Finish());
@@ -127,7 +127,7 @@ class TextSchema {
   }
 
  private:
-  // They are text at first, unless they are among those that the filter has `read`.
+  // Collects the columns of all text files. They start as text, unless the filter has `read` them.
   Status FindAllColumns(const Column& read) {
     std::set<std::string> names;
     const auto add = [&](const Column& found) {
@@ -161,7 +161,7 @@ class TextSchema {
     return {};
   }
 
-  // Gives the files' column the type of a job's. Returns its name in the files.
+  // Gives the matching column of all_ the type of `typed`. Returns its name in the files.
   std::string Adopt(const Column& typed) {
     auto same = std::ranges::find(all_.children, typed.name, &Column::name);
     if (same == all_.children.end()) {
@@ -190,7 +190,7 @@ class TextSchema {
     return Infer(names.subspan(names.size() / 2));
   }
 
-  // No names: all columns.
+  // Reads the files as a job would, and returns its columns. Empty `names` means all columns.
   static Result<Column> ReadAsAJob(const TableFiles& texts, std::span<const std::string> names) {
     constexpr size_t kSampledFilesMax = 300;
     TableFiles job = texts;
@@ -238,7 +238,7 @@ Status PrintParquetRows(TableReader& reader, const wire::InputFile& file,
                         const wire::JobConfig& config,
                         const std::function<bool(std::string_view)>& print) {
   table::ParquetReader& parquet = *reader.parquet();
-  // The one column of a task's placeholder tells readers that it is none of the table's.
+  // A placeholder file is printed as stored, since readers recognise it by its single null column.
   const std::vector<Column>& own = parquet.columns().children;
   const bool has_no_columns =
       parquet.is_placeholder() && own.size() == 1 && own[0].kind == table::Kind::kNull;

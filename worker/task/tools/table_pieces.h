@@ -9,8 +9,8 @@
 
 namespace mr::worker {
 
-// Passes pieces to `print` until it returns false. A piece is its size, in 8 bytes with the lowest
-// first, and a Parquet file of a few MiB. Every table that has columns gives at least one.
+// Passes pieces to `print` until it returns false. A piece is its size, as a little-endian uint64,
+// and a Parquet file of a few MiB. Every table that has columns gives at least one.
 //
 // Parquet files keep their columns. All text files get the same ones: those of `table`, which is an
 // output's entry in its receipt (common/output/receipt_tables.h), and inferred ones for the rest.

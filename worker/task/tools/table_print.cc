@@ -45,7 +45,7 @@ Result<table::Column> PrintedColumns(TableReader& reader, const std::vector<std:
   return table::PickNamedColumns(found, names, path);
 }
 
-// In the types that the file has, so that no value changes.
+// Prints Parquet rows in their stored types, so that no value changes.
 class ParquetAsJson final : public JsonRows {
  public:
   static Result<std::unique_ptr<JsonRows>> Open(std::unique_ptr<TableReader> reader,
@@ -124,7 +124,7 @@ class TextRowCursor {
     return Fail(ErrorCode::kInvalidArgument, StrCat(file.path, number > 0 ? place : "", ": ",
                                                     why.empty() ? batch_.why_bad : why));
   }
-  // A line of JSON with the columns of its directories. Valid until the next call.
+  // The JSON line with its partition columns added. Valid until the next call.
   std::string_view JsonLine() const {
     const mr_bytes& line = (*batch_.records)[row_];
     return table::WithJsonDefaults({line.data, line.size}, reader_->partition_json());
@@ -134,7 +134,7 @@ class TextRowCursor {
     const std::string_view line = JsonLine();
     const Status found = table::FindJsonMembers(line, names, values);
     if (found) return {};
-    // The parser has remedies for broken JSON and UTF-16. That for other text is an option of jobs.
+    // The parser's advice suits broken JSON and UTF-16. For other text, it names a job-only option.
     const std::string_view text = Trim(line);
     if (text.starts_with('{') || text.starts_with('[') || text.find('\0') != text.npos)
       return Refuse(found.error().text);
@@ -256,8 +256,8 @@ CsvKinds RecordedCsvKinds(const TableFiles& tables) {
   return kinds;
 }
 
-// Without a receipt, a column has numbers or truth values if the first rows of the first file have.
-// Any field that such a value would change is printed as text.
+// Without a receipt, numeric and boolean columns are inferred from the first rows of the first
+// file. A field that the conversion would alter is printed as text.
 class CsvAsJson final : public JsonRows {
  public:
   // `kinds`: of the columns; the first file sets those that are missing.

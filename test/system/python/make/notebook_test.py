@@ -54,7 +54,7 @@ cells = run(FIRST, RUN, FIRST, RUN, CHANGED, RUN, FAIL)
 check(cells[1], [(True, mixed), (True, lengths)])
 check(cells[3], [(False, mixed), (False, lengths)])
 check(cells[5], [(True, lower), (False, lengths)])
-# Each call has one place, where the report has replaced the progress.
+# Each make() call has one display output, in which the report has replaced the progress.
 assert [each.output_type for each in cells[1]] == ["display_data"] * 2 + ["execute_result"], cells[
     1
 ]

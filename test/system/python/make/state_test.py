@@ -114,7 +114,7 @@ class Values(ProgramTest):
         passed = script.replace("show(J)", "show(J, env=['DRINK'])")
         self.assertEqual(run(passed, DRINK="milk"), ["False milk"])
         self.check(run(script, DRINK="honey"), "none", r"env=\['DRINK'\]")
-        # The top level means the value that the option gives to tasks.
+        # Module-level code that reads the variable gets the value that env= passes to tasks.
         script = guarded("import os\nDRINK = os.environ.get('DRINK')", "DRINK")
         passed = script.replace("show(J)", "show(J, env={'DRINK': 'water'})")
         self.assertEqual(run(passed), ["False water"])

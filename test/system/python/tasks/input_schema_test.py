@@ -14,7 +14,7 @@ import pyarrow.parquet as pq
 from schema_support import REFUSED, SchemaTest
 
 PADDING = "x" * 4000
-SAMPLED_ROWS = 600  # of that size, they exceed the sample of a file
+SAMPLED_ROWS = 600  # with PADDING, this many rows exceed the sample of a file
 
 
 class Inferred(SchemaTest):
@@ -87,7 +87,7 @@ class Inferred(SchemaTest):
 
     def test_a_column_without_values_in_the_sample(self):
         self.write_late("", "9")
-        self.show('["v"]')  # a named one is worth a longer sample
+        self.show('["v"]')  # a column that the job names gets a longer sample
         self.assertEqual(self.values("in.csv")[-1], "9")
         self.show('"all"')
         self.assertIn("column 'v': '9'", self.fails("in.csv", "--split-size", "1G"))

@@ -1,4 +1,4 @@
-"""Runs jobs in the engine and with --inline. stream_test.sh starts these tests."""
+"""Runs jobs in the engine and with --inline, for the tests in this folder."""
 
 import json
 import os

@@ -182,7 +182,7 @@ TEST(ConvertLog, ReplacedMapOutput_CountsOnceInLogAndSnapshot) {
   EXPECT_EQ(LoadConverted(compacted).FindNumber(1)->partitions.all_bytes, 50u);
 }
 
-// An old member stores what an upgraded leader sends before that has recognised it.
+// An old member stores entries from an upgraded leader until the leader detects its version.
 TEST(ConvertLog, EntriesOfLayout2AfterOldOnes_StayAsTheyAre) {
   raft::Recovered log = ReleasedLog();
   const JobId flying = LoadConverted(log).FindNumber(5)->id;

@@ -130,7 +130,7 @@ class OldMemberTest : public testing::Test {
     return false;
   }
 
-  // How many of these member 1 lets through. A message that always passes marks their end.
+  // Returns how many of `messages` member 1 accepts. A sentinel that always passes follows them.
   size_t Heard(std::vector<std::string> messages) {
     messages.push_back(Bytes(DiskSilence{}));
     for (const std::string& bytes : messages)

@@ -132,7 +132,7 @@ void InterruptEverywhere(MemoryEnv& old, bool loses_power) {
     env.CrashAt(call.number, Fault::kTorn);
     ASSERT_FALSE(Start(env).has_value());
     if (loses_power) memory->LosePower();
-    // The release that introduced the mark would skip the old records.
+    // The marker must come last, or the release that introduced it would skip the old records.
     if (CarriesMark(*memory, kRoot, kStateMark)) ExpectMigrated(*memory, old);
     ASSERT_EQ(ErrorOf(Start(*memory)), "");
     ExpectMigrated(*memory, old);

@@ -63,7 +63,7 @@ TEST_F(LoadHistoryTest, Samples_AreMeansAndBounded) {
 TEST_F(LoadHistoryTest, Throughput_IgnoresThePastAndForgottenJobs) {
   jobs_[0].map.bytes_done = 1'000'000;
   Pass(1);
-  jobs_[0] = JobInState(2, wire::JobState::kSucceeded);  // began and ended between two looks
+  jobs_[0] = JobInState(2, wire::JobState::kSucceeded);  // began and ended between two polls
   jobs_[0].map = {.done = 10, .bytes_done = 500, .durations_ms = {}};
   jobs_[0].shuffle.bytes_done = 50;
   Pass(5);

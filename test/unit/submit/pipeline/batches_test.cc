@@ -47,7 +47,7 @@ TEST(BatchList, AnyDamage_Shows) {
     for (const std::string& damaged : {flipped, text.substr(0, i)}) {
       const auto read = EntriesOf(damaged, BatchIdOf(text));
       EXPECT_TRUE(!read && read.error().code == ErrorCode::kDataLoss) << i;
-      // Also under its own name, any text gives an error or some entries.
+      // Even with a matching batch id, damaged text must give an error or a non-empty list.
       const auto renamed = EntriesOf(damaged, BatchIdOf(damaged));
       EXPECT_TRUE(!renamed || !renamed->empty()) << i;
     }

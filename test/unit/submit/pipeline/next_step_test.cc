@@ -99,7 +99,7 @@ TEST(NextStep, LoopRemovesAnOldRoundWhileTheNextOneRuns) {
   EXPECT_EQ(StepOfTenRounds(units), (StageAction{kSubmit, 0, 8}));
   units[8] = kWatchedUnit;
   EXPECT_EQ(StepOfTenRounds(units), (StageAction{kRemove, 0, 5}));
-  // The job may read it.
+  // The running job of round 8 may read the obsolete round 7.
   EXPECT_EQ(StepOfTenRounds({{7, kObsoleteUnit}, {8, kWatchedUnit}}).kind, kWait);
 }
 

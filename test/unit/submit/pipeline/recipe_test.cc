@@ -74,7 +74,7 @@ class Recipes : public testing::Test {
 
 TEST_F(Recipes, EveryOption_SaysWhetherItShapesTheOutput) {
   const std::string plain = With({}).sha256;
-  // MakeRecipe() sees what these name, and other tests change that.
+  // The recipe covers the content that these options refer to, and other tests vary that content.
   const std::set<std::string_view> by_content = {"input", "input-list", "input-list0",  "param",
                                                  "file",  "param-file", "ship-archive", "ship",
                                                  "spec",  "like"};

@@ -139,7 +139,7 @@ TEST_F(HotKeySearch, ReadsALargeGzipFileToItsEnd_OnlyIfAskedToSearch) {
   EXPECT_EQ(scans(), 0);
   spec_.config.code.params["find_hot"] = "on";
   EXPECT_EQ(scans(), 1);
-  // One of many files is affordable.
+  // Scanning one file out of many is cheap enough.
   spec_.config.code.params["find_hot"] = "auto";
   spec_.inputs[0].size_bytes = 16u << 20;
   spec_.inputs = std::vector(100, spec_.inputs[0]);

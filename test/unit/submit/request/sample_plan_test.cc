@@ -38,7 +38,7 @@ double FractionOfKey(const std::string& key) {
 // The key at a place (from 0 to 1) of a file. Over all files, the keys must be uniform.
 using SimulatedKeys = std::function<double(double file, double place, double chance)>;
 
-// Plays `mrtask sample`, and returns the size of the largest part beside the mean.
+// Simulates `mrtask sample`, and returns the size of the largest part relative to the mean.
 double LargestSimulatedPart(const wire::JobSpec& spec, uint32_t reducers,
                             const SimulatedKeys& key_at) {
   Random random(spec.config.code.seed);

@@ -84,7 +84,7 @@ class TableJobs : public testing::Test {
   wire::InputFile File(const std::string& name, const std::string& bytes) const {
     return {tree_.Write(name, bytes), "", bytes.size(), 0, Compression::kAuto};
   }
-  // Has the marks of Parquet, which is all that mrsubmit itself looks at.
+  // Has Parquet's magic bytes, which are all that mrsubmit itself checks.
   static std::string ParquetBytes() { return "PAR1\x15\n\n" + std::string(99, '\0') + "PAR1"; }
 
   const PluginJob rows_ = Job("rows", "rows"), lines_ = Job("lines", "tsv"), filter_ = Filter();

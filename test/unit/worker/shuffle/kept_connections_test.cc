@@ -77,7 +77,7 @@ TEST_F(KeptConnectionsTest, IdlePeers_MakeWayForNewOnes) {
   }
 }
 
-// With so many, both sides free their buffers between requests.
+// With this many idle connections, both sides free their buffers between requests.
 TEST_F(KeptConnectionsTest, ConnectionsThatRest_WorkAgain) {
   std::array<ConnectionPool, 70> pools;
   for (const char* name : {"a", "b", "c", "d"})

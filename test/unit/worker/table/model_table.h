@@ -62,7 +62,7 @@ inline const char* Pick(Random& random, const std::vector<const char*>& choices)
   return choices[random.Below(choices.size())];
 }
 
-// One that a job may declare.
+// Returns a random column of a type that a job may declare.
 inline Column RandomColumn(Random& random, std::string name, int depth) {
   std::vector<Column> children;
   std::string format =
@@ -216,7 +216,7 @@ class Arrays {
   std::deque<Node> nodes_;
 };
 
-// Of a column that a job may declare. An array that is too short gives a value that nothing equals.
+// `column` must have a type that a job may declare. An index past the end gives a sentinel value.
 inline Cell ReadCell(const Column& column, const ArrowArray& array, int64_t index) {
   if (index >= array.length) return {.is_null = true, .bytes = "beyond the array"};
   const int64_t at = array.offset + index;

@@ -12,7 +12,7 @@ namespace {
 
 uintptr_t AddressOf(void* block) { return reinterpret_cast<uintptr_t>(block); }
 
-// malloc returns the block that was freed last, and takes 40 and 39 bytes for the same size.
+// malloc would return the most recently freed block, and has one size class for 39 and 40 bytes.
 TEST(OperatorNew, KeepsTheFirstFreedBlockForItsExactSize) {
   void* const first = operator new(40);
   void* const second = operator new(40);

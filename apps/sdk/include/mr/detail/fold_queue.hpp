@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// The records that emit() has taken, until a FoldTable folds them.
+// Queues emitted records until a FoldTable folds them.
 //
 // Working on many records at once lets their cache misses overlap. Besides, a key is encoded in
 // small stores and hashed in whole words, and a processor stalls on such a load until the stores
@@ -45,7 +45,7 @@ consteval bool IsPlain() {
 
 inline constexpr std::size_t kPlainValueBytesMax = 1024;
 
-// A copy of such a value refers to nothing, and realloc() may move it.
+// A small value that holds no references, so it can be copied and relocated bytewise.
 template <class V>
 concept PlainValue =
     sizeof(V) <= kPlainValueBytesMax && alignof(V) <= alignof(std::max_align_t) &&
@@ -95,8 +95,8 @@ constexpr std::size_t PaddedKeyBytes(std::size_t size) {
   return (size - (size > 0)) / kKeyBlockBytes * kKeyBlockBytes + kKeyBlockBytes;
 }
 
-// A record refers to an entry of the table. If the cache does not know that, it refers to a lookup,
-// which has the encoded key. Lookups are numbered from 1, and entries have larger numbers.
+// A record refers to its table entry or, after a cache miss, to a lookup that holds the encoded
+// key. Lookups are numbered from 1, and entries have larger numbers.
 inline constexpr std::size_t kLookupsMax = 128;
 
 template <class K, class V>
@@ -145,7 +145,7 @@ class FoldQueue {
     const char* data;
     CacheSlot* slot;  // may be null
     std::uint32_t size;
-    std::uint32_t record;  // the first one that refers to it
+    std::uint32_t record;  // the first record that refers to this lookup
   };
   struct Counts {
     std::size_t records, lookups, key_bytes;
@@ -185,7 +185,7 @@ class FoldQueue {
       }
     }
     char* const end = Codec<K>::put(to, key, true);
-    // Keys of one size never overwrite their padding.
+    // Fixed-size keys never overwrite their padding.
     if (kFixedKeyBytes<K> == 0) std::memset(end, 0, kKeyBlockBytes);
     return static_cast<std::size_t>(end - to);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// What a FoldTable holds for a key, for each named combiner.
+// The per-key states of a FoldTable, one class for each named combiner.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 
 namespace mr::detail {
 
-// The base of the states of jobs that send their values as they are.
+// The base class of states for jobs that emit their values unconverted.
 template <class V>
 struct StateOfValues {
   using Value = V;
@@ -28,7 +28,7 @@ class StepState : public StateOfValues<V> {
  public:
   static constexpr bool kRunsUserCode = !OneOf<R, Min, Max>;
   explicit StepState(const V& value) : value_(value) {}
-  // An exception here would blame the current record. The combiner will meet it again.
+  // An exception here would blame the current record, so the combiner is left to throw it again.
   [[gnu::always_inline]] bool Add(const V& value) {
     try {
       V next = value_;
@@ -159,7 +159,7 @@ auto ChooseFoldState() {
     if constexpr (PlainValue<P>)
       return std::type_identity<PartialsState<P, std::conditional_t<PlainValue<V>, V, P>>>();
   } else if constexpr (!PlainValue<V> || (kIsNative && !kHasCacheableKeys)) {
-    return;  // the host reads keys of text where they are, and the plugin compiles faster
+    return;  // the host reads text keys in place, and the plugin compiles faster
   } else if constexpr (kCounts<J> || (std::is_same_v<C, Unique> && kIsNative)) {
     return std::type_identity<CountState<V, Sent<J>>>();
   } else if constexpr (ExactFold<C, V>) {

@@ -19,8 +19,8 @@
 
 namespace mr::detail {
 
-// While it exists, the host reports a crash as one of the combiner. Otherwise, it would blame the
-// current record, and --skip-bad-records would leave that one out.
+// Within this scope, the host attributes a crash to the combiner. Otherwise, it would blame the
+// current record, and --skip-bad-records would skip that record.
 class CombinePhase {
  public:
   CombinePhase() : where_(current_task != nullptr ? current_task->abi()->where : &saved_) {
@@ -79,10 +79,10 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
   }
 
  private:
-  static constexpr std::size_t kBudgetBytesMin = 128 << 10;  // older hosts name no budget
+  static constexpr std::size_t kBudgetBytesMin = 128 << 10;  // older hosts give no budget
   static constexpr std::size_t kBudgetBytesMax = 1 << 30;
   static constexpr std::size_t kCachedBytes = 1 << 20;  // a table always grows to this size
-  // After a table in which under one in kFewHits records were folded, records bypass it.
+  // If fewer than one in kFewHits records were folded, the next records bypass the table.
   static constexpr std::size_t kFewHits = 8;
   static constexpr std::size_t kBypassedPerTried = 16;
 
@@ -123,7 +123,7 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
     KeepRoom(sink);
   }
 
-  // Gives each record its entry. The first record of a new key becomes its state, and gets 0.
+  // Resolves each record's entry. The first record of a new key creates the state and gets entry 0.
   [[gnu::noinline]] void LookUp(std::size_t lookups, std::size_t count) {
     std::uint32_t hashes[Queue::kRecordsMax + 1], found[Queue::kRecordsMax + 1];
     for (std::size_t i = 1; i <= lookups; ++i) {
@@ -146,7 +146,7 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
       if (lookup.slot != nullptr && lookup.slot->entry == i) lookup.slot->entry = found[i];
     }
     if (lookups == count) return;
-    // The cache may have given the number of a lookup to further records.
+    // Records that hit the cache may still hold a lookup number instead of an entry.
     found[0] = 0;
     for (std::size_t i = 0; i < count; ++i) {
       const std::uint32_t lookup = this->entries_[i] & -std::uint32_t{this->entries_[i] <= lookups};
@@ -184,7 +184,7 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
     return count;
   }
 
-  // The combiner must get the state and the refused value as they are, to fail on them too.
+  // Stops folding. The combiner gets the state and the refused value unchanged, so it fails too.
   [[gnu::cold]] void GiveUp(std::size_t refused, std::size_t count, mr_sink* sink) {
     records_to_bypass_ = SIZE_MAX;
     Evict(sink);

@@ -61,7 +61,7 @@ class JoinTable {
   }
   std::uint32_t NextOf(std::uint32_t entry) const { return HeadAt(entry).link; }
 
-  static constexpr std::size_t kLookahead = 16;  // so many cache misses overlap
+  static constexpr std::size_t kLookahead = 16;  // this many cache misses overlap
 
  private:
   static constexpr std::uint32_t kFirstEntry = 8;

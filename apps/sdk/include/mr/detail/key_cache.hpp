@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// Remembers where a FoldTable has recent keys, so that they need not be encoded or hashed again.
+// Caches the FoldTable entries of recent keys, so that they need not be encoded or hashed again.
 //
-// The cache compares the numbers of a key, and only the address and size of its text. So it takes
-// text only from the dictionaries of the input, whose bytes do not change. Hits depend on
+// The cache compares a key's numbers by value, and only the address and size of its text. So it
+// takes text only from the dictionaries of the input, whose bytes do not change. Hits depend on
 // addresses, and must therefore have no effect on what the table writes.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace mr::detail {
 
 inline constexpr std::size_t kCachedKeyWordsMax = 8;
 
-// The number of words that identify a key of the type T, or too many if there are no such words.
+// The number of words that identify a key of type T; above kCachedKeyWordsMax if T is uncacheable.
 template <class T>
 consteval std::size_t IdentityWords();
 template <class... T>
@@ -41,7 +41,7 @@ consteval std::size_t IdentityWords() {
   }
 }
 
-// Writes those words over zeros, and calls see(text) for each text in the key.
+// Writes the key's identity words to the zeroed `to`, and calls see(text) for each text in the key.
 template <class T, class A, class See>
 [[gnu::always_inline]] inline void WriteIdentity(const A& key, std::uint64_t* to, See see) {
   if constexpr (Text<T>) {
@@ -67,7 +67,7 @@ template <class T, class A, class See>
   }
 }
 
-// The memory of the dictionaries that map() has got in the current epoch (see mr_records).
+// The memory of the dictionaries that map() has received in the current epoch (see mr_records).
 class Dictionaries {
  public:
   // Returns true if earlier dictionaries have become invalid. `in` is null after the last input.
@@ -83,7 +83,7 @@ class Dictionaries {
     }
     return before != epoch_ && std::exchange(is_used_, false);
   }
-  // Whether `text` is in one of them.
+  // Whether `text` is empty or lies within a dictionary.
   bool Use(View text) {
     for (std::size_t i = 0; i < count_; ++i) {
       const std::size_t offset = reinterpret_cast<std::uintptr_t>(text.data()) -
@@ -127,7 +127,7 @@ class KeyCache {
   }
   bool is_active() const { return active_ != nullptr; }
 
-  // Sets `slot` to the only one that can have the key, and returns whether it does.
+  // Sets `slot` to the slot that the key maps to, and returns true on a hit.
   [[gnu::always_inline]] bool Find(const Arg<K>& key, Slot*& slot) const {
     std::uint64_t identity[kWords] = {};
     WriteIdentity<K>(key, identity, [](View) {});
@@ -153,7 +153,7 @@ class KeyCache {
   void Enter(const mr_records* in) {
     if (dictionaries_.Enter(in)) Clear();
   }
-  // Decides by the latest records whether the next ones use the cache.
+  // Pauses or resumes the cache, depending on the recent hit rate.
   void Adapt(std::size_t records, std::size_t misses, std::size_t budget_bytes) {
     if (is_active()) {
       credit_ += static_cast<std::ptrdiff_t>(records - kCostOfMiss * misses);
@@ -197,7 +197,7 @@ class KeyCache {
     }
     active_ = slots_;
   }
-  // A free slot has an identity that belongs in another slot. Zeros belong in the first one.
+  // A slot is free if its identity hashes to another slot. The all-zero identity hashes to slot 0.
   void MarkFirstSlotFree() {
     static_assert((kFactors[0] >> kShift) % 2 == 1);
     slots_[0].identity[0] = 1;
@@ -207,7 +207,7 @@ class KeyCache {
   std::size_t mask_ = 0;
   Slot* slots_ = nullptr;
   bool is_empty_ = true;
-  std::ptrdiff_t credit_ = -256;  // minus the rest of a pause; a tiny task needs no cache
+  std::ptrdiff_t credit_ = -256;  // negative during a pause; a tiny task needs no cache
   Dictionaries dictionaries_;
 };
 

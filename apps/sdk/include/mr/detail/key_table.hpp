@@ -59,7 +59,7 @@ class KeyTable {
     Prefetch(reinterpret_cast<std::uintptr_t>(&slots_[hash & mask_]));
   }
   // Returns the entry that most likely has the key, or 0, and prefetches it. Most keys are in their
-  // own slot or in the next one, and choosing without a branch avoids mispredictions.
+  // home slot or in the next one, and choosing without a branch avoids mispredictions.
   [[gnu::always_inline]] std::uint32_t Guess(View key, std::uint32_t hash) const {
     std::size_t at = hash + (slots_[hash & mask_].hash != hash);
     while (std::min(slots_[at & mask_].hash ^ hash, slots_[at & mask_].entry) != 0) ++at;
@@ -94,7 +94,7 @@ class KeyTable {
   bool HasRoom(std::size_t keys, std::size_t key_bytes) const {
     return SlotsFor(count_ + keys) <= mask_ + 1 && EndAfter(keys, key_bytes) <= capacity_;
   }
-  // Makes that room. Returns false if the budget does not allow it.
+  // Grows until HasRoom(keys, key_bytes). Returns false if the budget does not allow it.
   [[gnu::noinline]] bool Grow(std::size_t keys, std::size_t key_bytes) {
     const std::size_t slots = std::max(std::bit_ceil(SlotsFor(count_ + keys)), mask_ + 1);
     const std::size_t needed = EndAfter(keys, key_bytes);
@@ -145,7 +145,7 @@ class KeyTable {
     std::memcpy(&word, from, sizeof word);
     return word;
   }
-  // An index that fits the processor's cache is kept sparse, so that nearly each guess is right.
+  // An index that fits the processor's cache is kept sparse, so that almost every guess is right.
   static std::size_t SlotsFor(std::size_t keys) {
     return std::max(2 * keys, std::min(8 * keys, kSparseSlotsMax));
   }
@@ -158,7 +158,7 @@ class KeyTable {
   static constexpr std::size_t EntryBytes(std::size_t key_size) {
     return (kHeadBytes + StoredKeyBytes(key_size) + kAlignment - 1) / kAlignment * kAlignment;
   }
-  // It asks only for the second-level cache, which can wait for more lines at once.
+  // Prefetches only into the L2 cache, which allows more outstanding misses than L1.
   static void Prefetch(std::uintptr_t address) {
     __builtin_prefetch(reinterpret_cast<void*>(address), 0, 2);  // NOLINT(*-int-to-ptr)
   }
@@ -172,7 +172,7 @@ class KeyTable {
     mask_ = slots - 1;
     std::memset(slots_, 0, slots * sizeof(Slot));
     for (std::size_t entry = kFirstEntry; entry < end_;) {
-      Slot batch[32];  // whose cache misses overlap
+      Slot batch[32];  // batched, so that cache misses overlap
       std::size_t count = 0;
       for (; count < std::size(batch) && entry < end_; entry += EntryBytes(key_at(entry).size())) {
         batch[count] = {HashOf(key_at(entry)), static_cast<std::uint32_t>(entry)};

@@ -16,7 +16,7 @@ namespace mr::detail {
 template <class Job, class Set = std::unordered_set<std::string>>
 class SeenValues {
  public:
-  // Returns false if `value` is known. When its memory is full, it forgets all values.
+  // Returns false if `value` was seen before. Forgets all values when they exceed kBytesMax.
   bool Add(View value) {
     const std::size_t hash = std::hash<View>()(value);
     for (std::size_t i = 0; i < count_; ++i) {

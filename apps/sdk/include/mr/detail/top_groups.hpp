@@ -12,7 +12,7 @@
 
 namespace mr::detail {
 
-// A greater rank is better. Among equal ranks, the lesser group is.
+// A greater rank is better. Among equal ranks, the lesser group wins.
 template <std::size_t N, class Group, class Results>
 class BestGroups {
  public:
@@ -30,7 +30,7 @@ class BestGroups {
     std::push_heap(heap_.begin(), heap_.end(), IsBetter);
   }
 
-  // Calls visit(group, results) for each of them, the best first. No Offer() may follow.
+  // Calls visit(group, results) for each kept group, the best first. No Offer() may follow.
   void Each(auto visit) {
     std::sort_heap(heap_.begin(), heap_.end(), IsBetter);
     for (const Entry& entry : heap_) {

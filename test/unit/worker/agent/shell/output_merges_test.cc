@@ -16,7 +16,7 @@ class OutputMergesTest : public ::testing::Test {
  protected:
   static constexpr uint32_t kReduces = 32;
 
-  ~OutputMergesTest() override { chores_.reset(); }  // before what its threads use
+  ~OutputMergesTest() override { chores_.reset(); }  // stops the threads before their data is freed
 
   void Start(uint64_t reserve_bytes = 0) {
     scratch_ = std::make_unique<ScratchFiles>(
