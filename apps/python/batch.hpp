@@ -14,11 +14,11 @@
 #include <stdexcept>
 #include <vector>
 
-#include <mr/mr.hpp>
-
-#include "interpreter.hpp"
+#include <mr/types.hpp>
 
 namespace python {
+
+using mr::View;
 
 struct BatchNode {
   std::int64_t length, offset, null_count, flags, buffer_count, child_count, has_dictionary;
@@ -27,9 +27,10 @@ constexpr std::size_t kChunkAlignment = 16;
 
 inline std::size_t PaddingOf(std::size_t size) { return -size % kChunkAlignment; }
 
-inline void AppendChunk(const void* data, std::size_t size, Payload& out) {
+// `out` has a method Append(View).
+void AppendChunk(const void* data, std::size_t size, auto& out) {
   const std::int64_t head[2] = {data == nullptr ? -1 : static_cast<std::int64_t>(size), 0};
-  out.AppendBytesOf(head);
+  out.Append(View(reinterpret_cast<const char*>(head), sizeof head));
   if (data == nullptr) return;
   static constexpr char kZeros[kChunkAlignment] = {};
   out.Append(View(static_cast<const char*>(data), size));
@@ -66,7 +67,7 @@ inline std::size_t MetadataBytes(const char* metadata) {
   return size;
 }
 
-inline void AppendBatch(const ArrowSchema& schema, const ArrowArray& array, Payload& out) {
+void AppendBatch(const ArrowSchema& schema, const ArrowArray& array, auto& out) {
   const bool has_dictionary = schema.dictionary != nullptr;
   const BatchNode node{array.length,    array.offset,     array.null_count,      schema.flags,
                        array.n_buffers, array.n_children, has_dictionary ? 1 : 0};

@@ -19,7 +19,7 @@ common/web/page           common/base common/wire common/web/page
 common/json           common/base common/options common/wire common/json
 common/options        common/abi common/base common/options common/wire
 common/daemon         common/base common/web/http common/io common/daemon common/options
-common/output         common/base common/io common/json common/store common/wire common/output
+common/output         common/base common/codec common/io common/json common/store common/wire common/output
 common/socket         common/base common/socket
 common/net            common/abi common/base common/io common/socket common/wire common/net
 common/web/http           common/base common/codec common/web/http common/socket
@@ -39,7 +39,7 @@ worker                common worker
 worker/userjob        common worker/table worker/output worker/run worker/userjob
 worker/run            common worker/run
 worker/group          common worker/run worker/group
-worker/table          common worker/table
+worker/table          common worker/table apps/python
 worker/input          common worker/table worker/run worker/input worker/userjob
 worker/output         common worker/table worker/output
 worker/map            common worker/table worker/run worker/group worker/input worker/output worker/userjob worker/map

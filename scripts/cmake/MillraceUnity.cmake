@@ -43,6 +43,7 @@ mr_unit(input -O3 mr_worker_input)
 mr_unit(table -O2 mr_worker_table)
 # These include the SDK, which has some of the engine's names.
 mr_unit(table_text -O2 mr_worker_table_text mr_worker_table_warc)
+mr_unit(table_result -O2 mr_worker_table_result)
 # These pass on whole buffers.
 mr_unit(transfer WARM mr_worker_output mr_worker_shuffle mr_worker_parquet)
 mr_unit(task COLD mr_worker_sandbox mr_worker_plugin mr_worker_process mr_worker_diagnosis mr_worker_attempt

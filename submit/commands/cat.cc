@@ -215,6 +215,23 @@ int CheckSizes(Invocation& invocation, const FoundOutput& output, const std::str
   return kExitFailed;
 }
 
+// Checks the sizes first, so that the reader gets no batch of an incomplete output.
+int PrintTextPieces(Invocation& invocation, const FoundOutput& output, const PrintedFiles& parts,
+                    const OutputReading& reading) {
+  const Settings& settings = invocation.settings;
+  if (parts.needs_rows || !reading.columns.empty() || reading.lines_max ||
+      settings.Flag("sorted") || settings.Flag("parquet-pieces"))
+    return UsageStop(invocation,
+                     "--text-pieces prints only whole files of text, without partitions");
+  const int code = CheckSizes(invocation, output, settings.Get("named", kMainOutput), parts.paths);
+  if (code != kExitDone) return code;
+  const Result<Json> table = TableOfParts(invocation.env, parts.files);
+  if (!table) return StopWith(invocation, table.error());
+  const ByteSink print = [&](std::string_view bytes) { return invocation.console.OutBytes(bytes); };
+  const Status read = ReadTextPieces({reading.config, parts.files}, *table, print);
+  return read ? kExitDone : StopWith(invocation, read.error());
+}
+
 void MentionNamedOutputs(const Invocation& invocation, const std::string& directory) {
   const std::vector<std::string> names = NamedOutputs(invocation.env, directory);
   if (names.empty()) return;
@@ -248,6 +265,7 @@ int CatCommand(Invocation& invocation) {
   const Result<PrintedFiles> parts =
       FindPrintedFiles(invocation, output->job ? output->directory : text, *output, reading);
   if (!parts) return StopWith(invocation, parts.error());
+  if (settings.Flag("text-pieces")) return PrintTextPieces(invocation, *output, *parts, reading);
   const bool has_fields = !columns->empty() || parts->needs_rows;
   if (const std::string_view option = CsvSpellingOption(config->reading);
       !option.empty() && !has_fields)

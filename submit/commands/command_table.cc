@@ -325,6 +325,8 @@ std::vector<CommandSpec> JobCommands() {
             {"named", 0, kValue, "NAME", "print this named output instead of the main one"},
             {"parquet-pieces", 0, kFlag, "",
              "for programs: print rows with their types, as small Parquet files after their sizes"},
+            {"text-pieces", 0, kFlag, "",
+             "for the Python package: print TSV or JSON lines as batches with types"},
             {"head", 0, kValue, "N", "print only the first N lines or rows", "", "", {}, "limit"},
             {"columns", 0, kValue, "A,B,…",
              "print only these columns of Parquet, JSON lines or CSV, as JSON lines"}},

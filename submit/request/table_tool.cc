@@ -230,6 +230,12 @@ Status ReadTables(const wire::JobSpec& spec, const std::string& columns,
   return {};
 }
 
+Status ReadTextPieces(const wire::JobSpec& spec, const Json& table,
+                      const std::function<bool(std::string_view)>& sink) {
+  MR_RETURN_IF_ERROR(RunTableTool("text", spec, DumpJson(table), {}, sink));
+  return {};
+}
+
 Result<std::optional<RowDifference>> CompareTables(const wire::JobSpec& spec) {
   MR_ASSIGN_OR_RETURN(Json report, RunTableTool("compare", spec, ""));
   if (!report.contains("row")) return std::nullopt;

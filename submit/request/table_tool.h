@@ -72,6 +72,9 @@ Result<Json> DescribeTables(const wire::JobSpec& spec);
 Status ReadTables(const wire::JobSpec& spec, const std::string& columns,
                   std::optional<uint64_t> rows_max,
                   const std::function<bool(std::string_view)>& sink);
+// Passes TSV or JSON lines to `sink` as worker/table/text/result_table.h describes.
+Status ReadTextPieces(const wire::JobSpec& spec, const Json& table,
+                      const std::function<bool(std::string_view)>& sink);
 
 struct RowDifference {
   uint64_t row = 0;           // from 1

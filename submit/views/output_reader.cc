@@ -1,28 +1,16 @@
 #include "submit/views/output_reader.h"
 
 #include <algorithm>
-#include <map>
-#include <memory>
 #include <set>
-#include <span>
 #include <utility>
 
-#include "common/base/content.h"
-#include "common/base/logging.h"
-#include "common/base/parallel.h"
 #include "common/base/strings.h"
-#include "common/codec/byte_source.h"
-#include "common/codec/file_head.h"
-#include "common/io/read_only_env.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
-#include "common/output/request_threads.h"
 #include "common/wire/output_name.h"
 
 namespace mr::submit {
 namespace {
-
-constexpr size_t kBufferBytes = 256u << 10;
 
 using wire::OutputOfFile;
 
@@ -59,48 +47,6 @@ std::string_view TakeLines(std::string_view bytes, uint64_t& left) {
   }
   return bytes.substr(0, end);
 }
-
-// Opens parts in a store several at a time, and fetches the small ones. One thread.
-class PartsAheadEnv final : public ReadOnlyEnv {
- public:
-  using ReadOnlyEnv::ReadOnlyEnv;
-
-  // `parts`: the next one to be read, and those behind it. It begins with few, because the reader
-  // may want only the first lines.
-  void Prepare(std::span<const std::string> parts) {
-    constexpr size_t kPartsMax = 64;
-    DCHECK(!parts.empty());
-    if (IsLocalPath(parts.front()) || opened_.contains(parts.front())) return;
-    parts = parts.first(std::min(parts.size(), count_));
-    count_ = std::min(2 * count_, kPartsMax);
-    std::vector<Result<std::unique_ptr<ReadableFile>>> files(parts.size());
-    [[maybe_unused]] const Status done = RunInParallel(
-        parts.size(), RequestThreads(base(), parts.front(), parts.size()), [&](size_t i, size_t) {
-          files[i] = Fetch(parts[i]);
-          return Status();
-        });
-    opened_.clear();
-    for (size_t i = 0; i < parts.size(); ++i) opened_.emplace(parts[i], std::move(files[i]));
-  }
-
-  Result<std::unique_ptr<ReadableFile>> OpenForRead(const std::string& path) override {
-    const auto known = opened_.extract(path);
-    return known.empty() ? base().OpenForRead(path) : std::move(known.mapped());
-  }
-
- private:
-  Result<std::unique_ptr<ReadableFile>> Fetch(const std::string& path) const {
-    constexpr uint64_t kFetchedBytesMax = 2u << 20;
-    MR_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, base().OpenForRead(path));
-    MR_ASSIGN_OR_RETURN(FileStat stat, file->Stat());
-    if (stat.size_bytes > kFetchedBytesMax) return file;
-    MR_ASSIGN_OR_RETURN(std::string content, ReadStoredHead(*file, stat.size_bytes));
-    return std::make_unique<FetchedFile>(path, std::move(stat), std::move(content));
-  }
-
-  std::map<std::string, Result<std::unique_ptr<ReadableFile>>> opened_;
-  size_t count_ = 1;
-};
 
 }  // namespace
 
@@ -150,20 +96,6 @@ std::vector<std::string> NamedOutputs(Env& env, const std::string& directory) {
       names.insert(Printable(name));
   }
   return {names.begin(), names.end()};
-}
-
-Status ReadOutputFile(Env& env, const std::string& path, const ByteSink& sink) {
-  MR_ASSIGN_OR_RETURN(std::unique_ptr<ReadableFile> file, env.OpenForRead(path));
-  MR_ASSIGN_OR_RETURN(const FileStat stat, file->Stat());
-  file->AdviseSequential();
-  const std::unique_ptr<ByteSource> source =
-      Decompress(CompressionFor(ExpectedContent(path).kind),
-                 MakePlainSource(std::move(file), stat.size_bytes));
-  std::string buffer(kBufferBytes, '\0');
-  for (;;) {
-    MR_ASSIGN_OR_RETURN(const size_t count, source->Read(buffer));
-    if (count == 0 || !sink(std::string_view(buffer).substr(0, count))) return {};
-  }
 }
 
 Status ReadOutput(Env& env, const std::vector<std::string>& parts, const OutputReading& reading,

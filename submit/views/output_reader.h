@@ -2,13 +2,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/io/env.h"
+#include "common/output/part_reader.h"
 #include "common/wire/job.h"
 #include "submit/request/table_tool.h"
 
@@ -25,11 +25,6 @@ Result<std::vector<std::string>> OutputParts(Env& env, const std::string& path,
 
 // The names of the other outputs in a job's directory, sorted: "errors" for errors-r-00003.
 std::vector<std::string> NamedOutputs(Env& env, const std::string& directory);
-
-// Passes the file's content to `sink` piece by piece, until `sink` returns false. Decompresses
-// files like a task does, by their names. Errors: those of ByteSource::Read().
-using ByteSink = std::function<bool(std::string_view)>;
-Status ReadOutputFile(Env& env, const std::string& path, const ByteSink& sink);
 
 struct OutputReading {
   std::string columns = {};  // only these, with commas between them; all parts must be tables

@@ -12,7 +12,7 @@ mr_room(mr_worker_tools
   PRIVATE mr_sdk)
 # The throws of plugins reach cxa_throw.cc only if it is exported. The compiler knows this function, so
 # it is compiled alone. Debuggers look for mr_replay_stop.
-mr_program(mrtask SOURCES main.cc cxa_throw.cc operator_new.cc DEPS mr_worker_tools mr_common_daemon)
+mr_program(mrtask SOURCES main.cc cxa_throw.cc operator_new.cc DEPS mr_worker_tools mr_worker_table_result mr_common_daemon mr_common_parts)
 mr_compile_alone(mrtask cxa_throw.cc)
 mr_compile_alone(mrtask operator_new.cc COMPILE_OPTIONS -O2)  # it needs tail calls in every build
 target_link_options(mrtask PRIVATE -Wl,--export-dynamic-symbol=mr_replay_stop,--export-dynamic-symbol=__cxa_throw)

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <cstdio>
@@ -24,6 +25,7 @@
 #include "common/io/env.h"
 #include "common/io/private_files.h"
 #include "common/options/version.h"
+#include "common/output/part_reader.h"
 #include "common/output/receipt_tables.h"
 #include "common/store/credentials.h"
 #include "common/store/store_env.h"
@@ -38,6 +40,7 @@
 #include "worker/plugin/global_variables.h"
 #include "worker/plugin/sanitizer.h"
 #include "worker/process/limits.h"
+#include "worker/table/text/result_table.h"
 #include "worker/task/attempt/attempt_runner.h"
 #include "worker/task/attempt/job_files.h"
 #include "worker/task/attempt/serve.h"
@@ -275,6 +278,23 @@ int RunSample(const Options& options) {
   return written ? 0 : Refuse(written.error().text);
 }
 
+Result<Json> PrintTextResult(const TableFiles& tables, const Json& recorded) {
+  std::vector<std::string> paths(tables.files.size());
+  std::ranges::transform(tables.files, paths.begin(), &wire::InputFile::path);
+  const auto source = [&](const ByteSink& sink) -> Status {
+    PartsAheadEnv ahead(tables.env);
+    bool more = true;
+    const ByteSink take = [&](std::string_view bytes) { return more = sink(bytes); };
+    for (auto path = paths.begin(); more && path != paths.end(); ++path) {
+      ahead.Prepare({path, paths.end()});
+      MR_RETURN_IF_ERROR(ReadOutputFile(ahead, *path, take));
+    }
+    return {};
+  };
+  MR_RETURN_IF_ERROR(table::PrintTextPieces(source, recorded, PrintBytes));
+  return Json::object();
+}
+
 Result<Json> ReadTables(const Options& options) {
   constexpr int64_t kStorePatienceMs = 20'000;  // a user waits
   MR_ASSIGN_OR_RETURN(const wire::Assignment assignment, ReadSpec(options.spec));
@@ -291,6 +311,7 @@ Result<Json> ReadTables(const Options& options) {
     for (const wire::Split& split : work->splits) tables.files.push_back(split.file);
   }
   if (options.action == "rows") return MeasureRows(tables);
+  if (options.action == "text") return PrintTextResult(tables, ParseJson(columns));
   if (!config.reading.all_csv && !config.reading.files_as_rows)
     MR_RETURN_IF_ERROR(CheckTablesHaveHeaders(tables.env, tables.files));
   if (options.action == "check") return CheckTableFiles(tables, columns);
@@ -298,9 +319,9 @@ Result<Json> ReadTables(const Options& options) {
   if (options.action == "describe") return DescribeTableFiles(tables, config.name);
   if (options.action == "compare") return CompareTableFiles(tables);
   if (options.action != "cat") {
-    return Fail(
-        ErrorCode::kInvalidArgument,
-        StrCat("'", options.action, "' is not one of check, where, rows, describe, cat, compare"));
+    return Fail(ErrorCode::kInvalidArgument,
+                StrCat("'", options.action,
+                       "' is not one of check, where, rows, text, describe, cat, compare"));
   }
   if (config.writing.output_format ==
       wire::OutputFormat::kParquet) {  // `columns` is from a receipt

@@ -6,3 +6,5 @@ mr_room(mr_worker_table_text
     row_editor.cc text_values.cc
   DEPS mr_worker_table
   PRIVATE mr_sdk)
+mr_room(mr_worker_table_result SOURCES result_column.cc result_json.cc result_table.cc
+  DEPS mr_worker_table_text mr_common_json PRIVATE mr_sdk)

@@ -16,7 +16,6 @@ from typing import IO, Any, Iterator, Sequence
 _HANG_UP_WITH_PYTHON = (
     'exec 3<&0 </dev/null; { read -r _ <&3 || kill -HUP $$; } >/dev/null 2>&1 & exec "$@" 3<&-'
 )
-_BLOCK_BYTES = 4 << 20
 
 
 def find_mrsubmit() -> str | None:
@@ -106,16 +105,15 @@ def _parse_line(line: bytearray) -> dict[str, Any] | str:
     return text
 
 
-def read_lines(path: str, options: Sequence[str]) -> Iterator[bytes]:
-    """Yields the text of an output or a file in blocks of whole lines, wherever it is stored."""
-    with _cat(path, options) as text:
-        while block := text.read(_BLOCK_BYTES):
-            yield block if block.endswith(b"\n") else block + text.readline()
+def read_file(path: str, options: Sequence[str]) -> bytes:
+    """Returns the content of a file, wherever it is stored."""
+    with _cat(path, options) as stream:
+        return stream.read()
 
 
-def read_parquet_pieces(path: str, options: Sequence[str]) -> Iterator[bytes]:
-    """Yields the rows of an output as small Parquet files, in the types of its receipt."""
-    with _cat(path, [*options, "--parquet-pieces"]) as stream:
+def read_pieces(path: str, flag: str, options: Sequence[str]) -> Iterator[bytes]:
+    """Yields the pieces of an output. `flag` is --parquet-pieces or --text-pieces."""
+    with _cat(path, [*options, flag]) as stream:
         while size := int.from_bytes(stream.read(8), "little"):
             piece = stream.read(size)
             if len(piece) == size:  # otherwise mrsubmit has failed

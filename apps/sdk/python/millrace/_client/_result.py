@@ -9,7 +9,7 @@ import os
 import threading
 from typing import Any, Iterator
 
-from ._engine import Command, read_lines, read_parquet_pieces
+from ._engine import Command, read_file, read_pieces
 from ._progress import Monitor
 
 _PART_PREFIXES = ("part-m-", "part-r-")
@@ -55,8 +55,8 @@ class Result:
         is_dry_run: bool,
     ) -> None:
         """`configuration`: the options with which mrsubmit finds the settings of stores."""
-        self._read = functools.partial(read_lines, options=configuration)
-        self._read_pieces = functools.partial(read_parquet_pieces, options=configuration)
+        self._read = functools.partial(read_file, options=configuration)
+        self._read_pieces = functools.partial(read_pieces, options=configuration)
         self._output = output
         self._directory = os.getcwd()
         self._command = command
@@ -154,9 +154,8 @@ class Result:
                 name=error.name,
             ) from error
         receipt = self._await_receipt()
-        lines = functools.partial(self._read, self.output)
         pieces = functools.partial(self._read_pieces, self.output)
-        return open_output(self.files, receipt, lines, pieces, fits_in_memory)
+        return open_output(self.files, receipt, pieces, fits_in_memory)
 
     def _await_receipt(self) -> dict[str, Any]:
         self.wait()
@@ -166,7 +165,7 @@ class Result:
     def _load_receipt(self) -> dict[str, Any]:
         path = os.path.join(self.output, "_SUCCESS")
         if "://" in path:
-            return dict(json.loads(b"".join(self._read(path))))
+            return dict(json.loads(self._read(path)))
         with open(path, "rb") as file:
             return dict(json.load(file))
 

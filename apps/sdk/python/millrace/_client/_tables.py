@@ -2,28 +2,36 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
+import json
+import logging
 import re
 from typing import Any, Callable, Iterable, Iterator
 
 import pyarrow
 
-from ._text_tables import open_text
+from .._task import _arrow, _batches
+from .._task._json_members import TOO_MANY
+from .._task._text import column_name
 
-Source = Callable[[], Iterable[bytes]]  # each call reads the output from its beginning
+Source = Callable[[str], Iterator[bytes]]  # each call reads the output from its beginning
+_ADVICE = 'Give the job output_format="jsonl" or "parquet"'
 _CSV_NAME = re.compile(r"\.[ct]sv(\.\w+)?$")
 _PLACEHOLDER = pyarrow.schema({"empty": pyarrow.null()})
+_warn = logging.getLogger("millrace").warning
 
 
 def open_output(
-    files: list[str], receipt: dict[str, Any], lines: Source, pieces: Source, fits_in_memory: bool
+    files: list[str], receipt: dict[str, Any], pieces: Source, fits_in_memory: bool
 ) -> Any:
     """Returns a pyarrow.RecordBatchReader.
 
-    `lines` gives blocks of lines, and `pieces` gives the rows as Parquet files.
+    `pieces` takes a flag of 'mrsubmit cat', and yields the pieces that it prints.
     """
     if not files:
-        return open_text(list, {})
+        schema = pyarrow.schema({"key": pyarrow.string(), "value": pyarrow.string()})
+        return pyarrow.RecordBatchReader.from_batches(schema, [])
     table = receipt.get("tables", {}).get("part", {})
     are_parquet = [path.endswith(".parquet") for path in files]
     # Only mrsubmit adds the columns that directories give.
@@ -35,14 +43,11 @@ def open_output(
     has_csv = ("filter" in table or "layout" not in receipt) and any(map(_CSV_NAME.search, files))
     # Unless a filter on JSON lines declares types, it gets the values that Python parses.
     has_declared = table.get("input_schema", {}).get("json_text") is False
-    is_typed = bool(
-        any(are_parquet) or has_csv or has_declared or has_partitions or "columns" in table
-    )
-    source = pieces if is_typed else lines
+    if not (any(are_parquet) or has_csv or has_declared or has_partitions or "columns" in table):
+        return _open_text(pieces("--text-pieces"), table)
+    source: Callable[[], Iterable[bytes]] = functools.partial(pieces, "--parquet-pieces")
     if fits_in_memory:
         source = list(source()).copy
-    if not is_typed:
-        return open_text(source, table)
     return _open_parquet(lambda: map(pyarrow.BufferReader, source()), "format" in table)
 
 
@@ -72,6 +77,36 @@ def _would_round(column: Any) -> bool:
     if kind not in (pyarrow.int64(), pyarrow.uint64()) or column.null_count in (0, len(column)):
         return False
     return any(abs(each) > 2**53 for each in compute.min_max(column).as_py().values())
+
+
+def _open_text(pieces: Iterator[bytes], table: dict[str, Any]) -> Any:
+    """worker/table/text/result_table.h describes `pieces`."""
+    _check_fields(table.get("fields", []))
+    notes = json.loads(next(pieces))
+    for name in sorted(notes["quoted"]):
+        _warn(f"warning: the column {name!r} has values of several types, so it has their JSON")
+    if notes["rounded"]:
+        _warn(
+            f"warning: {notes['rounded'][:80]} has lost digits as a float. The output's "
+            "files have them; to read them, declare the column as Decimal in `columns`"
+        )
+    if table.get("members", {}).get(TOO_MANY, ["text"]) != ["text"]:
+        _warn("warning: the output has too many members for their types to be kept: some are text")
+    arrays = (_batches.imported(_arrow.read(memoryview(piece))) for piece in pieces)
+    batches = map(pyarrow.RecordBatch.from_struct_array, arrays)
+    return pyarrow.RecordBatchReader.from_batches(next(batches).schema, batches)
+
+
+def _check_fields(fields: list[list[str]]) -> None:
+    """Raises ValueError if the receipt shows that TSV has lost information."""
+    for number, types in enumerate(fields):
+        if "null" in types and "empty" in types:
+            problem = 'both None and "", which are the same in TSV'
+        elif "tab" in types and number < len(fields) - 1:
+            problem = "text with a tab, which has moved the fields behind it"
+        else:
+            continue
+        raise ValueError(f"the column {column_name(number)!r} has {problem}. {_ADVICE}")
 
 
 def _has_int96(files: list[str]) -> bool:

@@ -82,7 +82,7 @@ def as_row(item: object) -> dict[Any, Any]:
 
 
 def _type_name(value: Any) -> str:
-    """For the receipt. _client/_text_tables.py reads fields by these names."""
+    """For the receipt. worker/table/text/result_table.cc reads fields by these names."""
     for kind, name in _TYPE_NAMES:
         if isinstance(value, kind):
             return name
