@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/codec/file_head.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
 #include "common/wire/output_name.h"

@@ -167,6 +167,17 @@ class TextResults(Case):
         self.assertEqual(table.to_pydict(), {"key": ["7", "8"], "value": [1, 2]})
         self.assertEqual(tasks_yield(Items, "[{'a': 1}]").to_arrow().to_pydict(), {"a": [1]})
 
+    def test_values_without_a_common_type(self):
+        time = "datetime.time(1, tzinfo=datetime.timezone.utc)"
+        rows = f"[{{'a': [1e-5, 'x\\n'], 's': '\\udcff', 't': {time}}}, {{'a': 2.0}}]"
+        expected = {
+            "a": ['[1e-05, "x\\n"]', "2.0"],
+            "s": [b"\xed\xb3\xbf", None],
+            "t": ["01:00:00+00:00", None],
+        }
+        table = tasks_yield(Items, rows, output_format="jsonl").to_arrow()
+        self.assertEqual(table.to_pydict(), expected)
+
     def test_what_tsv_cannot_tell_is_refused(self):
         with self.assertRaisesRegex(ValueError, "'key' has both None and \"\".*jsonl"):
             tasks_yield(Items, "[(None, 1)]", "[('', 2)]").to_arrow()

@@ -131,7 +131,11 @@ void ResultColumn::ObserveString(std::string_view text) {
   has_lookalike_ = has_lookalike_ || LooksLikeJson(text);
   if (candidates_.empty() || candidates_[0].kind == Kind::kText) return;
   if (candidates_[0].kind != Kind::kDecimal) {
-    std::erase_if(candidates_, [text](const Column& type) { return !IsValueOf(type, text); });
+    std::erase_if(candidates_, [text](const Column& type) {
+      // A time of day would lose the zone UTC, which the converter accepts.
+      return !IsValueOf(type, text) ||
+             (type.kind == Kind::kTime && text.find_first_of("+-Z") != text.npos);
+    });
   } else if (const std::optional<ScaledDigits> number = ScaledDigits::Of(text)) {
     whole_digits_ = std::max(whole_digits_, std::ssize(number->digits) - number->scale);
     scale_ = std::max(scale_, number->scale);

@@ -102,7 +102,10 @@ bool ResultJson::Validate(Children values, int depth) {
       // JsonDocument accepts "007" and "1.".
       if (number->whole.size() > 1 && number->whole[0] == '0') return false;
       if (number->has_point && number->fraction.empty()) return false;
-      if (rounded_.empty() && IsTooPrecise(raw)) rounded_ = raw;
+      const bool needs_point = !number->has_point && !number->exponent.empty();
+      if (rounded_.empty() &&
+          IsTooPrecise(needs_point ? StrCat(number->whole, ".0e", number->exponent) : raw))
+        rounded_ = raw;
     }
   }
   return true;
