@@ -167,6 +167,10 @@ class TextResults(Case):
         self.assertEqual(table.to_pydict(), {"key": ["7", "8"], "value": [1, 2]})
         self.assertEqual(tasks_yield(Items, "[{'a': 1}]").to_arrow().to_pydict(), {"a": [1]})
 
+    def test_a_name_with_a_nul(self):
+        table = tasks_yield(Items, r"[{'a\0b': 1, 'a': {'\0': 2}}]").to_arrow()
+        self.assertEqual(table.to_pylist(), [{"a\0b": 1, "a": {"\0": 2}}])
+
     def test_values_without_a_common_type(self):
         time = "datetime.time(1, tzinfo=datetime.timezone.utc)"
         rows = f"[{{'a': [1e-5, 'x\\n'], 's': '\\udcff', 't': {time}}}, {{'a': 2.0}}]"

@@ -40,6 +40,9 @@ bool LooksLikeJson(std::string_view text) {
                                 text.find_first_not_of("-+.e0123456789") == text.npos);
 }
 
+// Arrow's names are C strings, so a NUL travels as in modified UTF-8. _task/_arrow.py restores it.
+std::string ArrowName(std::string_view name) { return ReplaceAll(name, {"\0", 1}, "\xc0\x80"); }
+
 // A decimal as digits / 10^scale.
 struct ScaledDigits {
   static std::optional<ScaledDigits> Of(std::string_view text) {
@@ -159,7 +162,7 @@ const Column& ResultColumn::Decide(bool is_decimal_field) {
       types_->contains(path_) || (below != types_->end() && below->first.starts_with(path_ + "/"));
   is_mixed_ = !DecideType(is_typed, false, is_decimal_field);
   if (is_mixed_) {
-    type_ = Column::Of(name_, HasBinary() ? "z" : "u", true);
+    type_ = Column::Of(ArrowName(name_), HasBinary() ? "z" : "u", true);
     append_ = AppendPlainText;
   }
   return type_;
@@ -200,7 +203,7 @@ bool ResultColumn::DecideType(bool is_typed, bool is_nested, bool is_decimal_fie
     }
   }
   if (format.empty()) return false;
-  type_ = Column::Of(name_, format, true, std::move(children));
+  type_ = Column::Of(ArrowName(name_), format, true, std::move(children));
   if (kinds != 0 && format[0] != '+')
     append_ = type_.width == 32 ? AppendWideDecimal : AppenderOf(type_);
   return true;

@@ -36,6 +36,15 @@ void UnescapeLoneSurrogates(std::string& json) {
   json.resize(out - json.data());
 }
 
+bool HasControlInString(std::string_view json) {
+  bool is_inside = false;
+  for (size_t at = 0; at < json.size(); at += json[at] == '\\' ? 2 : 1) {
+    if (json[at] == '"') is_inside = !is_inside;
+    if (is_inside && static_cast<unsigned char>(json[at]) < ' ') return true;
+  }
+  return false;
+}
+
 void PrintPythonString(std::string_view text, std::string& out) {
   out += '"';
   for (const char c : text) {
@@ -88,9 +97,8 @@ bool ResultJson::ParseObject(std::string_view text) {
 
 bool ResultJson::ParseField(std::string_view field) {
   wrapped_.assign("{\"\":").append(field).push_back('}');
-  const auto is_control = [](unsigned char c) { return c < ' '; };
   return IsValidUtf8(field) && ParseObject(wrapped_) && root().count == 1 &&
-         (*this)[0].raw[0] != '"' && std::ranges::none_of((*this)[0].raw, is_control);
+         (*this)[0].raw[0] != '"' && !HasControlInString(field);
 }
 
 bool ResultJson::Validate(Children values, int depth) {

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "apps/python/batch.hpp"
+#include "common/base/little_endian.h"
 #include "worker/table/text/result_column.h"
 
 namespace mr::table {
@@ -182,7 +183,7 @@ struct TextPiece {
   void Append(std::string_view more) { bytes += more; }
   bool Print(const TextSink& print) const {
     std::string size;
-    for (int shift = 0; shift < 64; shift += 8) size += static_cast<char>(bytes.size() >> shift);
+    AppendLittle<uint64_t>(size, bytes.size());
     return print(size) && print(bytes);
   }
 

@@ -174,7 +174,8 @@ def _read_node(chunks: Iterator[Any]) -> Array:
     """Not a recursive closure, whose reference cycle would keep the message until the next GC."""
     *numbers, buffer_count, child_count, has_dictionary = _NODE.unpack(next(chunks))
     length, offset, nulls, flags = numbers
-    form, name = (str(next(chunks)[:-1], "utf-8", "replace") for _ in range(2))
+    form = str(next(chunks)[:-1], "utf-8", "replace")
+    name = bytes(next(chunks)[:-1]).replace(b"\xc0\x80", b"\0").decode("utf-8", "replace")
     pairs = next(chunks)
     metadata = pairs and parse_metadata(lambda at, size: bytes(pairs[at : at + size]))
     buffers = [next(chunks) for _ in range(buffer_count)]
