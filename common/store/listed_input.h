@@ -8,7 +8,7 @@
 
 namespace mr {
 
-// In a store, this takes no request, and a changed object fails at its first read.
+// In a store, this sends no request, and a changed object fails at its first read.
 inline Result<std::unique_ptr<ReadableFile>> OpenAsListed(Env& env, const wire::InputFile& file) {
   return env.OpenKnown(
       file.path, {.size_bytes = file.size_bytes, .mtime_ns = file.mtime_ns, .etag = file.etag});

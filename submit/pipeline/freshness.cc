@@ -48,7 +48,7 @@ std::vector<std::string> DifferingNames(const DigestsByName& first, const Digest
 std::string WhyParamsDiffer(const Receipt& receipt, const Recipe& recipe) {
   std::vector<std::string> names;
   if (receipt.run) names = DifferingNames(receipt.run->config.code.params, recipe.params);
-  std::erase(names, std::string(wire::kHotKeysParam));  // no recipe has its value
+  std::erase(names, std::string(wire::kHotKeysParam));  // recipes omit this parameter
   // The Python SDK derives these from the job's class.
   const size_t of_columns =
       std::erase(names, wire::kColumnsParam) + std::erase(names, wire::kTypesParam) +

@@ -189,7 +189,7 @@ class StageExecutor {
   }
 
   void Remove(const StageAction& action, StageProgress& progress) {
-    // While a round runs, the check before its submission is recent enough.
+    // If a round is running, IsStillNext() was checked at its submission and need not be repeated.
     const bool is_running = std::ranges::any_of(
         progress.units, [](const auto& unit) { return unit.second.job == UnitJob::kWatched; });
     if (!is_running && !IsStillNext(action)) return;

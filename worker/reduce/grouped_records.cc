@@ -246,7 +246,7 @@ bool GroupedRecords::GroupBucket() {
 // Moves the table's groups to the arena.
 bool GroupedRecords::FlushTable() {
   const uint64_t frame_bytes = table_.GroupBytes();
-  // Only the largest group touches the room for members. One more member covers its alignment.
+  // Reserves sort space for all records, plus one for alignment. Unused pages are never touched.
   const uint64_t members = options_.group_size != nullptr ? table_.records() + 1 : 0;
   const uint64_t bytes = frame_bytes + 2 * sizeof(IndexEntry) * (table_.groups() + members);
   const uint64_t taken = used_ + 2 * sizeof(IndexEntry) * (group_count_ + member_count_);

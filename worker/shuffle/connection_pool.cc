@@ -9,7 +9,7 @@
 namespace mr::worker {
 namespace {
 
-// A connection takes tens of KiB outside any budget, and a file descriptor away from user code.
+// Each connection costs tens of KiB outside any budget, and one of the process's file descriptors.
 constexpr uint64_t kMaxKeptConnections = 256;
 constexpr size_t kConnectionsWithBuffers = 4;  // as many as a fetch uses at once
 constexpr Duration kKeepConnectionFor = kForgetPeerAfter * 3 / 4;

@@ -336,7 +336,7 @@ class PlannedConverter final : public BatchConverter {
     return &step.result.array;
   }
 
-  // Null if the value at `position` is in no row, or in one that already has a reason.
+  // Null if the value at `position` is in no row, or if its row is already marked as bad.
   BadRow* NewBadRow(const ArraySlice& slice, int64_t position) {
     const int64_t row = slice.RowAt(position);
     if (row < 0 || is_bad_[row]) return nullptr;

@@ -214,7 +214,7 @@ Status CheckTableFormats(const Column& table, bool (*allows)(const Column&)) {
   return CheckDeclarableAt(table, "", allows);
 }
 
-// Microseconds and UTC, which mr::Timestamp has, are not mentioned.
+// Omits the unit and the zone if they are the defaults: microseconds and UTC.
 std::string TimestampTypeText(const Column& column) {
   const char unit = column.format[2];
   const std::string zone = column.format.substr(4);

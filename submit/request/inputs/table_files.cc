@@ -185,7 +185,7 @@ std::vector<std::string> NamesWithUnderscore(Env& env, const std::string& direct
   return names;
 }
 
-// Cameras give their pictures names such as _DSC0001.JPG.
+// Names that begin with _ are skipped as hidden, but cameras write names such as _DSC0001.JPG.
 void WarnOfHiddenFiles(Env& env, const std::vector<wire::InputFile>& files,
                        std::vector<std::string>& warnings) {
   const auto suffix_of = [](const std::string& name) {

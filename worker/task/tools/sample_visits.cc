@@ -115,7 +115,7 @@ Result<std::vector<SampleVisit>> VisitsOfFile(Env& env, const wire::JobConfig& c
 }
 
 uint64_t RecordsPerStride(const wire::ReadingConfig& reading, const SampleVisit& visit) {
-  constexpr uint64_t kFewestBlocks = 16, kRecordsPerBlock = 32;  // a block has many more lines
+  constexpr uint64_t kFewestBlocks = 16, kRecordsPerBlock = 32;  // a low estimate of its lines
   return reading.input_format == wire::InputFormat::kBlocks
              ? std::max(visit.records / kRecordsPerBlock, kFewestBlocks)
              : std::max<uint64_t>(visit.records, 1);

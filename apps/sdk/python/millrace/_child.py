@@ -59,7 +59,7 @@ class _Channel(_protocol.Host):
         return kind, count, self._in[self._kept : self._kept + size]
 
     def lend(self, data: memoryview) -> bytes | memoryview:
-        """Copies only for a job that has kept a batch before."""
+        """Returns a view of `data`, or a copy if the job has held on to an earlier batch."""
         if self._kept:
             return bytes(data)
         self._lent = data.toreadonly()

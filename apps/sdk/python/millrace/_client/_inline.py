@@ -199,8 +199,8 @@ def run(
 
     For tests: run(Words, ["a b", "a"]) == ["a\\t2", "b\\t1"]. A job that reads rows takes dicts,
     lines of JSON, or a table of Arrow. Rows of the output are lines of JSON. As in the engine, a
-    class gets a new object for each task. An object that is given does its one map task and the
-    reduce, with one setup(). A dict of such inputs gives them tags.
+    class gets a new object for each task. If you pass an instance, it runs one map task and the
+    reduce, with one setup(). To tag the inputs, pass a dict from tags to inputs.
 
     params, files  as for make()
     tasks          divides the input among so many map tasks

@@ -139,7 +139,7 @@ class Reach:
                 yield space, space.named, others - space.named
 
     def _scan_unloaded_files(self) -> None:
-        """A module that only tasks will import can use any loaded one, by any word in its text."""
+        """For modules that only tasks import, treats each word of their source as a used name."""
         if not self._has_unseen_code:
             return
         own = {

@@ -41,7 +41,7 @@ def open_output(
         return _open_parquet(lambda: files, "columns" in table)
     # With the layout "dataset", keys and values have the suffix .tsv too.
     has_csv = ("filter" in table or "layout" not in receipt) and any(map(_CSV_NAME.search, files))
-    # Unless a filter on JSON lines declares types, it gets the values that Python parses.
+    # The JSON lines of a filter are read with a schema only if the filter has declared types.
     has_declared = table.get("input_schema", {}).get("json_text") is False
     if not (any(are_parquet) or has_csv or has_declared or has_partitions or "columns" in table):
         return _open_text(pieces("--text-pieces"), table)

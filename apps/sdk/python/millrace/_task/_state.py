@@ -69,7 +69,7 @@ class State(Unpickler):
 
     def restore(self) -> Any:
         """Returns the job's class."""
-        is_first = not _places.places  # later attempts find the values that a task has left
+        is_first = not _places.places  # whether this is the first attempt of the process
         _loaders.begin_attempt()
         # All imports come first, because the top level of a module may change other modules.
         for name in self.header["modules"]:
