@@ -30,7 +30,8 @@ struct Split {
   // file.size_bytes for the last one. Compressed files: in compressed bytes
   uint64_t end = 0;
   std::vector<std::string> hosts = {};  // that have these bytes on their own disks
-  // PlanResults::split_csv: the offset of the first row at or after `begin`; 0 = the task guesses it
+  // PlanResults::split_csv: the offset of the first row at or after `begin`; 0 = the task guesses
+  // it
   uint64_t first_row = 0;
   MR_FIELDS(Split, file, begin, end, hosts, first_row)
 };

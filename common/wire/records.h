@@ -253,8 +253,8 @@ struct HistoryExpired {
   MR_FIELDS(HistoryExpired, job)
 };
 
-// A task has used up its attempts, and the job waits for its user (FaultPolicy::on_failure). No task
-// starts until JobChanged brings a new plugin. Running attempts continue.
+// A task has used up its attempts, and the job waits for its user (FaultPolicy::on_failure). No
+// task starts until JobChanged brings a new plugin. Running attempts continue.
 struct JobPaused {
   static constexpr uint8_t kTag = 12;
   JobId job;

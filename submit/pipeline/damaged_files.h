@@ -33,8 +33,8 @@ void AddCheckStage(const std::string& plugin, Pipeline& pipeline);
 // Adds the files that a part of the check's output lists.
 Status ReadDamagedFiles(Env& env, const std::string& part, DamagedFiles& damaged);
 
-// For PlanResults::damaged_files. The list is sent to every worker, so it names at most 5,000 files,
-// and a final entry counts the rest.
+// For PlanResults::damaged_files. The list is sent to every worker, so it names at most 5,000
+// files, and a final entry counts the rest.
 std::vector<std::string> ListDamagedFiles(const DamagedFiles& damaged);
 // For the summary: several lines. Empty if there are no such files.
 std::string DescribeDamagedFiles(const DamagedFiles& damaged, std::string_view line_break = "\n  ");

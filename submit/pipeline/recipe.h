@@ -43,8 +43,8 @@ inline constexpr char kSubmittedPluginLabel[] = "mr.submitted-plugin";
 inline constexpr char kRecipeFilesLabel[] = "mr.recipe-files";
 inline constexpr char kRecipeFilesVersion[] = "1";
 
-// Whether two values of kRecipeFilesLabel prove that their jobs read the same files. `ignores_named_files`
-// ignores the named files.
+// Whether two values of kRecipeFilesLabel prove that their jobs read the same files.
+// `ignores_named_files` ignores the named files.
 bool HaveSameFiles(std::string_view label, std::string_view other, bool ignores_named_files);
 
 // Keys of Recipe::digests that are not the names of options.

@@ -35,8 +35,8 @@ Result<KeySample> SampleMapKeys(Env& env, const Sampler& sampler, const wire::Jo
 Result<KeySample> RunSampleOrder(Env& env, const Sampler& sampler, const wire::SampleOrder& order,
                                  const std::string& purpose);
 
-// Sets spec.config.plan.range_bounds from such a sample. Returns a warning if one partition will get all
-// keys because user code has failed, else "".
+// Sets spec.config.plan.range_bounds from such a sample. Returns a warning if one partition will
+// get all keys because user code has failed, else "".
 Result<std::string> SetRangeBounds(Env& env, const Sampler& sampler, wire::JobSpec& spec);
 
 }  // namespace mr::submit

@@ -45,18 +45,19 @@ inline ArrowArray SliceOfRows(ArrowArray rows, size_t begin, size_t count) {
 //   kDelimited  the bytes before ReadingConfig::delimiter. The last record needs no delimiter.
 //   kStanzas    lines between blank lines, with "\n" between them and none at the end.
 //   kCsv     a row with its quotes, without its line end (csv_row.h). A CR ends a row, too.
-//            With PlanResults::split_csv, a split begins with Split::first_row, or else with a guess
+//            With PlanResults::split_csv, a split begins with Split::first_row, or else with a
+// guess
 //            that the caller must check (row_bounds). Without it, all rows belong to the split that
 //            begins at 0.
 //
-// OpenForJob() (row_reader.h) also reads tables. With ReadingConfig::column, a record of kLines is a
-// value, and one of kBlocks is several values, each with "\n" behind it. Nulls are left out. A
+// OpenForJob() (row_reader.h) also reads tables. With ReadingConfig::column, a record of kLines is
+// a value, and one of kBlocks is several values, each with "\n" behind it. Nulls are left out. A
 // value's offset is that of its line. In Parquet, it is 2^24 times the first row of its row group,
 // plus the bytes of the values before it there, each with a line end.
 //
 // The first ReadingConfig::skip_header records of a file are left out; for kBlocks, lines. With
-// ReadingConfig::growing_inputs, a file may have more data than at submission. Then only the records
-// count that had an end at that time.
+// ReadingConfig::growing_inputs, a file may have more data than at submission. Then only the
+// records count that had an end at that time.
 //
 // A UTF-8 byte order mark at the start of a file is not part of the first line, block or row, but
 // counts in offsets. The offsets of compressed files refer to the decompressed bytes. If such a

@@ -50,7 +50,8 @@ struct TableInput {
 // offsets and numbers. InputFile::partition gives the columns that the file lacks.
 //
 // A line belongs to the split that has its first byte, and so does a row group, unless
-// PlanResults::divided_group_bytes applies. Further errors of Next(): those of table::ParquetReader.
+// PlanResults::divided_group_bytes applies. Further errors of Next(): those of
+// table::ParquetReader.
 class TableReader : public RecordReader {
  public:
   // wire::ExpectedFormat() explains how the format of the file is recognised. Reads the footer
@@ -95,8 +96,8 @@ class TableReader : public RecordReader {
     bool is_compact = false;  // see MR_JOB_COMPACT_COLUMNS
   };
   // Errors: kInvalidArgument if a column is missing or has another type (table::MatchColumns());
-  // those of FindColumns() and table::ParquetReader::Select(). With PlanResults::input_schema, a file
-  // without rows always fits, so Next() returns the errors about columns.
+  // those of FindColumns() and table::ParquetReader::Select(). With PlanResults::input_schema, a
+  // file without rows always fits, so Next() returns the errors about columns.
   Status Select(const Selection& selection);
   // The columns of Batch::rows after Select(). During Prepare(), table::ColumnSources::read.
   const table::Column& columns() const { return columns_; }

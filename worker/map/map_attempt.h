@@ -15,8 +15,8 @@ namespace mr::worker {
 // configuration do not fit together, or a page of Parquet exceeds the memory); kBadOutput;
 // kDiskFull, kIo, kCancelled.
 //
-// Memory: at most context.assignment.config.limits.task_memory_bytes (see MapMemory), except for records
-// larger than 1 MiB, which are held whole.
+// Memory: at most context.assignment.config.limits.task_memory_bytes (see MapMemory), except for
+// records larger than 1 MiB, which are held whole.
 Attempted<wire::MapResult> RunMapAttempt(AttemptContext& context, const mr_job_def& job,
                                          const wire::MapWork& work);
 

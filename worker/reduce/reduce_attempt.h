@@ -14,8 +14,8 @@ namespace mr::worker {
 // Failures: those of user code; kFetch with failed_source (a map output cannot be fetched, or is
 // damaged); kBadOutput (an output has a bad name); kDiskFull, kIo, kCancelled.
 //
-// Memory: context.assignment.config.limits.task_memory_bytes, which ReduceMemory divides. A record larger
-// than a block (128 KiB) takes extra memory, once for each segment that is at such a record.
+// Memory: context.assignment.config.limits.task_memory_bytes, which ReduceMemory divides. A record
+// larger than a block (128 KiB) takes extra memory, once for each segment that is at such a record.
 //
 // `options`: memory_bytes and parallel are ignored.
 Attempted<wire::ReduceResult> RunReduceAttempt(AttemptContext& context, const mr_job_def& job,

@@ -27,8 +27,8 @@ struct InputSample {
   std::map<std::string, std::vector<RowPlace>> converted;
 };
 
-// With ReadingConfig::column, a line-reading job gets a value as one record, with its line breaks. So
-// the test host must end its records at this delimiter, which no UTF-8 text contains.
+// With ReadingConfig::column, a line-reading job gets a value as one record, with its line breaks.
+// So the test host must end its records at this delimiter, which no UTF-8 text contains.
 inline constexpr char kValueFormat[] = "delimited:\\xff\\xff";
 // What follows each value of ReadingConfig::column in the sample.
 inline std::string_view EndOfValue(const wire::ReadingConfig& reading) {
