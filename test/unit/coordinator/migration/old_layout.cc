@@ -69,8 +69,8 @@ struct OldEncoder {
       if (index++ >= count) return;
       if constexpr (std::is_same_v<T, wire::JobConfig>) {
         const void* const address = &field;
-        if (address == &value.output_real_dir) return;
-        if (address == &value.on_failure) out.pack_uint64(output_nonce);
+        if (address == &value.plan.output_real_dir) return;
+        if (address == &value.faults.on_failure) out.pack_uint64(output_nonce);
       }
       Put(field);
     };

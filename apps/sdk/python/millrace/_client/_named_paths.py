@@ -20,7 +20,8 @@ def describe_unwatched(texts: Iterable[str], watched: Iterable[str]) -> str:
         for text in texts
         if text.startswith(("/", "~/")) and text.strip("/.") and "\0" not in text
     }
-    existing = [path for path in sorted(paths, key=_by_length)[:_CHECKED_PATHS_MAX] if os.path.exists(path)]
+    checked = sorted(paths, key=_by_length)[:_CHECKED_PATHS_MAX]
+    existing = [path for path in checked if os.path.exists(path)]
     if not existing:
         return ""
     known = {os.path.realpath(path) for path in watched}
