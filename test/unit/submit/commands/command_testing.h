@@ -103,7 +103,8 @@ class CommandTest : public ::testing::Test {
                           places,
                           variables};
     Ran ran;
-    ran.exit_code = invocation.command.function(invocation);
+    const Result<int> code = invocation.command.function(invocation);
+    ran.exit_code = code ? *code : StopWith(invocation, code.error());
     ran.out = ::testing::internal::GetCapturedStdout();
     ran.err = ::testing::internal::GetCapturedStderr();
     return ran;
