@@ -46,6 +46,12 @@ constexpr Heading kJobHeadings[] = {
     {"deprecated", "", OptionGroup::kDeprecated},
 };
 
+constexpr Heading kCatHeadings[] = {
+    {"options", "part named head columns where input-format sorted"},
+    {"CSV input", "", OptionGroup::kCsvInput},
+    {"binary output", "parquet-pieces text-pieces"},
+};
+
 constexpr Heading kTestHeadings[] = {
     {"common options", "param input file expect update"},
     {"reading the input", "columns where", OptionGroup::kInput},
@@ -101,6 +107,7 @@ std::vector<HelpGroup<Option>> OptionGroups(const CommandSpec& command) {
   std::span<const Heading> headings;
   if (command.name == "run" || command.name == "stream" || command.name == "make")
     headings = kJobHeadings;
+  if (command.name == "cat") headings = kCatHeadings;
   if (command.name == "test") headings = kTestHeadings;
   return Arrange(command.options, headings, headings.empty() ? "options" : "other options");
 }
