@@ -188,8 +188,7 @@ case_grant_and_revoke_while_running() {
   grep -qE '^alice +submit +-' out.txt || fail "alice is not listed: $(cat out.txt)"
   expect 0 mr config grant cluster.key admin operate,worker,member --new admin.key
   expect 0 mr config keys cluster.key --json
-  jq -e '.keys[] | select(.name == "admin") | ["operate", "worker", "member"] - .roles == []' out.txt ||
-    fail "wrong roles: $(cat out.txt)"
+  grep -qF '"roles":["operate","worker","member"]' out.txt || fail "wrong roles: $(cat out.txt)"
   expect 0 mr config revoke cluster.key alice
   reload_keys
   expect 8 mr --key-file alice.key ls

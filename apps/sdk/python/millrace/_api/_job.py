@@ -12,8 +12,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
     from typing import Any
 
-    from ._columns import Columns
-
 
 class BadRecord(Exception):
     """The current record is the cause of the failure; --skip-bad-records may leave it out."""
@@ -36,7 +34,7 @@ class Context:
         self.task = Task()
         self.lookups: dict[str, Any] = {}  # the loaded tables, by name
 
-    def side_rows(self, name: str, columns: Columns) -> Iterable[dict[str, Any]]:
+    def side_rows(self, name: str, columns: Any) -> Iterable[dict[str, Any]]:
         raise Fatal(f"the lookup {name} can only be used while the job runs: use it in setup()")
 
     def status(self, text: str) -> None:
