@@ -167,6 +167,11 @@ class TextResults(Case):
         self.assertEqual(table.to_pydict(), {"key": ["7", "8"], "value": [1, 2]})
         self.assertEqual(tasks_yield(Items, "[{'a': 1}]").to_arrow().to_pydict(), {"a": [1]})
 
+    def test_deeply_nested_json(self):
+        table = tasks_yield(Items, """['{"a":' + '[' * 550 + ']' * 550 + '}']""").to_arrow()
+        self.assertEqual(table.column_names, ["a"])
+        self.assertEqual(str(table.schema[0].type).count("list<"), 550)
+
     def test_a_name_with_a_nul(self):
         table = tasks_yield(Items, r"[{'a\0b': 1, 'a': {'\0': 2}}]").to_arrow()
         self.assertEqual(table.to_pylist(), [{"a\0b": 1, "a": {"\0": 2}}])

@@ -12,7 +12,7 @@
 namespace mr::table {
 namespace {
 
-constexpr int kResultDepthMax = 400;  // the client recurses too
+constexpr int kResultDepthMax = 1000;  // Python's json module stops just below this depth
 
 // JsonDocument would replace these escapes with U+FFFD.
 void UnescapeLoneSurrogates(std::string& json) {

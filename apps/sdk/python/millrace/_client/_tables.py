@@ -7,6 +7,7 @@ import itertools
 import json
 import logging
 import re
+import sys
 from typing import Any, Callable, Iterable, Iterator
 
 import pyarrow
@@ -92,9 +93,21 @@ def _open_text(pieces: Iterator[bytes], table: dict[str, Any]) -> Any:
         )
     if table.get("members", {}).get(TOO_MANY, ["text"]) != ["text"]:
         _warn("warning: the output has too many members for their types to be kept: some are text")
-    arrays = (_batches.imported(_arrow.read(memoryview(piece))) for piece in pieces)
-    batches = map(pyarrow.RecordBatch.from_struct_array, arrays)
+    batches = map(_import_batch, pieces)
     return pyarrow.RecordBatchReader.from_batches(next(batches).schema, batches)
+
+
+def _import_batch(piece: bytes) -> Any:
+    try:
+        array = _batches.imported(_arrow.read(memoryview(piece)))
+    except RecursionError:  # a value may have 1,000 levels, each of which takes several calls
+        limit = sys.getrecursionlimit()
+        sys.setrecursionlimit(limit + 4000)
+        try:
+            array = _batches.imported(_arrow.read(memoryview(piece)))
+        finally:
+            sys.setrecursionlimit(limit)
+    return pyarrow.RecordBatch.from_struct_array(array)
 
 
 def _check_fields(fields: list[list[str]]) -> None:
