@@ -243,12 +243,19 @@ struct Ascending {
 struct Descending {
   int n;
   MR_KEY_FIELDS(n)
-  bool operator<(const Descending& other) const { return n > other.n; }
+  constexpr bool operator<(const Descending& other) const { return n > other.n; }
 };
 struct Parity {
   int n;
   MR_KEY_FIELDS(n)
+  static constexpr bool kCheckOperators = true;
   bool operator==(const Parity& other) const { return n % 2 == other.n % 2; }
+};
+struct Unlinked {
+  int n;
+  MR_KEY_FIELDS(n)
+  bool operator<(const Unlinked&) const;
+  bool operator==(const Unlinked&) const;
 };
 struct Inherits : Ascending {
   int more = 0;
@@ -279,6 +286,9 @@ TEST(Slips, IgnoredOperatorsAndMembers_AreNamed) {
   const std::string operators = WarningsOf(RunOn<Greatest<Parity, Descending>>("1\n2\n3\n").run());
   EXPECT_THAT(operators, HasSubstr("operator== of slips_test::Parity"));
   EXPECT_THAT(operators, HasSubstr("operator< of slips_test::Descending"));
+  EXPECT_THAT(operators, testing::Not(HasSubstr("kCheckOperators")));
+  EXPECT_THAT(WarningsOf(RunOn<Greatest<Unlinked, Cached>>("1\n2\n").run()),
+              HasSubstr("kCheckOperators = true`)"));
   const std::string members = WarningsOf(RunOn<Greatest<Inherits, Repeats>>("1\n").run());
   EXPECT_THAT(members, HasSubstr("MR_KEY_FIELDS of slips_test::Inherits omits a member"));
   EXPECT_THAT(members, HasSubstr("slips_test::Repeats lists a member twice"));

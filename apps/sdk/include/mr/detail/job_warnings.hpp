@@ -90,6 +90,26 @@ inline constexpr bool kIsTemplate = false;
 template <template <class...> class T, class... Argument>
 inline constexpr bool kIsTemplate<T<Argument...>> = true;
 
+// The operators of a template may not compile, and others may need a member that decoding leaves
+// empty.
+template <class T>
+concept MayInspect =
+    OwnFields<T> && !kIsTemplate<T> && !OmitsMembers<T>(static_cast<const Parts<T>*>(nullptr));
+// Only an operator that the compiler can evaluate is known to have a definition in the plugin.
+template <class T, class Operator>
+constexpr bool Evaluate() {
+  T example{};  // GCC 12 cannot evaluate a temporary with a short string
+  return Operator()(example, example);
+}
+template <class T, class Operator>
+concept MayCall = requires { requires T::kCheckOperators; } ||
+                  (MayInspect<T> && std::default_initializable<T> &&
+                   requires { typename std::bool_constant<Evaluate<T, Operator>()>; });
+template <class T>
+concept MayCallLess = HasLess<T> && MayCall<T, std::less<>>;
+template <class T>
+concept MayCallEqual = HasEqual<T> && MayCall<T, std::equal_to<>>;
+
 // Returns true after a warning that an operator of T, or of a struct in it, contradicts the order
 // of the encoded bytes. kGroups: equal objects are expected to form a group.
 template <class T, bool kGroups>
@@ -102,18 +122,19 @@ bool WarnOfOperators([[maybe_unused]] const T& a, [[maybe_unused]] const T& b) {
     return a && b && WarnOfOperators<Element<T>, kGroups>(*a, *b);
   } else {
     if constexpr (Fields<T>) {
-      // The operators of a library's struct may not be linked, those of a template may not compile,
-      // and others may need a member that decoding leaves empty.
-      constexpr bool kMayCall = OwnFields<T> && !kIsTemplate<T> &&
-                                !OmitsMembers<T>(static_cast<const Parts<T>*>(nullptr));
-      bool reorders = HasLess<T>, merges = false;
-      if constexpr (kMayCall && HasLess<T>) reorders = Before<T>(a, b) && b < a;
-      if constexpr (kMayCall && kGroups && HasEqual<T>) merges = Before<T>(a, b) && a == b;
+      bool reorders = HasLess<T>, merges = kGroups && HasEqual<T> && MayInspect<T>;
+      if constexpr (MayCallLess<T>) reorders = Before<T>(a, b) && b < a;
+      if constexpr (kGroups && MayCallEqual<T>) merges = Before<T>(a, b) && a == b;
       if (reorders || merges) {
-        Warn({"tasks that ignored operator", reorders ? "<" : "==", " of ",
-              Demangle(typeid(T).name()),
-              " (Millrace compares the listed members in turn; reorder or normalise them, reverse ",
-              "one with mr::Desc, or group by mr::First<N>)"});
+        const bool is_unchecked = reorders ? !MayCallLess<T> : !MayCallEqual<T>;
+        Warn(
+            {"tasks that ignored operator", reorders ? "<" : "==", " of ",
+             Demangle(typeid(T).name()), " (Millrace compares the listed members in turn; ",
+             is_unchecked && OwnFields<T>
+                 ? "to test that the operator agrees, declare `static constexpr bool "
+                   "kCheckOperators = true`"
+                 : "reorder or normalise them, reverse one with mr::Desc, or group by mr::First<N>",
+             ")"});
         return true;
       }
     }
