@@ -25,6 +25,8 @@ struct Algorithms : mr::Job<View, int> {
     if (key == "twice") out.line(std::count(first, last, 1));
     if (key == "count" || key == "mean") out.line(std::distance(first, last));
     if (key == "rest") out.line(*first++);  // NOLINT(bugprone-unchecked-optional-access)
+    using Common = std::common_iterator<decltype(values.begin()), decltype(values.end())>;
+    if (key == "common") out.line(std::accumulate(Common(first), Common(values.end()), 0));
     if (key == "set") out.line(std::set<int>(first, last).size());
     if (key == "vector") out.line(std::vector<int>(first, last));
     if (key == "prefix") out.line(std::vector<int>(first, std::find(first, last, 2)));
@@ -42,12 +44,14 @@ bool Warns(const char* line) {
 // What programs for earlier releases rely on.
 template <class T>
 concept HasSize = requires(T& range) { range.size(); };
+static_assert(requires(mr::Values<int, std::string>::Iterator it) { std::string(*it++); });
 static_assert(!HasSize<Algorithms::Values>);
 static_assert(std::sentinel_for<std::default_sentinel_t, Algorithms::Values::Iterator>);
 static_assert(std::is_same_v<decltype(mr::fields("", ' ')), std::vector<View>>);
 
 TEST(StandardLibrary, SinglePassAlgorithms_TakeValues) {
   EXPECT_EQ(Apply("sum 192").text(), "12\n");
+  EXPECT_EQ(Apply("common 192").text(), "12\n");
   EXPECT_EQ(Apply("count 192").text(), "3\n");
   EXPECT_EQ(Apply("set 191").text(), "2\n");
   EXPECT_EQ(Apply("vector 77").text(), "[7,7]\n");

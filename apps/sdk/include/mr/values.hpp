@@ -54,7 +54,8 @@ class Values {
     ++loops_;
     return Iterator(this);
   }
-  Iterator end() const { return {}; }
+  // Algorithms need the type of begin(), and std::common_iterator another one. `const` serves both.
+  const Iterator end() const { return {}; }
 
   MR_DETAIL_UNAVAILABLE(TakeValuesByNonConstReference, "write `Values& values`, without const",
                         begin() const);

@@ -15,6 +15,5 @@
 namespace mr::hint {
 struct ValuesAreReadOnce_CopyThemIntoAVectorFirst {};
 struct TakeValuesByNonConstReference {};
-struct DereferenceFirstAndThenIncrement {};
 struct OutIsNoStream_CallLineOrText {};
 }  // namespace mr::hint

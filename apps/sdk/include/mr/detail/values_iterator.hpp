@@ -10,7 +10,7 @@
 #include <optional>
 
 #include <mr/detail/unavailable.hpp>
-#include <mr/types.hpp>
+#include <mr/key_parts.hpp>
 
 #define MR_DETAIL_READ_ONCE                                                                \
   "mr::Values can be read only once, from front to back. Use a loop, or copy them first: " \
@@ -22,6 +22,17 @@ namespace mr::detail {
   throw Fatal(Joined({what, ": " MR_DETAIL_READ_ONCE}));
 }
 
+template <class T>
+consteval bool ContainsView() {
+  if constexpr (std::is_void_v<Parts<T>>) {
+    return std::is_same_v<T, View> || std::is_same_v<Element<T>, View>;
+  } else {
+    return []<class... Part>(const std::tuple<Part...>*) {
+      return (ContainsView<Part>() || ...);
+    }(static_cast<const Parts<T>*>(nullptr));
+  }
+}
+
 // An input iterator: all copies share the position of `Range`. The end has no range.
 template <class Range, class V>
 class ValuesIterator {
@@ -29,10 +40,13 @@ class ValuesIterator {
     const V* operator->() const { return std::addressof(value); }
     V value;
   };
-  // The result of it++, unless V is a number: a View would dangle, and a copy may be expensive.
+  // The result of it++ if V contains a View.
   struct Previous {
-    MR_DETAIL_UNAVAILABLE(DereferenceFirstAndThenIncrement,
-                          "read *it first, and then write ++it", operator*() const);
+    [[deprecated("the View in *it++ is no longer valid: read *it first, and then write ++it")]] V
+    operator*() const {
+      return value.value();  // NOLINT(bugprone-unchecked-optional-access): it throws at the end
+    }
+    std::optional<V> value;
   };
 
  public:
@@ -43,6 +57,15 @@ class ValuesIterator {
   using iterator_category = std::input_iterator_tag;
   ValuesIterator() = default;
   explicit ValuesIterator(Range* values) : values_(values), has_seen_end_(values->done()) {}
+  ValuesIterator(const ValuesIterator&) = default;
+  ValuesIterator& operator=(const ValuesIterator&) = default;
+  // The result of Values::end() is const, and a sentinel must be assignable.
+  // NOLINTNEXTLINE(*-unconventional-assign-operator,*-self-assignment,cert-oop54-cpp,*-signature)
+  const ValuesIterator& operator=(const ValuesIterator& other) const {
+    values_ = other.values_;
+    has_seen_end_ = other.has_seen_end_;
+    return *this;
+  }
 
   [[gnu::always_inline]] V operator*() const { return values_->value(); }
   Arrow operator->() const { return {**this}; }
@@ -52,10 +75,10 @@ class ValuesIterator {
     return *this;
   }
   auto operator++(int) {
-    std::conditional_t<std::is_arithmetic_v<V>, std::optional<V>, Previous> previous{};
-    if constexpr (std::is_arithmetic_v<V>) previous = values_->done() ? V() : **this;
+    std::optional<V> previous;
+    if (!values_->done()) previous.emplace(**this);
     ++*this;
-    return previous;
+    return std::conditional_t<ContainsView<V>(), Previous, std::optional<V>>{std::move(previous)};
   }
   bool operator==(std::default_sentinel_t) const {
     return values_ == nullptr || values_->EndsLoop(has_seen_end_);
@@ -77,8 +100,8 @@ class ValuesIterator {
   }
 
  private:
-  Range* values_ = nullptr;
-  bool has_seen_end_ = false;
+  mutable Range* values_ = nullptr;
+  mutable bool has_seen_end_ = false;
 };
 
 }  // namespace mr::detail
@@ -117,6 +140,20 @@ MR_DETAIL_MULTIPASS(stable_sort)
 MR_DETAIL_MULTIPASS(unique)
 MR_DETAIL_MULTIPASS(upper_bound)
 #undef MR_DETAIL_MULTIPASS
+
+// Programs for releases whose end() was a sentinel use this adaptor. The general one has a
+// constructor for each of its two types, which must differ by more than `const`.
+template <class R, class V>
+class common_iterator<mr::detail::ValuesIterator<R, V>, const mr::detail::ValuesIterator<R, V>>
+    : public mr::detail::ValuesIterator<R, V> {
+  using Base = mr::detail::ValuesIterator<R, V>;
+
+ public:
+  common_iterator(Base it = {}) : Base(it) {}  // NOLINT(google-explicit-constructor)
+  common_iterator(default_sentinel_t) {}       // NOLINT(google-explicit-constructor)
+  using Base::operator++;
+  common_iterator& operator++() { return static_cast<common_iterator&>(Base::operator++()); }
+};
 
 template <class R, class V>
 ptrdiff_t distance(mr::detail::ValuesIterator<R, V> first, mr::detail::ValuesIterator<R, V> last) {
