@@ -62,7 +62,9 @@ HdfsClient::HdfsClient(std::string_view authority, const StoreAccess& access,
       user_(UserParameter(access)),
       authority_(authority),
       access_(access),
-      http_(http ? std::move(http) : MakeHttpClient({})) {}
+      http_(http ? std::move(http)
+                 : MakeHttpClient(
+                       {.ca_file = "", .gate = access.gate, .on_hedge = access.on_hedge})) {}
 
 template <class Once>
 auto HdfsClient::Repeat(Once once) const -> decltype(once()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/store/request_gate.h"
 
 namespace mr {
 
@@ -41,6 +43,10 @@ struct HttpAnswer {
 struct HttpSettings {
   std::string ca_file;  // empty = the system's certificates
   bool verify_tls = true;
+  // If set, a GET or HEAD that stalls is hedged within this gate's budget: a duplicate is sent, and
+  // the slower of the two is cancelled. The answer always comes from a single response.
+  std::shared_ptr<RequestGate> gate = nullptr;
+  std::function<void()> on_hedge = nullptr;  // if set, called before each duplicate
 };
 
 // A request whose body is sent piece by piece. One thread.

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "common/base/loopback.h"
@@ -16,6 +17,7 @@
 #include "common/base/shared_library.h"
 #include "common/base/strings.h"
 #include "common/base/user_name.h"
+#include "common/store/hedge_timing.h"
 #include "common/store/http_client.h"
 
 namespace mr {
@@ -39,7 +41,6 @@ struct CurlLibrary : SharedLibrary {
   MR_IMPORT_AS(easy_cleanup, curl_easy_cleanup);
   MR_IMPORT_AS(easy_reset, curl_easy_reset);
   MR_IMPORT_AS(easy_setopt, curl_easy_setopt);
-  MR_IMPORT_AS(easy_perform, curl_easy_perform);
   MR_IMPORT_AS(easy_pause, curl_easy_pause);
   MR_IMPORT_AS(easy_strerror, curl_easy_strerror);
   MR_IMPORT_AS(slist_append, curl_slist_append);
@@ -185,6 +186,16 @@ class Exchange {
     curl_.easy_setopt(handle_, option, value);
   }
 
+  int status() const { return answer_.status; }
+  size_t body_bytes() const { return answer_.written + answer_.body.size(); }
+
+  // Between these two calls, the body is set aside, because another exchange owns `request.into`.
+  void DeferWrites() { deferred_.emplace(); }
+  void ResumeWrites() {
+    std::ranges::copy(*deferred_, into_.begin());
+    deferred_.reset();
+  }
+
   Result<HttpAnswer> Finish(CURLcode code) {
     if (code == CURLE_OK) return std::move(answer_);
     if (too_large_ && !into_.empty() && answer_.status == 200) {
@@ -225,6 +236,7 @@ class Exchange {
     if (header_bytes_ > kHeaderBytesMax) too_large_ = true;
     if (line.starts_with("HTTP/")) {  // another answer begins, for example after "100 Continue"
       answer_ = {};
+      if (deferred_) deferred_->clear();
       const size_t blank = std::min(line.find(' '), line.size() - 1);
       std::from_chars(line.data() + blank + 1, line.data() + line.size(), answer_.status);
     } else if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
@@ -237,7 +249,11 @@ class Exchange {
     if (!into_.empty() && answer_.status / 100 == 2) {
       too_large_ = bytes.size() > into_.size() - answer_.written;
       if (too_large_) return false;
-      std::memcpy(into_.data() + answer_.written, bytes.data(), bytes.size());
+      if (deferred_) {
+        *deferred_ += bytes;
+      } else {
+        std::memcpy(into_.data() + answer_.written, bytes.data(), bytes.size());
+      }
       answer_.written += bytes.size();
       return true;
     }
@@ -250,6 +266,7 @@ class Exchange {
   CURL* const handle_;
   std::string server_;
   std::span<char> into_;
+  std::optional<std::string> deferred_;
   curl_slist* headers_ = nullptr;
   char reason_[CURL_ERROR_SIZE] = "";
   HttpAnswer answer_;
@@ -263,49 +280,115 @@ CURL* NewHandle() {
   return handle;
 }
 
+CURLM* NewMultiHandle() {
+  CURLM* const multi = Curl()->multi_init();
+  if (multi == nullptr) throw std::bad_alloc();
+  return multi;
+}
+
+// The multi handle owns the connections. It runs a request and its hedge on the caller's thread.
+struct CurlHandles {
+  CURLM* multi;
+  CURL* first;
+  CURL* second;
+};
+
 // Handles that no request uses; each keeps its connections. Thread-safe.
 class HandlePool {
  public:
   ~HandlePool() {
     const NoBrokenPipe guard;
-    for (CURL* handle : idle_) Curl()->easy_cleanup(handle);
+    for (const CurlHandles& handles : idle_) {
+      Curl()->easy_cleanup(handles.first);
+      Curl()->easy_cleanup(handles.second);
+      Curl()->multi_cleanup(handles.multi);
+    }
   }
 
   // The most recently used one, whose connection is the most likely to be open still.
-  CURL* Take() {
+  CurlHandles Take() {
     {
       const MutexLock lock(mutex_);
       if (!idle_.empty()) {
-        CURL* const handle = idle_.back();
+        const CurlHandles handles = idle_.back();
         idle_.pop_back();
-        return handle;
+        return handles;
       }
     }
-    return NewHandle();
+    return {NewMultiHandle(), NewHandle(), NewHandle()};
   }
-  void GiveBack(CURL* handle) {
+  void GiveBack(const CurlHandles& handles) {
     const MutexLock lock(mutex_);
-    idle_.push_back(handle);
+    idle_.push_back(handles);
   }
 
  private:
   Mutex mutex_;
-  std::vector<CURL*> idle_ MR_GUARDED_BY(mutex_);
+  std::vector<CurlHandles> idle_ MR_GUARDED_BY(mutex_);
 };
 
-// A handle for the time of one request.
+// Handles for the time of one request.
 class Lease {
  public:
-  explicit Lease(HandlePool& pool) : pool_(pool), handle_(pool.Take()) {}
-  ~Lease() { pool_.GiveBack(handle_); }
+  explicit Lease(HandlePool& pool) : pool_(pool), handles_(pool.Take()) {}
+  ~Lease() { pool_.GiveBack(handles_); }
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
-  CURL* get() const { return handle_; }
+  const CurlHandles& get() const { return handles_; }
 
  private:
   HandlePool& pool_;
-  CURL* const handle_;
+  const CurlHandles handles_;
 };
+
+// An exchange that runs in a multi handle. Destroying it before its end closes its connection.
+struct CurlTransfer {
+  CurlTransfer(CURLM* multi_handle, CURL* easy_handle, const HttpSettings& settings,
+               const HttpRequest& request)
+      : multi(multi_handle), handle(easy_handle), exchange(*Curl(), handle) {
+    exchange.Prepare(settings, request);
+    if (!request.body.empty() || request.method == "PUT" || request.method == "POST")
+      exchange.SetBody(request.body);
+    if (Curl()->multi_add_handle(multi, handle) != CURLM_OK) result = CURLE_FAILED_INIT;
+  }
+  ~CurlTransfer() { Curl()->multi_remove_handle(multi, handle); }
+
+  // Returns true if the transfer has ended, or has completed a step since the last call.
+  bool Advance() { return result.has_value() || progress.Advance(exchange.body_bytes()); }
+
+  // "Not found" and "beyond the end" are ordinary results of a read.
+  bool HasFailed() const {
+    const int status = exchange.status();
+    return result.value_or(CURLE_OK) != CURLE_OK ||
+           (status >= 400 && status != 404 && status != 416);
+  }
+
+  CURLM* const multi;
+  CURL* const handle;
+  Exchange exchange;
+  ReadProgress progress;
+  std::optional<CURLcode> result;  // set when the transfer has ended
+};
+
+// Waits briefly for the network, and then lets curl work on both transfers. `hedge` may be null.
+void PollTransfers(CurlTransfer& primary, CurlTransfer* hedge) {
+  constexpr std::chrono::milliseconds kTimeout(50);
+  const CurlLibrary& curl = *Curl();
+  const Time began = std::chrono::steady_clock::now();
+  const CURLMcode polled =
+      curl.multi_poll(primary.multi, nullptr, 0, int{kTimeout.count()}, nullptr);
+  // Beyond the timeout, this thread was waiting for a processor, and not for the store.
+  const Duration wait = std::min<Duration>(std::chrono::steady_clock::now() - began, kTimeout);
+  primary.progress.AddWait(wait);
+  if (hedge != nullptr) hedge->progress.AddWait(wait);
+  int count = 0;
+  if (polled != CURLM_OK || curl.multi_perform(primary.multi, &count) != CURLM_OK)
+    primary.result = CURLE_RECV_ERROR;
+  while (const CURLMsg* const message = curl.multi_info_read(primary.multi, &count)) {
+    const bool is_hedge = hedge != nullptr && message->easy_handle == hedge->handle;
+    (is_hedge ? *hedge : primary).result = message->data.result;
+  }
+}
 
 // Curl asks for the body with a callback. Between two calls of Append(), it pauses.
 class CurlUpload final : public HttpUpload {
@@ -325,8 +408,7 @@ class CurlUpload final : public HttpUpload {
     exchange_.AddHeader("Transfer-Encoding: chunked");
     exchange_.Set(CURLOPT_READFUNCTION, &GiveBytes);
     exchange_.Set(CURLOPT_READDATA, this);
-    multi_ = curl_.multi_init();
-    if (multi_ == nullptr) throw std::bad_alloc();
+    multi_ = NewMultiHandle();
     curl_.multi_add_handle(multi_, handle_.get());
   }
   ~CurlUpload() override {
@@ -415,11 +497,11 @@ class CurlClient final : public HttpClient {
                   StrCat("the address ", server, " has an empty port"));
     const NoBrokenPipe guard;
     const Lease lease(pool_);
-    Exchange exchange(*Curl(), lease.get());
-    exchange.Prepare(settings_, request);
-    if (!request.body.empty() || request.method == "PUT" || request.method == "POST")
-      exchange.SetBody(request.body);
-    return exchange.Finish(Curl()->easy_perform(lease.get()));
+    if (settings_.gate && !request.once && (request.method == "GET" || request.method == "HEAD"))
+      return DoHedged(lease.get(), request);
+    CurlTransfer transfer(lease.get().multi, lease.get().first, settings_, request);
+    while (!transfer.result) PollTransfers(transfer, nullptr);
+    return transfer.exchange.Finish(*transfer.result);
   }
 
   Result<std::unique_ptr<HttpUpload>> Begin(const HttpRequest& request) override {
@@ -428,8 +510,47 @@ class CurlClient final : public HttpClient {
   }
 
  private:
+  // The first transfer to complete a step wins, so a hedge buffers only the start of its body.
+  Result<HttpAnswer> DoHedged(const CurlHandles& handles, const HttpRequest& request) {
+    auto primary = std::make_unique<CurlTransfer>(handles.multi, handles.first, settings_, request);
+    std::unique_ptr<CurlTransfer> hedge;
+    Duration backoff{};
+    while (!primary->result) {
+      if (primary->progress.IsStalled(std::max(Delay(), backoff)) && settings_.gate->AdmitHedge()) {
+        if (settings_.on_hedge) settings_.on_hedge();
+        backoff = 2 * primary->progress.current_step();
+        hedge.reset();  // an earlier hedge has stalled too, and holds the spare handle
+        CURL* const spare = primary->handle == handles.first ? handles.second : handles.first;
+        hedge = std::make_unique<CurlTransfer>(handles.multi, spare, settings_, request);
+        hedge->exchange.DeferWrites();
+      }
+      PollTransfers(*primary, hedge.get());
+      if (primary->Advance()) {
+        hedge.reset();
+      } else if (hedge && hedge->HasFailed()) {
+        hedge.reset();
+        settings_.gate->EmptyHedgeBudget();
+      } else if (hedge && hedge->Advance()) {
+        primary = std::exchange(hedge, nullptr);
+        primary->exchange.ResumeWrites();
+      }
+    }
+    if (!primary->HasFailed()) {
+      const MutexLock lock(mutex_);
+      hedge_delay_.AddRead(primary->progress.longest_step());
+    }
+    return primary->exchange.Finish(*primary->result);
+  }
+
+  Duration Delay() {
+    const MutexLock lock(mutex_);
+    return hedge_delay_.delay();
+  }
+
   const HttpSettings settings_;
   HandlePool pool_;
+  Mutex mutex_;
+  HedgeDelay hedge_delay_ MR_GUARDED_BY(mutex_);
 };
 
 }  // namespace

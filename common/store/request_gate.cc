@@ -15,6 +15,7 @@ uint64_t RequestLimit::Begin() {
 void RequestLimit::End(uint64_t ticket, bool is_overloaded) {
   DCHECK_GT(in_flight_, 0u);
   const uint32_t load = in_flight_--;
+  hedge_credits_ = is_overloaded ? 0 : std::min(hedge_credits_ + 1, kHedgeCreditsMax);
   // A request from before the last decrease says nothing about the present limit.
   if (ticket != decreases_) return;
   if (is_overloaded) {
@@ -26,6 +27,22 @@ void RequestLimit::End(uint64_t ticket, bool is_overloaded) {
     ++limit_;
     answers_ = 0;
   }
+}
+
+bool RequestLimit::AdmitHedge() {
+  if (!has_room() || hedge_credits_ < kCreditsPerHedge) return false;
+  hedge_credits_ -= kCreditsPerHedge;
+  return true;
+}
+
+bool RequestGate::AdmitHedge() {
+  const MutexLock lock(mutex_);
+  return limit_.AdmitHedge();
+}
+
+void RequestGate::EmptyHedgeBudget() {
+  const MutexLock lock(mutex_);
+  limit_.EmptyHedgeBudget();
 }
 
 RequestGate::Pass::Pass(RequestGate& gate) : gate_(gate) {

@@ -19,7 +19,16 @@ class RequestLimit {
   uint64_t Begin();
   void End(uint64_t ticket, bool is_overloaded);
 
+  // Charges one hedge to a budget that responses refill and overload empties. Returns false if the
+  // budget is spent, or if the limit is reached.
+  bool AdmitHedge();
+  void EmptyHedgeBudget() { hedge_credits_ = 0; }
+
  private:
+  static constexpr uint32_t kCreditsPerHedge = 20;  // each response earns one credit
+  static constexpr uint32_t kHedgeCreditsMax = 8 * kCreditsPerHedge;
+
+  uint32_t hedge_credits_ = kHedgeCreditsMax;
   uint32_t limit_ = kMax;
   uint32_t in_flight_ = 0;
   uint32_t answers_ = 0;    // since the limit has changed
@@ -44,6 +53,10 @@ class RequestGate {
     uint64_t ticket_ = 0;
     bool is_overloaded_ = false;
   };
+
+  // See RequestLimit. A hedge shares the Pass of the request that it duplicates.
+  bool AdmitHedge();
+  void EmptyHedgeBudget();
 
  private:
   Mutex mutex_;

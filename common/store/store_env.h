@@ -29,6 +29,8 @@ struct StoreAccess {
   std::function<void()> on_request = nullptr;
   // If set, called before each repetition with a text such as "s3://b/k: 503 SlowDown". Any thread.
   std::function<void(const std::string& why)> on_retry = nullptr;
+  // If set, called instead of on_request before a stalled read is duplicated. Any thread.
+  std::function<void()> on_hedge = nullptr;
   // Copies share it, so all clients of a process have one limit together.
   std::shared_ptr<RequestGate> gate = std::make_shared<RequestGate>();
 };

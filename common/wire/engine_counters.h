@@ -58,6 +58,7 @@ inline constexpr EngineCounter kEngineCounters[] = {
     {"mr.output_broken_rows", "Rows of TSV output with a TAB or line break inside a field."},
     {"mr.store_requests", "Requests to s3:// and hdfs://."},
     {"mr.store_retries", "Those that were repeated because the store was not available."},
+    {"mr.store_hedges", "Requests that duplicated a stalled read."},
     {"mr.cpu_ms", "CPU time of the tasks, in milliseconds."},
 };
 

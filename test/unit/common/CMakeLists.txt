@@ -28,7 +28,7 @@ mr_test(unit_common_http SOURCES web/http/access_test.cc web/http/connection_tab
   DEPS mr_common_http PkgConfig::HTTPLIB ZLIB::ZLIB)
 mr_test(unit_common_page SOURCES web/page/page_test.cc DEPS mr_common_page)
 mr_test(unit_common_store
-  SOURCES store/credentials_test.cc store/hdfs_env_test.cc store/http_client_test.cc store/http_tls_test.cc store/read_ahead_test.cc store/retry_test.cc store/s3_address_test.cc store/s3_env_test.cc
+  SOURCES store/credentials_test.cc store/hdfs_env_test.cc store/hedged_read_test.cc store/http_client_test.cc store/http_tls_test.cc store/read_ahead_test.cc store/retry_test.cc store/s3_address_test.cc store/s3_env_test.cc
     store/s3_store_test.cc store/s3_xml_test.cc store/sigv4_test.cc store/store_kinds_test.cc store/webhdfs_test.cc
   DEPS mr_common_store PkgConfig::HTTPLIB)
 mr_test(s3_server SOURCES store/s3_server_test.cc DEPS mr_common_store NOT_MAIN)

@@ -204,6 +204,10 @@ void AttemptRunner::ReachStores(const wire::JobConfig& config) {
   if (data_env_) return;  // all attempts of this process belong to one job
   StoreAccess access{config.stores, config.user, find_keys_};
   access.on_request = [this] { ++store_requests_; };
+  access.on_hedge = [this] {
+    ++store_requests_;
+    ++store_hedges_;
+  };
   // The attempt is alive while it waits, and `mrsubmit tasks` shows why.
   access.on_retry = [this](const std::string& why) {
     ++store_retries_;
@@ -219,6 +223,7 @@ void AttemptRunner::CountStoreRequests(wire::Counters& counters) {
   if (const int64_t requests = store_requests_.exchange(0))
     counters["mr.store_requests"] = requests;
   if (const int64_t retries = store_retries_.exchange(0)) counters["mr.store_retries"] = retries;
+  if (const int64_t hedges = store_hedges_.exchange(0)) counters["mr.store_hedges"] = hedges;
 }
 
 void AttemptRunner::ResetBlackBox(const AttemptId& attempt) {

@@ -76,8 +76,9 @@ class AttemptRunner {
   std::unique_ptr<Env> data_env_;
   std::unique_ptr<Env> output_env_;
   const FindKeys find_keys_;
-  std::atomic<int64_t> store_requests_ = 0;  // these two: of the current attempt
+  std::atomic<int64_t> store_requests_ = 0;  // these three: of the current attempt
   std::atomic<int64_t> store_retries_ = 0;
+  std::atomic<int64_t> store_hedges_ = 0;
   std::optional<bool> has_files_;  // whether files came with the plugin; none: not known yet
   std::set<std::string> side_directories_;  // see CopySideFiles()
   const Clock& clock_;

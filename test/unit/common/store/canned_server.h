@@ -21,6 +21,7 @@ namespace mr::test {
 struct SeenRequest {
   std::string head;  // request line and headers, with their line ends
   std::string body;  // chunked bodies are decoded
+  int socket = -1;   // for a handler that sends its answer in several parts
   std::string Line() const { return head.substr(0, head.find('\r')); }
   // Empty if there is no such header. `name` is in lower case.
   std::string Header(const std::string& name) const {
@@ -130,6 +131,7 @@ class CannedServer {
 
   bool ServeOne(int socket, std::string& buffer) {
     SeenRequest request;
+    request.socket = socket;
     if (!TakeThrough(socket, buffer, "\r\n\r\n", request.head)) return false;
     const std::string size = request.Header("content-length");
     if (!size.empty() && !TakeBytes(socket, buffer, std::stoul(size), request.body)) return false;
