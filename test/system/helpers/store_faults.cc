@@ -15,6 +15,8 @@
 //             the first request of this kind creates PORT_FILE.held and reaches the server when
 //             PORT_FILE.go exists, whether or not its sender is still there
 //   delay=MS  each request waits this long before it reaches the server
+//   stall=N   one of every N requests waits 5 s longer; seed=S chooses them, and PORT_FILE.stalls
+//             lists them
 //   limit=N   a request is refused with 503 if N others are in flight
 //   log=FILE  appends "METHOD TARGET IN_FLIGHT" for each request when it arrives; the number
 //             includes the request itself
@@ -33,6 +35,7 @@
 #include <fstream>
 #include <mutex>
 #include <optional>
+#include <random>
 #include <set>
 #include <string>
 #include <string_view>
@@ -192,6 +195,17 @@ Fate FateOf(const std::string& head) {
   return reads && faults.contains("slow") ? Fate::kSlow : Fate::kPass;
 }
 
+bool DrawStall() {
+  static std::mutex mutex;
+  static std::mt19937_64 random(std::strtoull(Setting("seed").c_str(), nullptr, 10));
+  static const uint64_t period = std::strtoull(Setting("stall").c_str(), nullptr, 10);
+  static uint64_t requests = 0, chosen = 0;
+  if (period == 0) return false;
+  const std::lock_guard lock(mutex);
+  if (requests % period == 0) chosen = requests + random() % period;
+  return requests++ == chosen;
+}
+
 void HoldIfAsked(const std::string& head) {
   static std::once_flag once;
   const auto is = [&](std::string_view method, std::string_view argument) {
@@ -254,6 +268,11 @@ void Serve(int accepted, uint16_t server_port) {
     }
     const Fate fate = in_flight->is_over_limit() ? Fate::kBusy : FateOf(request.head);
     std::this_thread::sleep_for(delay);
+    if (DrawStall()) {
+      std::ofstream(port_file + ".stalls", std::ios::app)
+          << request.head.substr(0, request.head.find('\r')) << std::endl;
+      std::this_thread::sleep_for(std::chrono::seconds(5));
+    }
     if (fate == Fate::kResetBefore) return Break(client.descriptor());
     if (fate == Fate::kBusy || fate == Fate::kHiddenError) {
       in_flight.reset();
