@@ -216,8 +216,8 @@ struct RegisterRequest {
   std::string data_endpoint;  // of its segment server
   uint64_t memory_bytes = 0;
   std::map<std::string, std::string> labels;
-  std::vector<AttemptId> running;  // inventory, after a lost session
-  std::vector<AttemptId> map_outputs;
+  std::vector<AttemptId> running;      // inventory, after a lost session
+  std::vector<AttemptId> map_outputs;  // also in `running` until their outcomes are recorded
   uint64_t log_head_bytes = 0;  // how much of the start and the end of each attempt's log is kept
   uint64_t log_tail_bytes = 0;
   // Identifies its scratch directory, which it has locked. So an earlier worker with the same one
@@ -278,9 +278,10 @@ struct ReportRequest {
   std::optional<ResourceSample> resources = {};  // each sample is in one report only
   std::vector<CopyOutcome> copied = {};          // answers to ReportResponse::copies
   GpuRoom gpu_room = {};
+  std::vector<AttemptId> lost_outputs = {};  // map outputs whose files are missing or damaged
   MR_FIELDS(ReportRequest, worker, draining, scratch_free_bytes, progress, outcomes,
             commit_requests, leaving, trouble, stuck_slots, logs, now_unix_ms, seen_files,
-            compared_maps, queued, returned, resources, copied, gpu_room)
+            compared_maps, queued, returned, resources, copied, gpu_room, lost_outputs)
 };
 
 using RequestBody =
@@ -498,6 +499,12 @@ struct NotLeaderResponse {
   MR_FIELDS(NotLeaderResponse, endpoint, term)
 };
 
+struct ServedJob {
+  JobId job;
+  KeyPair job_key;  // as in Assignment
+  MR_FIELDS(ServedJob, job, job_key)
+};
+
 struct RegisterResponse {
   static constexpr uint8_t kTag = 20;
   WorkerRef worker;
@@ -507,8 +514,10 @@ struct RegisterResponse {
   std::vector<AttemptId> keep_outputs;  // delete all others
   // Not only the cluster's owner may submit jobs, so tasks may run code of others.
   bool others_submit = false;
+  // The jobs of keep_running and keep_outputs. A restarted worker does not know their keys.
+  std::vector<ServedJob> served_jobs = {};
   MR_FIELDS(RegisterResponse, worker, lease_ms, heartbeat_ms, keep_running, keep_outputs,
-            others_submit)
+            others_submit, served_jobs)
 };
 
 enum class WorkVerdict : uint8_t {
@@ -528,7 +537,9 @@ struct WorkResponse {
   // Of the assignments. If it is the request's `known_config`, the first one lacks `config` too.
   ConfigVersion config_version = {};
   std::optional<FinishPage> finish_page = {};  // for a waiting finish task
-  MR_FIELDS(WorkResponse, verdict, assignments, updates, config_version, finish_page)
+  // As in ReportResponse, from a coordinator that stops before the next report.
+  std::vector<JobId> ended_jobs = {};
+  MR_FIELDS(WorkResponse, verdict, assignments, updates, config_version, finish_page, ended_jobs)
 };
 
 struct ReportResponse {

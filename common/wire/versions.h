@@ -43,6 +43,10 @@ inline constexpr Addition kAdditions[] = {
     {3, "Failure", "evicted_copies"},
     {3, "JobConfig", "csv_escape"},
     {3, "LawReport", "counters"},
+    {3, "RegisterResponse", "served_jobs"},
+    {3, "ReportRequest", "lost_outputs"},
+    {3, "WorkResponse", "ended_jobs"},
+    {3, "WorkerView", "outputs_lost"},
 };
 
 }  // namespace mr::wire

@@ -169,10 +169,11 @@ struct WorkerView {
   std::optional<ResourceSample> resources = {};
   std::vector<std::string> gpus = {};  // the devices that it offers
   uint32_t busy_gpu_milli = 0;         // occupied by its attempts, in thousandths of a device
+  uint32_t outputs_lost = 0;  // map outputs of unfinished jobs that it has lost without a copy
   MR_FIELDS(WorkerView, ref, name, host, version, alive, draining, slots, busy, last_seen_unix_ms,
             tasks_completed, tasks_failed, scratch_free_bytes, labels, taken_out, note,
             outputs_held, quarantined, abi_major, abi_minor, data_endpoint, clock_ahead_ms,
-            taken_out_by, sandbox, resources, gpus, busy_gpu_milli)
+            taken_out_by, sandbox, resources, gpus, busy_gpu_milli, outputs_lost)
 };
 
 // An attempt that a worker runs, or has in its queue.
