@@ -8,8 +8,10 @@
 //   s3_tool ls URL             prints all keys that begin with the URL's, one per line
 //   s3_tool uploads URL        the same for open uploads
 //   s3_tool rm URL             removes all objects that begin with it
+//   s3_tool cost URL MB        writes and reads that much, and prints the CPU seconds per GB of each
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <iostream>
 #include <iterator>
 #include <string>
@@ -46,7 +48,27 @@ Status UploadDirectory(ObjectStore& store, const std::string& prefix,
   });
 }
 
-Status Run(const std::string& verb, const std::string& where, const std::string& directory) {
+// The requests have the sizes that tasks use: a part for each write, and 8 MiB for each read.
+Status PrintCost(ObjectStore& store, const std::string& key, uint64_t total_bytes) {
+  const std::string part(store.part_bytes(), 'x');
+  std::string piece(8u << 20, ' ');
+  const auto print = [&](size_t request_bytes, const auto& request) -> Status {
+    MR_RETURN_IF_ERROR(request());  // loads libcurl, and connects
+    const std::clock_t began = std::clock();
+    uint64_t done = 0;
+    for (; done < total_bytes; done += request_bytes) MR_RETURN_IF_ERROR(request());
+    const double seconds = static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
+    std::cout << seconds * 1e9 / static_cast<double>(done) << "\n";
+    return {};
+  };
+  MR_RETURN_IF_ERROR(
+      print(part.size(), [&] { return store.Put(key, part, IfExists::kReplace, {}); }));
+  MR_RETURN_IF_ERROR(print(piece.size(), [&] { return store.Get(key, 0, piece, ""); }));
+  if (!part.starts_with(piece)) return Fail(ErrorCode::kDataLoss, "the store returned wrong bytes");
+  return {};
+}
+
+Status Run(const std::string& verb, const std::string& where, const std::string& argument) {
   StoreAccess access;
   const char* const endpoint = std::getenv("MR_S3_ENDPOINT");
   access.settings.s3.emplace_back();
@@ -61,7 +83,8 @@ Status Run(const std::string& verb, const std::string& where, const std::string&
     const std::string body{std::istreambuf_iterator<char>(std::cin), {}};
     return store->Put(place.path, body, IfExists::kReplace, {}).map([](const auto&) {});
   }
-  if (verb == "upload") return UploadDirectory(*store, place.path + "/", directory);
+  if (verb == "upload") return UploadDirectory(*store, place.path + "/", argument);
+  if (verb == "cost") return PrintCost(*store, place.path, std::stoull(argument) * 1'000'000);
   if (verb == "get") {
     MR_ASSIGN_OR_RETURN(const ObjectInfo info, store->Head(place.path));
     std::string body(info.size_bytes, '\0');
@@ -86,8 +109,9 @@ Status Run(const std::string& verb, const std::string& where, const std::string&
 }  // namespace mr
 
 int main(int argc, char** argv) {
-  if (argc < 3 || argc != (std::string(argv[1]) == "upload" ? 4 : 3)) return 2;
-  const mr::Status done = mr::Run(argv[1], argv[2], argc == 4 ? argv[3] : "");
+  const std::string verb = argc > 1 ? argv[1] : "";
+  if (argc != (verb == "upload" || verb == "cost" ? 4 : 3)) return 2;
+  const mr::Status done = mr::Run(verb, argv[2], argc == 4 ? argv[3] : "");
   if (!done) std::cerr << "s3_tool: " << done.error().text << "\n";
   return done ? 0 : 1;
 }

@@ -146,6 +146,11 @@ def task_step(results: Results, sort: Sort) -> tuple[str, str, float]:
     return "a machine's tasks", formula, (sort.gb * per_gb + sort.segments * segment) / CORES
 
 
+def reduce_scratch(part: float, machines: int) -> float:
+    """Bounds a reduce's files: fetched segments, and the input and output of a merge pass."""
+    return part * (1 - 1 / machines) + 2 * part
+
+
 def show(value: float, unit: str = "s") -> str:
     if unit == "s" and 0 < value < 1:
         value, unit = (value * 1e6, "µs") if value < 1e-3 else (value * 1e3, "ms")

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import churn_rows
 import coordinator_rows
+import scratch_rows
 import segment_rows
 import sort_rows
 import store
@@ -27,10 +28,13 @@ ROWS = {
     "slow_disk": segment_rows.slow_disk,
     "store_plan": store_rows.store_plan,
     "store_small": store_rows.store_small,
+    "store_stalls": store_rows.store_stalls,
+    "store_tls": store_rows.store_tls,
     "store_parquet": store_rows.store_parquet,
     "store_commit": store_rows.store_commit,
     "even_parts": sort_rows.even_parts,
     "big_sort": sort_rows.big_sort,
+    "scratch_peak": scratch_rows.scratch_peak,
     "largest_job": coordinator_rows.largest_job,
     "wide_peers": sort_rows.wide_peers,
     "churn_peers": churn_rows.churn_peers,

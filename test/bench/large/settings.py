@@ -32,6 +32,9 @@ class Settings:
     small_objects: int = 10_000
     parquet_files: int = 40
     committed_parts: int = 1000
+    requests_per_stall: int = 385
+    stall_seeds: int = 3
+    transfer_mb: int = 1000
 
     sorted_parts: int = 10_000
     sort_mb: int = 1000
@@ -49,13 +52,14 @@ class Settings:
 # seconds to start a worker.
 OF_ROW = {
     "churn": "limit_s=75",
+    "store_stalls": "small_objects=2000",
     "wide_peers": "workers=2 tasks=200 wide_mb=100 limit_s=60",
     "churn_peers": "workers=2 life_s=20 notice_s=2 phase_s=15 limit_s=60",
     "store_peers": "small_objects=200 parquet_files=10 limit_s=45",
 }
 QUICK = (
     "tasks=50 few_tasks=5 wide_mb=10 phase_s=2 large_objects=20 small_objects=50 parquet_files=2 "
-    "committed_parts=20 sorted_parts=100 sort_mb=10 big_sort_mb=50 "
+    "committed_parts=20 sorted_parts=100 sort_mb=10 big_sort_mb=50 stall_seeds=1 transfer_mb=10 "
     "segment_outputs=70 segment_reduces=100 disk_delay_ms=1 "
     "job_inputs=1000 job_maps=1000 job_reduces=100 simulated_workers=20"
 )

@@ -24,6 +24,18 @@ class Store:
         # With these variables, Millrace's programs go to the server itself.
         self.direct = {"MR_S3_ENDPOINT": f"http://127.0.0.1:{self._port}"}
 
+    def enable_tls(self) -> None:
+        """Call it before start(). The proxies cannot reach such a server."""
+        directory = self._processes.directory
+        certificate = directory / "public.crt"
+        subject = "-subj", "/CN=benchmark", "-addext", "subjectAltName=IP:127.0.0.1"
+        files = "-keyout", directory / "private.key", "-out", certificate
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", *subject, *files)
+        self.direct = {
+            "MR_S3_ENDPOINT": f"https://127.0.0.1:{self._port}",
+            "AWS_CA_BUNDLE": str(certificate),
+        }
+
     def start(self) -> None:
         self._processes.env |= {
             "MINIO_ROOT_USER": ENVIRONMENT["AWS_ACCESS_KEY_ID"],
@@ -34,7 +46,8 @@ class Store:
         }
         addresses = "--address", f"127.0.0.1:{self._port}", "--console-address", "127.0.0.1:0"
         data = self._processes.directory / "data"
-        server = self._processes.start("store", "minio", "server", "--quiet", *addresses, data)
+        options = "--quiet", f"--certs-dir={self._processes.directory}", *addresses
+        server = self._processes.start("store", "minio", "server", *options, data)
         self._processes.wait_for_start(server, self._make_bucket)
 
     def _make_bucket(self) -> bool:
@@ -44,16 +57,21 @@ class Store:
             return True
         return False
 
-    def proxy(self, delay_ms: int) -> str:
-        """Returns an endpoint at which each request takes this much longer."""
-        name = f"proxy-{delay_ms}"
+    def proxy(self, delay_ms: int, *faults: str) -> str:
+        """Returns an endpoint with this latency. `faults` are further options of store_proxy."""
+        name = "-".join([f"proxy-{delay_ms}", *faults])
         port = self._processes.directory / f"{name}.port"
         if not port.exists():
             proxy = self._processes.start(
-                name, "store_proxy", port, self._port, f"delay={delay_ms}"
+                name, "store_proxy", port, self._port, f"delay={delay_ms}", *faults
             )
             self._processes.wait_for_start(proxy, lambda: port.exists() and port.stat().st_size > 0)
         return f"http://127.0.0.1:{int(port.read_text())}"
+
+    def stalls(self) -> int:
+        """Returns how many requests the proxies have stalled."""
+        logs = self._processes.directory.glob("*.stalls")
+        return sum(len(log.read_text().splitlines()) for log in logs)
 
     def upload(self, directory: Path) -> str:
         """Returns the URL below which the directory's files are."""

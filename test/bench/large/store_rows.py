@@ -1,4 +1,4 @@
-"""The rows with a slow store: store_plan, store_small, store_parquet, store_commit, store_peers."""
+"""The rows whose names begin with store_. Each starts an S3 server."""
 
 import os
 import time
@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
+from statistics import mean
 from typing import Any
 
 from clusters import Cluster, Job, Millrace, running
@@ -21,7 +22,7 @@ from jobs import (
     measure,
     parts_of,
 )
-from processes import Word, run
+from processes import Processes, Word, run
 from store import Store, slow_store
 
 # An object is large if it has several splits. Small splits spare the row an upload of terabytes.
@@ -116,6 +117,46 @@ def store_small(bench: Bench) -> None:
             outcome = reading.run(cluster, "out", settings.limit_s)
     figure(f"{reading.title}, {settings.store_slots} slots", "s", outcome.wall_s)
     figure("listing, per object", "s", plan_s / settings.small_objects)
+
+
+def store_stalls(bench: Bench) -> None:
+    """Runs with and without stalls alternate. Each has new task processes."""
+    settings = bench.settings
+    healthy_s: list[float] = []
+    stalled_s: list[float] = []
+    with slow_store(bench.work / "store", settings.latency_ms) as store:
+        reading = small_objects(bench.work / "small", store, settings.small_objects)
+        for seed in range(1, settings.stall_seeds + 1):
+            for period, times in (0, healthy_s), (settings.requests_per_stall, stalled_s):
+                faults = f"stall={period}", f"seed={seed}"
+                os.environ["AWS_ENDPOINT_URL"] = store.proxy(settings.latency_ms, *faults)
+                cluster = Millrace(bench.work / f"cluster-{seed}-{period}")
+                with running(cluster, settings.store_slots):
+                    times.append(reading.run(cluster, "out", settings.limit_s).wall_s)
+        stalls = store.stalls()
+    work = f"{reading.title}, {100 / settings.requests_per_stall:.2g} % of requests stall"
+    figure(work, "s", mean(stalled_s), "without stalls", mean(healthy_s))
+    figure("stalls in each run", "requests", stalls / settings.stall_seeds)
+
+
+def transfer_costs(bench: Bench, tls: bool) -> list[float]:
+    """Returns the client's CPU seconds per GB written, and per GB read."""
+    processes = Processes(bench.work / ("https" if tls else "http"))
+    try:
+        store = Store(processes)
+        if tls:
+            store.enable_tls()
+        store.start()
+        costs = run("s3_tool", "cost", "s3://box/k", bench.settings.transfer_mb, env=store.direct)
+        return [float(cost) for cost in costs.split()]
+    finally:
+        processes.stop()
+
+
+def store_tls(bench: Bench) -> None:
+    https, http = transfer_costs(bench, tls=True), transfer_costs(bench, tls=False)
+    for verb, https_s, http_s in zip(("written", "read"), https, http):
+        figure(f"CPU time per GB {verb}, HTTPS", "s", https_s, "HTTP", http_s)
 
 
 def store_parquet(bench: Bench) -> None:
