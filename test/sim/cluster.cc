@@ -22,10 +22,11 @@ constexpr Duration kHealingTime = minutes(10);
 constexpr Duration kDeathsTime = minutes(10);
 constexpr uint64_t kMaxEvents = 3'000'000;
 
-std::unique_ptr<Coordinator> MakeCoordinator(World& world, Network& network,
-                                             const Options& options) {
-  if (options.members > 1) return std::make_unique<CoordinatorGroup>(world, network, options);
-  return std::make_unique<CoordinatorNode>(world, network, options);
+std::unique_ptr<Coordinator> MakeCoordinator(World& world, Network& network, const Options& options,
+                                             WasteCheck& waste) {
+  if (options.members > 1)
+    return std::make_unique<CoordinatorGroup>(world, network, options, waste);
+  return std::make_unique<CoordinatorNode>(world, network, options, waste);
 }
 
 }  // namespace
@@ -35,7 +36,7 @@ Cluster::Cluster(const Options& options, bool trace)
       world_(options.seed, trace),
       network_(world_, options_),
       output_files_(world_),
-      coordinator_(MakeCoordinator(world_, network_, options_)) {
+      coordinator_(MakeCoordinator(world_, network_, options_, waste_)) {
   for (uint32_t i = 0; i < options_.workers; ++i)
     workers_.push_back(std::make_unique<WorkerNode>(world_, options_, *this, i + 1));
   PlanJobs();
@@ -63,7 +64,11 @@ Verdict Cluster::Run() {
   if (options_.life > Duration{}) ReplaceInTurn(0);
   world_.After(options_.chaos, nullptr, [this] { MendEverything(); });
   const auto go_until = [&](const auto& done) {
-    while (!done() && world_.problems().empty() && world_.events() < kMaxEvents) world_.Step();
+    while (!done() && world_.problems().empty() && world_.events() < kMaxEvents) {
+      world_.Step();
+      waste_.absences().SetClockSpeed(coordinator_->ClockSpeed());
+      if (chaos_ && options_.overlap > 0) AimAtTransitions();
+    }
   };
   go_until([&] {
     const Duration limit = std::max(options_.chaos, last_death_) + kHealingTime;
@@ -87,7 +92,8 @@ Verdict Cluster::Run() {
           output_files_.replaced(),
           options_.forgets ? std::vector<test::Operation>() : history_.operations(),
           convictions_,
-          copy_store_.reads()};
+          copy_store_.reads(),
+          pairs_};
 }
 
 Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
@@ -100,6 +106,14 @@ Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
     return worker->Serve(map);
   }
   return Fetched::kSilence;  // the process of this endpoint has ended
+}
+
+// A process that has ended gets no blame: its successor has a whole lease to offer the files.
+void Cluster::OnFetchTimeout(const AttemptId& reduce, const std::string& endpoint) {
+  for (const auto& worker : workers_) {
+    if (worker->endpoint() == endpoint && worker->up())
+      waste_.OnUnreachable(worker->host(), reduce);
+  }
 }
 
 std::optional<TaskFault> Cluster::FaultOf(const wire::Assignment& assignment) const {

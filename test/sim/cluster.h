@@ -35,6 +35,7 @@ struct Verdict {
   // For each job that a task has failed by killing workers: how many it has killed.
   std::vector<uint32_t> convictions;
   uint64_t copies_read = 0;
+  FaultPairs pairs;
 };
 
 // Clients and operators resend a request after this time without an answer.
@@ -80,9 +81,11 @@ class Cluster final : public Surroundings {
   void Ask(HostId from, std::string bytes, std::function<void(std::string)> arrived) override {
     coordinator_->Ask(from, std::move(bytes), std::move(arrived));
   }
+  void OnFetchTimeout(const AttemptId& reduce, const std::string& endpoint) override;
   Fetched Fetch(HostId from, const std::string& endpoint, const AttemptId& map) override;
   OutputFiles& output_files() override { return output_files_; }
   CopyStore& copy_store() override { return copy_store_; }
+  WasteCheck& waste() override { return waste_; }
   void CrashCoordinator() override { coordinator_->CrashForAWhile(); }
   bool chaos() const override { return chaos_; }
   bool WasGranted(const AttemptId& attempt) const override {
@@ -133,7 +136,11 @@ class Cluster final : public Surroundings {
 
   // nemesis.cc
   void ScheduleFault();
+  std::vector<Coordinator::Fault> Faults();
   void BreakSomething();
+  Transitions TransitionsOf(const WorkerNode& worker) const;
+  Transitions CurrentTransitions() const;
+  void AimAtTransitions();
   WorkerNode& AnyWorker();
   void ReplaceInTurn(size_t turn);
   void CheckChurn();
@@ -143,7 +150,12 @@ class Cluster final : public Surroundings {
   World world_;
   Network network_;
   OutputFiles output_files_;
-  CopyStore copy_store_{world_};
+  WasteCheck waste_{world_, options_};
+  CopyStore copy_store_{world_, waste_};
+  Transitions transitions_;       // after the last event
+  std::optional<size_t> target_;  // the transition at which the current fault is aimed
+  FaultPairs pairs_;
+  std::multiset<HostId> drained_;
   uint64_t map_runs_ = 0;  // that have reached their end
   bool chaos_ = true;
   Duration last_death_{};  // of a worker that a task has killed

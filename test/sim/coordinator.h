@@ -17,7 +17,7 @@ class Coordinator {
   // Gets an encoded response.
   using Answer = std::function<void(std::string bytes)>;
   struct Fault {
-    uint32_t weight = 0;  // compared with that of other faults; 0 = never in this run
+    uint32_t Options::*weight;  // compared with that of other faults; 0 = never in this run
     std::function<void()> happen;
   };
 
@@ -29,6 +29,8 @@ class Coordinator {
   virtual std::string NameOf(HostId host) const = 0;
   // The core that decides at the moment; null: there is none.
   virtual const coordinator::CoordinatorCore* core() const = 0;
+  // How fast leases run out, in percent of true time; 0 while no core runs.
+  virtual int64_t ClockSpeed() const = 0;
   // The newest known state, also while no core runs.
   virtual const coordinator::State& state() const = 0;
   // Whether the attempt was ever durably granted its commit.

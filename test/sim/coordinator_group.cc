@@ -42,15 +42,22 @@ uint64_t NodeOf(const std::string& endpoint) {
 
 }  // namespace
 
-CoordinatorGroup::CoordinatorGroup(World& world, Network& network, const Options& options)
+CoordinatorGroup::CoordinatorGroup(World& world, Network& network, const Options& options,
+                                   WasteCheck& waste)
     : world_(world),
       network_(network),
       options_(options),
+      waste_(waste),
       group_(world, std::bind_front(&CoordinatorGroup::Carry, this),
              {MinorsOf(options), CoreOptionsOf(options), options.step_cost, options.segment_bytes,
               options.snapshot_log_bytes}) {
   for (const uint64_t node : group_.nodes())
     group_.member(node).set_slowest_sync(options.sync_time);
+  group_.rules().WatchAnswers([this](const wire::Response& response) {
+    const std::vector<wire::Record>& records = group_.rules().committed();
+    while (records_checked_ < records.size()) waste_.OnRecord(records[records_checked_++]);
+    waste_.OnAnswer(response);
+  });
   if (options.upgrades) PlanUpgrade();
   world_.After(seconds(1), nullptr, [this] { EverySecond(); });
 }
@@ -146,6 +153,16 @@ void CoordinatorGroup::Hear(const Question& question, const std::string& member,
 const coordinator::CoordinatorCore* CoordinatorGroup::core() const {
   const uint64_t leader = group_.leader();
   return leader == 0 ? nullptr : group_.member(leader).lead()->core();
+}
+
+int64_t CoordinatorGroup::ClockSpeed() const {
+  int64_t fastest = 0;
+  for (const uint64_t node : group_.nodes()) {
+    const GroupMember& member = group_.member(node);
+    if (member.up() && member.lead()->core() != nullptr)
+      fastest = std::max(fastest, member.clock_speed());
+  }
+  return fastest;
 }
 
 const coordinator::State& CoordinatorGroup::state() const {

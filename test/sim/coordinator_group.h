@@ -13,17 +13,19 @@
 #include "test/sim/group/group.h"
 #include "test/sim/member_links.h"
 #include "test/sim/options.h"
+#include "test/sim/waste_check.h"
 #include "test/sim/world.h"
 
 namespace mr::sim {
 
 class CoordinatorGroup final : public Coordinator {
  public:
-  CoordinatorGroup(World& world, Network& network, const Options& options);
+  CoordinatorGroup(World& world, Network& network, const Options& options, WasteCheck& waste);
 
   void Ask(HostId from, std::string bytes, Answer answer) override;
   std::string NameOf(HostId host) const override { return PrincipalOn(host).name; }
   const coordinator::CoordinatorCore* core() const override;
+  int64_t ClockSpeed() const override;
   const coordinator::State& state() const override;
   bool WasGranted(const AttemptId& attempt) const override;
 
@@ -87,6 +89,8 @@ class CoordinatorGroup final : public Coordinator {
   World& world_;
   Network& network_;
   const Options& options_;
+  WasteCheck& waste_;
+  size_t records_checked_ = 0;  // by waste_
   MemberLinks links_;
   GroupWorld group_;
   std::map<HostId, Asker> askers_;

@@ -19,10 +19,24 @@ constexpr size_t kMaxWatches = 200;
 constexpr size_t kMaxNotices = 300;
 constexpr Duration kIdleAfter = std::chrono::seconds(1);
 
+bool IsIdleStep(const coordinator::Actions& actions, const coordinator::State& state) {
+  const auto is_heartbeat = [](const coordinator::Reply& reply) {
+    const auto* work = std::get_if<wire::WorkResponse>(&reply.response.body);
+    return work != nullptr ? work->assignments.empty() && work->updates.empty()
+                           : std::holds_alternative<wire::ReportResponse>(reply.response.body);
+  };
+  const auto has_ended = [](const auto& job) {
+    return job.second.stage == coordinator::JobStage::kEnded;
+  };
+  return actions.records.empty() && std::ranges::all_of(actions.replies, is_heartbeat) &&
+         std::all_of(state.jobs.begin(), state.jobs.end(), has_ended);
+}
+
 }  // namespace
 
-CoordinatorNode::CoordinatorNode(World& world, Network& network, const Options& options)
-    : world_(world), network_(network), options_(options), disk_(world, options) {
+CoordinatorNode::CoordinatorNode(World& world, Network& network, const Options& options,
+                                 WasteCheck& waste)
+    : world_(world), network_(network), options_(options), waste_(waste), disk_(world, options) {
   Start();
 }
 
@@ -35,6 +49,7 @@ std::optional<CoordinatorDisk::Opened> CoordinatorNode::Remember() {
 }
 
 void CoordinatorNode::Start() {
+  if (world_.elapsed() < absent_until_) return;
   std::optional<CoordinatorDisk::Opened> opened = Remember();
   if (!opened) {
     if (disk_.cut_off()) disk_.Mend();
@@ -106,34 +121,41 @@ std::vector<Coordinator::Fault> CoordinatorNode::Faults() {
     world_.After(world_.Uniform(milliseconds(100), seconds(8)), nullptr, [this] { disk_.Mend(); });
   };
   return {
-      {options_.crash_coordinator, [this] { CrashForAWhile(); }},
-      {options_.lose_power,
+      {&Options::crash_coordinator, [this] { CrashForAWhile(); }},
+      {&Options::long_absence,
+       [this] {
+         Crash();
+         const Duration absence = world_.Uniform(seconds(30), seconds(150));
+         absent_until_ = world_.elapsed() + absence;
+         StartIn(absence, absence);
+       }},
+      {&Options::lose_power,
        [this] {
          CrashForAWhile();
          disk_.LosePower();
        }},
-      {options_.cut_off_write,
+      {&Options::cut_off_write,
        [this] {
          if (up()) disk_.CutOffSoon();
        }},
-      {options_.fill_disk,
+      {&Options::fill_disk,
        [this, mend_soon] {
          world_.Note("coordinator's disk is full");
          disk_.FillUp();
          mend_soon();
        }},
-      {options_.break_disk,
+      {&Options::break_disk,
        [this, mend_soon] {
          world_.Note("coordinator's disk is failing");
          disk_.BreakDown();
          mend_soon();
        }},
-      {options_.pause_coordinator,
+      {&Options::pause_coordinator,
        [this] {
          world_.Pause({life_}, "coordinator",
                       world_.Uniform(milliseconds(100), 2 * options_.lease));
        }},
-      {options_.coordinator_clock_jump,
+      {&Options::coordinator_clock_jump,
        [this] { unix_offset_ += world_.Uniform(-seconds(7200), seconds(7200)); }},
   };
 }
@@ -196,6 +218,7 @@ void CoordinatorNode::Pump() {
 
 void CoordinatorNode::Step(const coordinator::Event& event) {
   coordinator::Actions actions = core_->Step(LocalNow(), event);
+  last_step_ = world_.elapsed();
   CheckStep(actions);
   for (wire::Record& record : actions.records) {
     world_.Note(StrCat("  + ", coordinator::Brief(record)));
@@ -205,6 +228,12 @@ void CoordinatorNode::Step(const coordinator::Event& event) {
   }
   std::move(actions.replies.begin(), actions.replies.end(), std::back_inserter(answers_));
   if (actions.next_deadline) deadline_ = *actions.next_deadline;
+}
+
+// However long the process is frozen, each worker has half a lease left afterwards.
+int64_t CoordinatorNode::ClockSpeed() const {
+  const bool is_stalled = life_->paused && world_.elapsed() - last_step_ > options_.lease / 2;
+  return up() && !is_stalled ? 100 : 0;
 }
 
 Now CoordinatorNode::LocalNow() const {
@@ -227,6 +256,8 @@ void CoordinatorNode::CheckQueues() {
 
 void CoordinatorNode::CheckStep(const coordinator::Actions& actions) {
   CheckQueues();
+  // Most steps are heartbeats of an idle cluster, and each check would unpack all ended jobs.
+  if (IsIdleStep(actions, core_->state())) return;
   const size_t known = invariants_->problems().size();
   invariants_->Check(actions, *core_);
   for (size_t i = known; i < invariants_->problems().size(); ++i)
@@ -250,7 +281,10 @@ void CoordinatorNode::CheckStep(const coordinator::Actions& actions) {
 void CoordinatorNode::Flush() {
   if (unsynced_.empty()) return SendAnswers();
   std::vector<std::string> records;
-  for (const wire::Record& record : unsynced_) records.push_back(wire::Encode(record));
+  for (const wire::Record& record : unsynced_) {
+    records.push_back(wire::Encode(record));
+    if (options_.forgets) waste_.OnRecord(record);
+  }
   unsynced_.clear();
   if (options_.forgets) {
     granted_.insert(grants_.begin(), grants_.end());
@@ -272,12 +306,15 @@ void CoordinatorNode::Flush() {
 }
 
 void CoordinatorNode::SendAnswers() {
+  for (; records_checked_ < disk_.records().size(); ++records_checked_)
+    waste_.OnRecord(wire::Decode<wire::Record>(disk_.records()[records_checked_]).value());
   for (coordinator::Reply& reply : std::exchange(answers_, {})) {
     const auto asker = askers_.find(reply.token);
     if (asker == askers_.end()) {
       world_.Blame(StrCat("an answer without a request, or a second one: ", reply.token));
       continue;
     }
+    waste_.OnAnswer(reply.response);
     asker->second(wire::Encode(reply.response));
     askers_.erase(asker);
   }

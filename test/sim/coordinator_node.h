@@ -13,6 +13,7 @@
 #include "test/sim/coordinator.h"
 #include "test/sim/coordinator_disk.h"
 #include "test/sim/options.h"
+#include "test/sim/waste_check.h"
 #include "test/sim/world.h"
 #include "test/unit/coordinator/support/invariants.h"
 
@@ -20,11 +21,12 @@ namespace mr::sim {
 
 class CoordinatorNode final : public Coordinator {
  public:
-  CoordinatorNode(World& world, Network& network, const Options& options);
+  CoordinatorNode(World& world, Network& network, const Options& options, WasteCheck& waste);
 
   void Ask(HostId from, std::string bytes, Answer answer) override;
   std::string NameOf(HostId /*host*/) const override { return ""; }
   const coordinator::CoordinatorCore* core() const override { return up() ? core_.get() : nullptr; }
+  int64_t ClockSpeed() const override;
   const coordinator::State& state() const override { return core_->state(); }
   bool WasGranted(const AttemptId& attempt) const override { return granted_.contains(attempt); }
 
@@ -61,6 +63,8 @@ class CoordinatorNode final : public Coordinator {
   World& world_;
   Network& network_;
   const Options& options_;
+  WasteCheck& waste_;
+  size_t records_checked_ = 0;  // by waste_
   LifePtr life_;
   std::unique_ptr<coordinator::CoordinatorCore> core_;
   std::unique_ptr<coordinator::test::Invariants> invariants_;
@@ -77,6 +81,8 @@ class CoordinatorNode final : public Coordinator {
   std::vector<wire::Record> unsynced_;
   std::vector<coordinator::Reply> answers_;
 
+  Duration last_step_{};
+  Duration absent_until_{};  // even if all other faults end earlier
   Time last_record_;
   bool idle_told_ = false;
   Duration unix_offset_{};

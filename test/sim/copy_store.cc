@@ -18,6 +18,9 @@ Duration CopyStore::Begin(const wire::CopyOrder& order) {
 std::string CopyStore::Complete(const wire::CopyOrder& order, Outputs outputs) {
   if (outputs.size() < order.maps.size()) return "an output is missing";
   if (is_full_) return "the store is full";
+  for (const auto& [map, is_damaged] : outputs) {
+    if (is_damaged) waste_.OnCopyLost(map.task.job, order.name);
+  }
   files_[order.maps.front().task.job][order.name] = std::move(outputs);
   return "";
 }
@@ -25,36 +28,25 @@ std::string CopyStore::Complete(const wire::CopyOrder& order, Outputs outputs) {
 std::optional<ErrorCode> CopyStore::Read(const wire::MapOutput& source) {
   const JobId job = source.attempt.task.job;
   const auto file = files_[job].find(source.copy);
-  if (file == files_[job].end()) {
-    failed_.insert(job);
-    return ErrorCode::kNotFound;
-  }
+  if (file == files_[job].end()) return ErrorCode::kNotFound;
   const auto output = file->second.find(source.attempt);
   if (output == file->second.end())
     world_.Blame(StrCat(ToString(source.attempt), " is not in the copy ", source.copy));
-  if (output == file->second.end() || output->second) {
-    failed_.insert(job);
-    return ErrorCode::kDataLoss;
-  }
+  if (output == file->second.end() || output->second) return ErrorCode::kDataLoss;
   ++reads_;
   return std::nullopt;
 }
 
-void CopyStore::OnHeard(const wire::MapOutput& source) {
-  const AttemptId& now = source.attempt;
-  const auto before = recorded_.find(now.task);
-  if (before != recorded_.end() && !failed_.contains(now.task.job) &&
-      std::pair(now.epoch, now.number) > std::pair(before->second.epoch, before->second.number))
-    world_.Blame(StrCat(ToString(before->second), " had a good copy, but its map ran again"));
-  if (!source.copy.empty()) recorded_[now.task] = now;
-}
-
+// Chooses a file to damage. Its outputs share their blocks, so it counts as lost as a whole.
 CopyStore::Outputs* CopyStore::AnyFile() {
-  std::vector<Outputs*> all;
-  for (auto& [job, files] : files_) {
-    for (auto& [name, outputs] : files) all.push_back(&outputs);
+  std::vector<std::pair<JobId, std::string>> all;
+  for (const auto& [job, files] : files_) {
+    for (const auto& [name, outputs] : files) all.emplace_back(job, name);
   }
-  return all.empty() ? nullptr : all[world_.random().Below(all.size())];
+  if (all.empty()) return nullptr;
+  const auto& [job, name] = all[world_.random().Below(all.size())];
+  waste_.OnCopyLost(job, name);
+  return &files_[job][name];
 }
 
 void CopyStore::DamageOne() {

@@ -1,5 +1,5 @@
-// The place where workers keep copies of map outputs, and its faults. It checks two rules: no name
-// is used twice, and a map with a recorded copy runs again only after a copy of its job has failed.
+// The place where workers keep copies of map outputs, and its faults. It checks that no name is
+// used twice.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 
 #include "common/base/result.h"
 #include "common/wire/map_copies.h"
+#include "test/sim/waste_check.h"
 #include "test/sim/world.h"
 
 namespace mr::sim {
@@ -19,7 +20,7 @@ class CopyStore {
  public:
   using Outputs = std::map<AttemptId, bool>;  // true = damaged
 
-  explicit CopyStore(World& world) : world_(world) {}
+  CopyStore(World& world, WasteCheck& waste) : world_(world), waste_(waste) {}
 
   // A worker begins to write. Returns how long that takes.
   Duration Begin(const wire::CopyOrder& order);
@@ -28,8 +29,6 @@ class CopyStore {
   // The error of a reduce that reads this source from its copy, if there is one.
   std::optional<ErrorCode> Read(const wire::MapOutput& source);
   void Remove(JobId job) { files_.erase(job); }
-  // A reduce has heard of this source, so it is durably recorded.
-  void OnHeard(const wire::MapOutput& source);
 
   // ---- faults
   void DamageOne();  // one output in one file
@@ -43,10 +42,9 @@ class CopyStore {
   Outputs* AnyFile();
 
   World& world_;
+  WasteCheck& waste_;
   std::map<JobId, std::map<std::string, Outputs>> files_;
   std::set<std::pair<JobId, std::string>> names_;
-  std::map<TaskId, AttemptId> recorded_;
-  std::set<JobId> failed_;  // jobs that could not read a copy
   bool is_full_ = false;
   bool is_slow_ = false;
   uint64_t reads_ = 0;

@@ -24,25 +24,25 @@ constexpr double kCorruptChance = 0.1;
 
 std::vector<Coordinator::Fault> CoordinatorGroup::Faults() {
   return {
-      {options_.crash_coordinator, [this] { CrashForAWhile(); }},
-      {options_.lose_power,
+      {&Options::crash_coordinator, [this] { CrashForAWhile(); }},
+      {&Options::lose_power,
        [this] {
          const uint64_t node = AnyNode();
          CrashForAWhile(node);
          group_.member(node).LosePower();
        }},
-      {options_.pause_coordinator, [this] { Freeze(AnyNode(), 2 * options_.lease); }},
-      {options_.coordinator_clock_jump, [this] { JumpClock(); }},
-      {options_.drift_clock,
+      {&Options::pause_coordinator, [this] { Freeze(AnyNode(), 2 * options_.lease); }},
+      {&Options::coordinator_clock_jump, [this] { JumpClock(); }},
+      {&Options::drift_clock,
        [this] { SetClockSpeed(25 + static_cast<int64_t>(world_.random().Below(376))); }},
-      {options_.stop_clock, [this] { SetClockSpeed(0); }},
-      {options_.cut_members, [this] { CutLink(); }},
-      {options_.slow_link, [this] { ThrottleLink(); }},
-      {options_.slow_lookup, [this] { SlowDownLookup(); }},
-      {options_.stall_disk, [this] { StallDisk(); }},
-      {options_.fill_disk, [this] { FailDisk("is full", &MemberDisk::FillUp); }},
-      {options_.break_disk, [this] { FailDisk("is failing", &MemberDisk::BreakDown); }},
-      {options_.intrude, [this] { Intrude(); }},
+      {&Options::stop_clock, [this] { SetClockSpeed(0); }},
+      {&Options::cut_members, [this] { CutLink(); }},
+      {&Options::slow_link, [this] { ThrottleLink(); }},
+      {&Options::slow_lookup, [this] { SlowDownLookup(); }},
+      {&Options::stall_disk, [this] { StallDisk(); }},
+      {&Options::fill_disk, [this] { FailDisk("is full", &MemberDisk::FillUp); }},
+      {&Options::break_disk, [this] { FailDisk("is failing", &MemberDisk::BreakDown); }},
+      {&Options::intrude, [this] { Intrude(); }},
   };
 }
 

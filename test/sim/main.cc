@@ -33,6 +33,7 @@ struct Arguments {
   int shrink = 0;  // 0: the first seed that fails; 1: each, before it runs; -1: never
   bool trace = false;
   bool twice = false;
+  bool pairs = false;
   std::string history;  // a file for mr_check; empty: none
 
   // What to type to see a seed again.
@@ -71,6 +72,7 @@ struct Totals {
   uint64_t outputs_refused = 0;
   uint64_t outputs_replaced = 0;
   uint64_t copies_read = 0;
+  FaultPairs pairs;
   std::vector<uint32_t> convictions;
 };
 
@@ -86,6 +88,7 @@ bool RunSeed(const Arguments& arguments, uint64_t seed, Totals& totals) {
   totals.outputs_refused += verdict.outputs_refused;
   totals.outputs_replaced += verdict.outputs_replaced;
   totals.copies_read += verdict.copies_read;
+  totals.pairs.Add(verdict.pairs);
   totals.convictions.insert(totals.convictions.end(), verdict.convictions.begin(),
                             verdict.convictions.end());
   if (!arguments.history.empty()) {
@@ -132,6 +135,7 @@ int RunSeeds(const Arguments& arguments) {
     std::printf("%zu jobs failed because a task killed workers: %u in the median, at most %u\n",
                 kills.size(), kills[kills.size() / 2], kills.back());
   }
+  if (arguments.pairs) std::printf("%s", totals.pairs.Table().c_str());
   if (failed > 0) return 1;
   // Fail if the runs never exercised these rules.
   const bool covers =
@@ -146,6 +150,10 @@ int RunSeeds(const Arguments& arguments) {
   }
   if (covers && totals.copies_read == 0) {
     std::printf("FAILED: no reduce read a copy\n");
+    return 1;
+  }
+  if (arguments.pairs && ran == arguments.seeds && !totals.pairs.Missing().empty()) {
+    std::printf("FAILED: no run had %s\n", Join(totals.pairs.Missing(), ", ").c_str());
     return 1;
   }
   if (ran >= arguments.at_least) return 0;
@@ -181,6 +189,8 @@ int main(int argc, char** argv) {
                "find the faults that a seed needs to fail (the first that fails)");
   app.add_flag("--trace", arguments.trace, "print everything that happens");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare");
+  app.add_flag("--pairs", arguments.pairs,
+               "count the faults during restarts, drains and commits; fail if a pair is missing");
   CLI11_PARSE(app, argc, argv);
   FLAGS_minloglevel = google::GLOG_FATAL;  // the members' logs; --trace shows what matters
   return mr::sim::RunSeeds(arguments);

@@ -12,6 +12,10 @@ namespace mr::sim {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+// The longest that each Transition usually takes.
+constexpr Duration kTransitionTimes[kTransitionCount] = {seconds(20), seconds(12), seconds(5),
+                                                         milliseconds(300), milliseconds(50)};
+
 void Cluster::ScheduleFault() {
   world_.After(world_.Uniform({}, 2 * options_.fault_every), nullptr, [this] {
     if (!chaos_) return;
@@ -20,9 +24,47 @@ void Cluster::ScheduleFault() {
   });
 }
 
-WorkerNode& Cluster::AnyWorker() { return *workers_[world_.random().Below(workers_.size())]; }
+// Half of the faults that are aimed at a transition hit a worker that takes part in it.
+WorkerNode& Cluster::AnyWorker() {
+  if (target_ && world_.random().Chance(0.5)) {
+    for (const auto& worker : workers_) {
+      if (TransitionsOf(*worker)[*target_]) return *worker;
+    }
+  }
+  return *workers_[world_.random().Below(workers_.size())];
+}
 
-void Cluster::BreakSomething() {
+Transitions Cluster::TransitionsOf(const WorkerNode& worker) const {
+  Transitions transitions = worker.transitions();
+  const coordinator::CoordinatorCore* core = coordinator_->core();
+  transitions[kRecovery] = core == nullptr || worker.HasSessionBefore(core->options().epoch);
+  if (drained_.contains(worker.host())) transitions.set(kDrain);
+  return transitions;
+}
+
+Transitions Cluster::CurrentTransitions() const {
+  Transitions all;
+  for (const auto& worker : workers_) all |= TransitionsOf(*worker);
+  return all;
+}
+
+// Schedules a fault for some of the transitions that the last event has begun.
+void Cluster::AimAtTransitions() {
+  const Transitions before = std::exchange(transitions_, CurrentTransitions());
+  for (size_t kind = 0; kind < kTransitionCount; ++kind) {
+    if (before[kind] || !transitions_[kind] || !world_.random().Chance(options_.overlap)) continue;
+    // The steps of a transition take milliseconds or seconds, so each scale gets its share.
+    const Duration within = kTransitionTimes[kind] / (1 << world_.random().Below(8));
+    world_.After(world_.Uniform({}, within), nullptr, [this, kind] {
+      if (!chaos_) return;
+      target_ = kind;
+      BreakSomething();
+      target_.reset();
+    });
+  }
+}
+
+std::vector<Coordinator::Fault> Cluster::Faults() {
   const auto crash_worker = [this] {
     WorkerNode& worker = AnyWorker();
     worker.Crash();
@@ -47,13 +89,13 @@ void Cluster::BreakSomething() {
   };
   std::vector<Coordinator::Fault> faults = coordinator_->Faults();
   const std::vector<Coordinator::Fault> others{
-      {options_.crash_worker, crash_worker},
-      {options_.crash_everything,
-       [&] {
+      {&Options::crash_worker, crash_worker},
+      {&Options::crash_everything,
+       [=, this] {
          coordinator_->CrashForAWhile();
          for (size_t i = 0; i < 2 * workers_.size(); ++i) crash_worker();
        }},
-      {options_.pause_worker,
+      {&Options::pause_worker,
        [this] {
          WorkerNode& worker = AnyWorker();
          if (!worker.up()) return;
@@ -61,7 +103,7 @@ void Cluster::BreakSomething() {
          world_.Pause(host ? worker.lives() : std::vector{worker.life()}, worker.endpoint(),
                       world_.Uniform(milliseconds(100), 2 * options_.lease));
        }},
-      {options_.stop_worker,
+      {&Options::stop_worker,
        [this] {
          WorkerNode& worker = AnyWorker();
          worker.Stop();
@@ -69,8 +111,8 @@ void Cluster::BreakSomething() {
            if (!worker.up()) worker.Start();
          });
        }},
-      {options_.cut_link,
-       [&] {
+      {&Options::cut_link,
+       [=, this] {
          const HostId a = AnyWorker().host();
          const HostId b =
              world_.random().Chance(0.5) ? coordinator_->AnyHost() : AnyWorker().host();
@@ -80,43 +122,55 @@ void Cluster::BreakSomething() {
          else
            cut(b, a, false);
        }},
-      {options_.cut_host,
-       [&] {
+      {&Options::cut_host,
+       [=, this] {
          const HostId host = AnyWorker().host();
          cut(host, coordinator_->AnyHost(), true);
          for (const auto& other : workers_) {
            if (other->host() != host) cut(host, other->host(), true);
          }
        }},
-      {options_.lose_run_file, [this] { AnyWorker().LoseOneRunFile(); }},
-      {options_.damage_run_file, [this] { AnyWorker().DamageOneRunFile(); }},
-      {options_.damage_copy, [this] { copy_store_.DamageOne(); }},
-      {options_.cut_copy, [this] { copy_store_.CutOne(); }},
-      {options_.fill_store, [&] { upset_store(&CopyStore::SetFull, "full"); }},
-      {options_.slow_store, [&] { upset_store(&CopyStore::SetSlow, "slow"); }},
-      {options_.clock_jump,
+      {&Options::lose_run_file, [this] { AnyWorker().LoseOneRunFile(); }},
+      {&Options::damage_run_file, [this] { AnyWorker().DamageOneRunFile(); }},
+      {&Options::damage_copy, [this] { copy_store_.DamageOne(); }},
+      {&Options::cut_copy, [this] { copy_store_.CutOne(); }},
+      {&Options::fill_store, [=] { upset_store(&CopyStore::SetFull, "full"); }},
+      {&Options::slow_store, [=] { upset_store(&CopyStore::SetSlow, "slow"); }},
+      {&Options::clock_jump,
        [this] { AnyWorker().JumpClock(world_.Uniform(-seconds(7200), seconds(7200))); }},
-      {options_.fill_scratch,
+      {&Options::fill_scratch,
        [this] {
          WorkerNode& worker = AnyWorker();
          worker.FillScratch(true);
          world_.After(world_.Uniform(seconds(1), seconds(15)), nullptr,
                       [&worker] { worker.FillScratch(false); });
        }},
-      {options_.kill_task, [this] { AnyWorker().KillOneTask(); }},
-      {options_.drain, [this] { Drain(); }},
-      {options_.kill_attempt, [this] { KillAttempt(); }},
-      {options_.set, [this] { Set(); }},
-      {options_.gc, [this] { Tell(wire::GcRequest{}, false); }},
-      {options_.look, [this] { Look(); }},
+      {&Options::kill_task, [this] { AnyWorker().KillOneTask(); }},
+      {&Options::drain, [this] { Drain(); }},
+      {&Options::kill_attempt, [this] { KillAttempt(); }},
+      {&Options::set, [this] { Set(); }},
+      {&Options::gc,
+       [this] {
+         waste_.OnGc();
+         Tell(wire::GcRequest{}, false);
+       }},
+      {&Options::look, [this] { Look(); }},
   };
   faults.insert(faults.end(), others.begin(), others.end());
+  return faults;
+}
+
+void Cluster::BreakSomething() {
+  const std::vector<Coordinator::Fault> faults = Faults();
   uint64_t total = 0;
-  for (const auto& [weight, fault] : faults) total += weight;
+  for (const auto& [weight, fault] : faults) total += options_.*weight;
   uint64_t chosen = world_.random().Below(total);
   for (const auto& [weight, fault] : faults) {
-    if (chosen < weight) return fault();
-    chosen -= weight;
+    if (chosen < options_.*weight) {
+      pairs_.Count(Options::NameOf(weight), CurrentTransitions());
+      return fault();
+    }
+    chosen -= options_.*weight;
   }
 }
 

@@ -47,10 +47,14 @@ const Cluster::Wanted* Cluster::AnyJob() {
 }
 
 void Cluster::Drain() {
-  const std::string worker = StrCat("w", AnyWorker().host());
+  const auto drained = drained_.insert(AnyWorker().host());
+  const std::string worker = StrCat("w", *drained);
   Tell(wire::DrainRequest{worker, false, "a new disk"}, false);
   world_.After(world_.Uniform(std::chrono::seconds(1), std::chrono::seconds(20)), nullptr,
-               [this, worker] { PutBack(worker); });
+               [this, worker, drained] {
+                 drained_.erase(drained);
+                 PutBack(worker);
+               });
 }
 
 void Cluster::PutBack(const std::string& worker) {

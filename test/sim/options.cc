@@ -28,6 +28,10 @@ constexpr FaultField kFaultFields[] = {
     {"crash_worker", &Options::crash_worker},
     {"crash_coordinator", &Options::crash_coordinator},
     {"crash_everything", &Options::crash_everything},
+    {"long_absence", &Options::long_absence},
+    {"overlap", &Options::overlap},
+    {"wipe_disk", &Options::wipe_disk},
+    {"chatty", &Options::chatty},
     {"lose_power", &Options::lose_power},
     {"cut_off_write", &Options::cut_off_write},
     {"fill_disk", &Options::fill_disk},
@@ -106,6 +110,13 @@ void DrawCopyFaults(Options& o) {
   o.random_maps = random.Chance(0.4);
 }
 
+void DrawOverlaps(Options& o) {
+  Random random(o.seed * 0x9e3779b97f4a7c15u + 3);
+  o.overlap = random.Chance(0.7) ? 0.5 : 0;
+  o.wipe_disk = random.Chance(0.5) ? 0.5 : 0;
+  o.long_absence = random.Chance(0.2) ? 1 : 0;
+}
+
 }  // namespace
 
 Options DrawOptions(uint64_t seed, uint32_t members) {
@@ -123,6 +134,8 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
   Options o;
   o.seed = seed;
   DrawCopyFaults(o);
+  DrawOverlaps(o);
+  o.chatty = seed % 5 == 0;
   o.workers = static_cast<uint32_t>(up_to(1, 5));
   o.slots = static_cast<uint32_t>(up_to(1, 3));
   o.jobs = static_cast<uint32_t>(up_to(1, 3));
@@ -193,6 +206,7 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
   if (seed % 8 == 7) o.small_scratch = 0.5;
   if (members == 1) return o;
   o.members = members;
+  o.long_absence = 0;
   o.forgets = false;  // members need their logs
   const auto slowness = static_cast<int64_t>(random.Chance(0.5) ? up_to(1, 50) : 1);
   o.step_cost = {slowness * kMeasuredCost.request, slowness * kMeasuredCost.kilobyte,
@@ -249,6 +263,13 @@ std::vector<std::string> Options::ActiveFaults() const {
   for (const FaultField& fault : kFaultFields)
     if (fault.ValueIn(*this) != 0) names.emplace_back(fault.name);
   return names;
+}
+
+std::string_view Options::NameOf(uint32_t Options::*weight) {
+  const auto* fault =
+      std::ranges::find(kFaultFields, decltype(FaultField::field)(weight), &FaultField::field);
+  CHECK(fault != std::end(kFaultFields)) << "a fault is missing from kFaultFields";
+  return fault->name;
 }
 
 void Options::TurnOff(std::string_view name) {

@@ -42,7 +42,8 @@ struct Options {
   uint32_t crash_worker = 0;
   uint32_t crash_coordinator = 0;
   uint32_t crash_everything = 0;
-  uint32_t lose_power = 0;  // the coordinator's host; its process dies too
+  uint32_t long_absence = 0;  // of a single coordinator, for 30 to 150 s
+  uint32_t lose_power = 0;    // the coordinator's host; its process dies too
   // kills the coordinator in the middle of a write, possibly by a power loss
   uint32_t cut_off_write = 0;
   uint32_t fill_disk = 0;   // the coordinator's
@@ -58,6 +59,10 @@ struct Options {
   uint32_t clock_jump = 0;
   uint32_t coordinator_clock_jump = 0;
   uint32_t kill_task = 0;  // SIGKILL of a task process from outside
+
+  // Probabilities for each transition (fault_pairs.h), and for each restart of a worker.
+  double overlap = 0;    // another fault strikes during the transition
+  double wipe_disk = 0;  // the worker finds its scratch directory empty
 
   // Copies of map outputs: weights, then probabilities for each copy.
   uint32_t damage_copy = 0;
@@ -104,6 +109,7 @@ struct Options {
   double publish_error = 0;
   double finish_error = 0;      // before, during or after its effect
   double slow_worker = 0;       // ten times slower
+  bool chatty = false;          // tasks log more than a report may carry without a grant
   bool finishes_again = false;  // each finish task runs twice, the second time much later
   bool random_maps = false;     // two attempts of a map may write different records
   bool poisoned_job = false;    // one map task of the last job always fails
@@ -144,6 +150,7 @@ struct Options {
   // Faults, and other things that a run can do without, have the names of their fields.
   static std::vector<std::string> AllFaults();
   std::vector<std::string> ActiveFaults() const;
+  static std::string_view NameOf(uint32_t Options::*weight);
   void TurnOff(std::string_view name);
 };
 

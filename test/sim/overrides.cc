@@ -42,7 +42,8 @@ void KeepMembersHealthy(Options& options) {
 // Workers and task processes are killed at random, and the coordinator restarts now and then.
 void KillAtRandom(Options& options, Duration duration) {
   for (const std::string& fault : options.ActiveFaults()) {
-    if (fault != "kill_task" && fault != "stop_worker") options.TurnOff(fault);
+    if (fault != "kill_task" && fault != "stop_worker" && fault != "wipe_disk")
+      options.TurnOff(fault);
   }
   options.only_kills = true;
   options.crash_worker = 8;
@@ -58,6 +59,7 @@ void ReplaceWorkers(Options& options, Duration life) {
   for (const std::string& fault : options.ActiveFaults()) options.TurnOff(fault);
   options.only_kills = true;
   options.life = life;
+  options.wipe_disk = 1;
   options.gives_notice = options.seed % 2 == 0;
   options.notice = life / 6;
   options.task_time = life / 6;

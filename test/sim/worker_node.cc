@@ -54,14 +54,16 @@ void WorkerNode::Start() {
   config.data_endpoint = endpoint_;
   config.scratch_id = config.name;  // one disk for all its lives
   config.memory_bytes = 1u << 30;
-  config.death_timeout_ms = 0;
   config.drain_timeout_ms = ToMs(options_.notice);
   core_ = std::make_unique<worker::AgentCore>(config, LocalNow());
   tasks_.assign(options_.slots, {});
   wanted_plugins_.clear();
   copying_.clear();
   survivors_ = 0;
-  run_files_.clear();  // scratch is swept at the start
+  epoch_ = 0;
+  open_report_ = {};
+  stopping_ = false;
+  DeleteRunFiles([](const AttemptId&) { return true; });  // scratch is swept at the start
   world_.Note(StrCat(endpoint_, " starts", slow_ ? ", slow" : ""));
   Feed(worker::Ticked{});
 }
@@ -73,6 +75,22 @@ void WorkerNode::Crash() {
   for (TaskProcess& task : tasks_) {
     if (task.life) task.life->over = true;
   }
+  if (world_.random().Chance(options_.wipe_disk)) {
+    while (!run_files_.empty()) LoseOneRunFile();
+  }
+}
+
+Transitions WorkerNode::transitions() const {
+  Transitions transitions;
+  transitions[kWorkerRestart] = !up() || (lives_ > 1 && epoch_ == 0);
+  if (!up()) return transitions;
+  transitions[kDrain] = stopping_;
+  for (const TaskProcess& task : tasks_) {
+    if (!task.assignment) continue;
+    if (task.may_publish) transitions.set(kTaskCommit);
+    if (task.assignment->attempt.task.phase == Phase::kFinish) transitions.set(kJobCommit);
+  }
+  return transitions;
 }
 
 std::vector<LifePtr> WorkerNode::lives() const {
@@ -86,6 +104,7 @@ std::vector<LifePtr> WorkerNode::lives() const {
 void WorkerNode::Stop() {
   if (!up()) return;
   world_.Note(StrCat(endpoint_, " is asked to stop"));
+  stopping_ = true;
   world_.After({}, life_, [this] { Feed(worker::StopRequested{}); });
 }
 
@@ -178,8 +197,7 @@ void WorkerNode::ObserveTasks() {
     observed.progress.shuffle_bytes_done = 10 * task.maps_read.size();
     tell(observed);
     if (life_->over) return;
-    // more than a report may carry without a grant
-    tell(worker::TaskWrote{slot, std::string(20'000, '.') + "\n"});
+    tell(worker::TaskWrote{slot, std::string(options_.chatty ? 20'000 : 20, '.') + "\n"});
     if (life_->over) return;
   }
 }
@@ -195,6 +213,7 @@ void WorkerNode::LoseOneRunFile() {
   auto file = std::next(run_files_.begin(),
                         static_cast<std::ptrdiff_t>(world_.random().Below(run_files_.size())));
   world_.Note(StrCat(endpoint_, " loses the output of ", ToString(file->first)));
+  around_.waste().OnDestroyed(file->first);
   run_files_.erase(file);
 }
 
@@ -203,6 +222,7 @@ void WorkerNode::DamageOneRunFile() {
   auto file = std::next(run_files_.begin(),
                         static_cast<std::ptrdiff_t>(world_.random().Below(run_files_.size())));
   world_.Note(StrCat(endpoint_, " has a damaged output of ", ToString(file->first)));
+  around_.waste().OnDestroyed(file->first);
   file->second = true;
 }
 
@@ -216,7 +236,26 @@ void WorkerNode::KillOneTask() {
 
 // ---- actions ------------------------------------------------------------------------------------
 
+void WorkerNode::NoteRequest(const worker::SendRequest& request) {
+  const auto* report = std::get_if<wire::ReportRequest>(&request.body);
+  if (report != nullptr && report->scratch_free_bytes == 0) around_.waste().OnScratchFull(host_);
+  if (request.channel != worker::Channel::kReport || request.request_id == open_report_.request_id)
+    return;
+  Absences& absences = around_.waste().absences();
+  open_report_ = {request.request_id, absences.Uptime(), report != nullptr && report->leaving};
+  if (open_report_.is_farewell) absences.OnFarewell(host_);
+}
+
+void WorkerNode::NoteAnswer(const wire::Response& response) {
+  if (response.request_id != open_report_.request_id) return;
+  const OpenReport report = std::exchange(open_report_, {});
+  if (report.is_farewell || std::holds_alternative<wire::ErrorResponse>(response.body)) return;
+  epoch_ = response.epoch;
+  around_.waste().absences().OnContact(host_, report.sent);
+}
+
 void WorkerNode::Perform(const worker::SendRequest& action) {
+  NoteRequest(action);
   wire::Request request;
   request.cluster = "sim";
   request.client = client_;
@@ -232,6 +271,7 @@ void WorkerNode::Perform(const worker::SendRequest& action) {
           if (!response)
             return world_.Blame(StrCat("an answer cannot be decoded: ", response.error().text));
           if (response->request_id != id) return;  // a socket drops stale answers
+          NoteAnswer(*response);
           Feed(worker::Replied{channel, id, response->epoch, std::move(response->body)});
         });
       });
@@ -361,10 +401,20 @@ void WorkerNode::Perform(const worker::StopTask& action) {
   task = {};
 }
 
-void WorkerNode::Perform(const worker::DropAttempt& action) { run_files_.erase(action.attempt); }
+void WorkerNode::DeleteRunFiles(const std::function<bool(const AttemptId&)>& matches) {
+  std::erase_if(run_files_, [&](const auto& file) {
+    if (!matches(file.first)) return false;
+    around_.waste().OnDeleted(file.first);
+    return true;
+  });
+}
+
+void WorkerNode::Perform(const worker::DropAttempt& action) {
+  DeleteRunFiles([&](const AttemptId& map) { return map == action.attempt; });
+}
 
 void WorkerNode::Perform(const worker::DropJob& action) {
-  std::erase_if(run_files_, [&](const auto& file) { return file.first.task.job == action.job; });
+  DeleteRunFiles([&](const AttemptId& map) { return map.task.job == action.job; });
   copying_.erase(action.job);
 }
 

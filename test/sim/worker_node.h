@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "test/sim/copy_store.h"
+#include "test/sim/fault_pairs.h"
 #include "test/sim/network.h"
 #include "test/sim/output_files.h"
 #include "test/sim/world.h"
@@ -41,6 +42,9 @@ class Surroundings {
   virtual void Ask(HostId from, std::string bytes, std::function<void(std::string)> arrived) = 0;
   // Whether the segment server at `endpoint` has this map output now.
   virtual Fetched Fetch(HostId from, const std::string& endpoint, const AttemptId& map) = 0;
+  // The reduce has used up its tries to reach `endpoint`.
+  virtual void OnFetchTimeout(const AttemptId& reduce, const std::string& endpoint) = 0;
+  virtual WasteCheck& waste() = 0;
   virtual OutputFiles& output_files() = 0;
   virtual CopyStore& copy_store() = 0;
   virtual void CrashCoordinator() = 0;  // for a while
@@ -75,6 +79,8 @@ class WorkerNode {
   HostId host() const { return host_; }
   const std::string& endpoint() const { return endpoint_; }
   Surroundings::Fetched Serve(const AttemptId& map) const;
+  Transitions transitions() const;
+  bool HasSessionBefore(uint64_t epoch) const { return up() && epoch_ != 0 && epoch_ < epoch; }
   uint32_t busy_slots() const { return core_->busy_slots(); }
   const std::map<AttemptId, bool>& run_files() const { return run_files_; }
 
@@ -97,6 +103,16 @@ class WorkerNode {
     uint64_t digest = 0;  // the sum over the map outputs that it has read
   };
 
+  // The report or registration that waits for its answer.
+  struct OpenReport {
+    uint64_t request_id = 0;
+    Duration sent{};  // by Absences::Uptime()
+    bool is_farewell = false;
+  };
+
+  void NoteRequest(const worker::SendRequest& request);
+  void NoteAnswer(const wire::Response& response);
+  void DeleteRunFiles(const std::function<bool(const AttemptId&)>& matches);
   Now LocalNow() const;
   void Feed(const worker::AgentEvent& event);
   void ScheduleTick();
@@ -160,6 +176,9 @@ class WorkerNode {
   std::unique_ptr<worker::AgentCore> core_;
   uint64_t client_ = 0;
   uint32_t lives_ = 0;
+  uint64_t epoch_ = 0;  // of this process's last session
+  OpenReport open_report_;
+  bool stopping_ = false;
   bool slow_ = false;
   bool scratch_full_ = false;  // of other data
   uint64_t scratch_bytes_ = uint64_t{1} << 30;

@@ -80,9 +80,10 @@ bool WorkerNode::TakeOver(uint32_t slot) {
   world_.Note(StrCat("  ", endpoint_, ": ", ToString(assignment.attempt), " takes over what ",
                      ToString(found->first), " wrote"));
   run_files_[assignment.attempt] = found->second;
+  around_.waste().OnAdopted(assignment.attempt, found->first);
   run_files_.erase(found);
   wire::MapResult result = assignment.earlier->result;
-  std::ranges::fill(result.partition_digests, DigestOf(assignment.attempt, options_));
+  std::ranges::fill(result.partition_digests, around_.waste().DigestOf(assignment.attempt));
   Succeed(slot, std::move(result));
   return true;
 }
@@ -93,6 +94,7 @@ void WorkerNode::RunMap(uint32_t slot) {
   const wire::Assignment& assignment = *task.assignment;
   const AttemptId attempt = assignment.attempt;
   if (TakeOver(slot)) return;
+  around_.waste().OnExecuted(attempt);
   // hangs without a beat until it is killed
   if (around_.chaos() && random.Chance(options_.hang / kSteps)) return;
   ++task.beat;
@@ -118,6 +120,7 @@ void WorkerNode::RunMap(uint32_t slot) {
     return WriteOutput(slot);
   }
   run_files_[attempt] = false;
+  around_.waste().OnMapOutput(attempt, host_, DigestOf(attempt, options_));
   const uint32_t reducers = assignment.config.shuffle.reducers;
   wire::MapResult result;
   result.output_bytes = output_bytes_;
@@ -165,8 +168,6 @@ void WorkerNode::LeaveSurvivor(const worker::GpuLease& gpus) {
 void WorkerNode::LearnSources(TaskProcess& task, const std::vector<wire::MapOutput>& sources,
                               bool complete) {
   for (const wire::MapOutput& source : sources) {
-    // A coordinator without a state directory may run a whole job again under the same id.
-    if (!options_.forgets) around_.copy_store().OnHeard(source);
     const uint32_t map = source.attempt.task.index;
     if (std::find(task.maps_read.begin(), task.maps_read.end(), map) == task.maps_read.end())
       task.sources[map] = source;
@@ -183,6 +184,7 @@ void WorkerNode::FetchNext(uint32_t slot) {
       return;
     }
     const AttemptId attempt = task.assignment->attempt;
+    around_.waste().OnExecuted(attempt);
     std::sort(task.maps_read.begin(), task.maps_read.end());
     world_.After({}, life_, [this, slot, attempt] {
       Feed(worker::TaskFetchedSources{slot, attempt});
@@ -204,7 +206,8 @@ void WorkerNode::FetchNext(uint32_t slot) {
   }
   if (fetched == Surroundings::Fetched::kWhole) {
     task.maps_read.push_back(source.attempt.task.index);
-    task.digest += DigestOf(source.attempt, options_);
+    task.digest += around_.waste().DigestOf(source.attempt);
+    around_.waste().OnRead(task.assignment->attempt, source.attempt);
     task.sources.erase(source.attempt.task.index);
     task.fetch_tries = 0;
     world_.After(Time(milliseconds(20)), task.life, [this, slot] { FetchNext(slot); });
@@ -214,6 +217,8 @@ void WorkerNode::FetchNext(uint32_t slot) {
     const ErrorCode code = fetched == Surroundings::Fetched::kNotThere  ? ErrorCode::kNotFound
                            : fetched == Surroundings::Fetched::kDamaged ? ErrorCode::kDataLoss
                                                                         : ErrorCode::kUnavailable;
+    if (fetched == Surroundings::Fetched::kSilence)
+      around_.OnFetchTimeout(task.assignment->attempt, source.endpoint);
     FailTask(slot, wire::FailureCause::kFetch, StrCat("cannot fetch from ", source.endpoint),
              source.attempt, std::string(ErrorCodeName(code)));
   }

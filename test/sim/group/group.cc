@@ -21,6 +21,7 @@ uint64_t GroupRules::AddCore(uint64_t member, uint64_t term) {
 }
 
 void GroupRules::OnAnswer(uint64_t core, const wire::Response& response) {
+  if (watch_) watch_(response);
   const auto* work = std::get_if<wire::WorkResponse>(&response.body);
   if (work == nullptr) return;
   for (const wire::Assignment& assignment : work->assignments) {

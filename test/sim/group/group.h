@@ -35,6 +35,7 @@ class GroupRules {
   // A core starts. Returns the number by which these rules identify it.
   uint64_t AddCore(uint64_t member, uint64_t term);
   void OnAnswer(uint64_t core, const wire::Response& response);
+  void WatchAnswers(std::function<void(const wire::Response&)> watch) { watch_ = std::move(watch); }
   void OnState(uint64_t member, raft::Index applied, const coordinator::CoordinatorState& state);
   void OnStored(uint64_t member, const raft::Entry& entry);
   void OnApplied(const raft::Entry& entry);
@@ -48,6 +49,7 @@ class GroupRules {
 
   World& world_;
   const size_t members_;
+  std::function<void(const wire::Response&)> watch_;
   std::vector<const MemberDisk*> disks_;
   raft::Index applied_;  // by any member
   std::vector<wire::Record> committed_;
@@ -137,6 +139,7 @@ class GroupMember {
   // The main loop's next request takes this much longer.
   void SlowDownNextStep(Duration extra) { extra_cost_ = extra; }
   void SetClockSpeed(int64_t percent);
+  int64_t clock_speed() const { return clock_.speed_percent(); }
   void JumpWallClock(Duration by) { clock_.JumpWallClock(by); }
   MemberDisk& disk() { return disk_; }
   const MemberDisk& disk() const { return disk_; }
