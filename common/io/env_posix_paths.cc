@@ -1,4 +1,5 @@
 // Resolves paths as the kernel does.
+#include <dirent.h>
 #include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/io/paths.h"
+#include "common/io/real_path_cache.h"
 
 namespace mr {
 namespace {
@@ -51,19 +53,33 @@ void PushNames(std::string_view path, std::vector<std::string>& ahead) {
   }
 }
 
+// False only if `directory` has fewer than `entries_max` entries, none of which is a symbolic link.
+bool MayHaveLinks(const std::string& directory, size_t entries_max) {
+  DIR* const stream = ::opendir(directory.c_str());
+  if (stream == nullptr) return true;
+  errno = 0;
+  const dirent* entry = nullptr;
+  while ((entry = ::readdir(stream)) != nullptr) {
+    if (entry->d_type == DT_LNK || entry->d_type == DT_UNKNOWN || --entries_max == 0) break;
+  }
+  const bool has_read_all = entry == nullptr && errno == 0;
+  ::closedir(stream);
+  return !has_read_all;
+}
+
 }  // namespace
 
 Result<std::string> AbsolutePath(std::string_view path) {
-  MR_ASSIGN_OR_RETURN(std::string given, ParseLocalPath(path));
-  // The usual case, without taking the path apart.
-  const bool plain = given.size() > 1 && given.starts_with('/') && !given.ends_with('/') &&
-                     given.find("//") == std::string::npos && given.find("/.") == std::string::npos;
-  if (plain) return given;
+  MR_ASSIGN_OR_RETURN(const std::string given, ParseLocalPath(path));
   std::string joined = given;
   if (!given.starts_with('/')) {
     MR_ASSIGN_OR_RETURN(const std::string current, CurrentDirectory());
     joined = StrCat(current, "/", given);
   }
+  // The usual case, without taking the path apart.
+  const bool plain = !joined.ends_with('/') && joined.find("//") == std::string::npos &&
+                     joined.find("/.") == std::string::npos;
+  if (plain) return joined;
   std::string out;
   for (const std::string_view part : Split(joined, '/')) {
     if (part.empty() || part == ".") continue;
@@ -103,6 +119,26 @@ std::string RealPath(const std::string& path) {
     if (ParentPath(at) == at) return path;
     rest = rest.empty() ? BaseName(at) : JoinPath(BaseName(at), rest);
   }
+}
+
+std::string RealPathCache::Resolve(const std::string& path) {
+  constexpr size_t kDirectoriesMax = 10'000;
+  // A few files in a huge directory must not cause a scan of all its entries.
+  constexpr size_t kEntriesPerLookup = 64;
+  const std::string_view parent = std::string_view(path).substr(0, path.rfind('/') + 1);
+  const std::string_view name = std::string_view(path).substr(parent.size());
+  if (!path.starts_with('/') || name.empty() || name == "." || name == "..") return RealPath(path);
+  auto known = directories_.find(parent);
+  if (known == directories_.end()) {
+    if (directories_.size() == kDirectoriesMax) directories_.clear();
+    known = directories_.emplace(parent, Directory{RealPath(ParentPath(path))}).first;
+  }
+  Directory& directory = known->second;
+  if (directory.may_have_links && ++directory.lookups == directory.next_scan) {
+    directory.next_scan *= kEntriesPerLookup;
+    directory.may_have_links = MayHaveLinks(known->first, directory.next_scan);
+  }
+  return directory.may_have_links && IsLink(path) ? RealPath(path) : JoinPath(directory.real, name);
 }
 
 bool IsWithin(const std::string& path, const std::string& directory) {

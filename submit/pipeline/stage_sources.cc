@@ -8,6 +8,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
+#include "common/io/real_path_cache.h"
 #include "common/output/labels.h"
 #include "common/output/names.h"
 #include "common/output/receipt.h"
@@ -194,6 +195,7 @@ Status StageSources::ListOwnInputs(const StageJob& job) {
 Status StageSources::CheckUniqueInputs(const StageJob& job) {
   const std::string output = RealPath(output_dir_);
   std::unordered_map<std::string, std::string> seen;  // by real path
+  RealPathCache real_paths;
   for (size_t at = 0; at < job.inputs.size();) {
     if (job.inputs[at].output) {
       ++at;
@@ -211,7 +213,7 @@ Status StageSources::CheckUniqueInputs(const StageJob& job) {
     MR_ASSIGN_OR_RETURN(const Listing* const listing, List(patterns, job));
     for (const RecipeFile& each : listing->files) {
       const std::string& path = each.file.path;
-      const auto [first, is_new] = seen.emplace(RealPath(path), path);
+      const auto [first, is_new] = seen.emplace(real_paths.Resolve(path), path);
       if (is_new) continue;
       return Refuse(kCodePipeline, ErrorCode::kInvalidArgument,
                     StrCat("the input ", path, " is given twice",

@@ -12,6 +12,7 @@
 #include "common/base/user_name.h"
 #include "common/io/marked_directory.h"
 #include "common/io/paths.h"
+#include "common/io/real_path_cache.h"
 #include "common/output/claim.h"
 #include "common/output/contents.h"
 #include "common/output/labels.h"
@@ -109,8 +110,9 @@ Status CheckReadsNoOutput(const wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   if (!config.writing.overwrite) return {};
   const std::string output = RealPath(config.writing.output_dir);
+  RealPathCache real_paths;
   const auto check = [&](const std::string& path, std::string_view what) -> Status {
-    const std::string real = RealPath(path);
+    const std::string real = real_paths.Resolve(path);
     if (!IsWithin(real, output) || IsInWorkOf(output, real)) return {};
     return Refuse(kCodeOutputExists, ErrorCode::kInvalidArgument,
                   StrCat("--overwrite would replace ", path, ", which is ", what,
