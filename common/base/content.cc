@@ -260,7 +260,7 @@ bool BeginsAsParquet(std::string_view head) {
 
 bool HasParquetSuffix(std::string_view path) {
   constexpr std::string_view kSuffix = ".parquet";
-  return path.size() >= kSuffix.size() &&
+  return path.size() >= kSuffix.size() && path[path.size() - kSuffix.size()] == '.' &&
          Lowercase(path.substr(path.size() - kSuffix.size())) == kSuffix;
 }
 
@@ -292,7 +292,8 @@ Content ExpectedContent(std::string_view path) {
   path = WithoutRotationNumber(path);
   const std::string name = Lowercase(path.substr(path.size() - std::min(path.size(), kLongest)));
   for (const Ending& ending : kEndings) {
-    if (name.ends_with(ending.text)) return ending.content;
+    // The last character rules out most endings without a call of memcmp().
+    if (name.ends_with(ending.text.back()) && name.ends_with(ending.text)) return ending.content;
   }
   return {};
 }

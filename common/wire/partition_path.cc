@@ -80,10 +80,12 @@ std::string PartitionOf(std::string_view input, std::string_view path) {
   if (path.find('=') == std::string_view::npos) return "";
   // Counts levels instead of matching a prefix, because a pattern may contain escapes.
   const auto first = static_cast<size_t>(std::ranges::count(RootOfInput(input, path), '/')) + 1;
-  const std::vector<std::string_view> names = mr::Split(path, '/');
   std::string partition;
-  for (size_t i = first; i + 1 < names.size(); ++i) {
-    if (IsPartitionName(names[i])) partition.append(partition.empty() ? "" : "/").append(names[i]);
+  for (size_t level = 0, end = 0; (end = path.find('/')) != path.npos; ++level) {
+    const std::string_view name = path.substr(0, end);
+    if (level >= first && IsPartitionName(name))
+      partition.append(partition.empty() ? "" : "/").append(name);
+    path.remove_prefix(end + 1);
   }
   return partition;
 }

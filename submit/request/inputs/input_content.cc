@@ -1,6 +1,7 @@
 #include "submit/request/inputs/input_content.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -298,8 +299,10 @@ Status JudgeInputs(Env& env, InputCompression given, wire::JobSpec& spec, Refuse
 
 std::vector<std::string> TellCompression(const wire::JobSpec& spec) {
   std::vector<std::string> lines;
+  std::set<wire::Compression> used;
+  for (const wire::InputFile& file : spec.inputs) used.insert(file.compression);
   for (const auto& [name, compression] : kCompressions) {
-    if (compression == wire::Compression::kNone) continue;
+    if (compression == wire::Compression::kNone || !used.contains(compression)) continue;
     uint64_t count = 0;
     bool has_cuts = false;  // the format of one of these files could be split in bgzf
     for (const wire::InputFile& file : spec.inputs) {
@@ -309,7 +312,6 @@ std::vector<std::string> TellCompression(const wire::JobSpec& spec) {
           !spec.config.splits.per_file &&
           IsCuttable(wire::Compression::kBgzf, FormatOfFile(spec.config.reading, file.path));
     }
-    if (count == 0) continue;
     std::string line = StrCat(name, ": ", FormatCounted(count, "file"));
     if (has_cuts && wire::HasBlocks(compression)) {
       line += ", split like plain text";

@@ -117,17 +117,16 @@ Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress) 
   if (spec.config.splits.split_lines > 0 && !wire::ReadsTables(spec.config.reading))
     MR_RETURN_IF_ERROR(FindLineCuts(env, spec));
   const wire::JobConfig& config = spec.config;
-  std::set<std::string> sampled;  // directories
+  std::set<std::string_view> sampled;  // directories
   std::vector<bool> is_sampled(spec.inputs.size());
   std::vector<size_t> marked;
   for (size_t i = 0; i < spec.inputs.size(); ++i) {
     const wire::InputFile& file = spec.inputs[i];
     // Stores have their own marks.
     const bool is_local = IsLocalPath(file.path);
-    is_sampled[i] =
-        is_local &&
-        (config.reading.growing_inputs ||
-         (sampled.size() < kSampledMax && sampled.insert(ParentPath(file.path)).second));
+    const std::string_view parent = std::string_view(file.path).substr(0, file.path.rfind('/'));
+    is_sampled[i] = is_local && (config.reading.growing_inputs ||
+                                 (sampled.size() < kSampledMax && sampled.insert(parent).second));
     if (is_sampled[i] || NeedsDataBegin(config, file)) marked.push_back(i);
   }
   const auto mark = [&](size_t index) -> Status {

@@ -15,10 +15,10 @@ namespace {
 
 constexpr size_t kReceiptsMax = 100;  // each costs round trips on a network disk
 
-using PartSizes = std::map<std::string, uint64_t>;  // by the name in the receipt
+using InputParts = std::vector<const wire::InputFile*>;
 
 // Describes how the output in `directory` is incomplete; empty if nothing is wrong.
-std::string CheckOneReceipt(Env& env, const std::string& directory, const PartSizes& parts) {
+std::string CheckOneReceipt(Env& env, const std::string& directory, const InputParts& inputs) {
   const Result<std::optional<Receipt>> read = ReadReceipt(env, JoinPath(directory, kSuccessFile));
   if (!read) return "";
   const std::optional<Receipt>& receipt = *read;
@@ -26,6 +26,10 @@ std::string CheckOneReceipt(Env& env, const std::string& directory, const PartSi
     if (!env.Stat(JoinPath(directory, kHiddenDirectory))) return "";
     return "it has no _SUCCESS, and a job is writing to it or was interrupted";
   }
+  std::map<std::string_view, uint64_t> parts;  // sizes, by the name in the receipt
+  const size_t prefix_bytes = JoinPath(directory, "").size();
+  for (const wire::InputFile* const input : inputs)
+    parts.emplace(std::string_view(input->path).substr(prefix_bytes), input->size_bytes);
   std::map<std::string, Result<std::vector<std::string>>> listings;  // filled lazily
   for (const wire::OutputFile& file : receipt->files) {
     const auto part = parts.find(file.name);
@@ -51,18 +55,23 @@ std::string CheckOneReceipt(Env& env, const std::string& directory, const PartSi
 }  // namespace
 
 std::vector<std::string> CheckInputReceipts(Env& env, const std::vector<wire::InputFile>& inputs) {
-  std::map<std::string, PartSizes> directories;
+  std::map<std::string, InputParts> directories;
+  std::pair<std::string_view, std::string_view> previous;  // a part's directory and partition
+  std::vector<InputParts*> groups;  // the entries of `directories` that get such parts
   for (const wire::InputFile& file : inputs) {
-    const std::string_view name = std::string_view(file.path).substr(file.path.rfind('/') + 1);
-    if (!name.starts_with("part-")) continue;
-    // The receipt may be above all partitions, or each partition may be a separate output.
-    for (const std::string& directory :
-         {wire::RootOfPartition(file.path, file.partition), ParentPath(file.path)}) {
-      if (directories.size() < kReceiptsMax || directories.contains(directory)) {
-        const size_t length = JoinPath(directory, "").size();
-        directories[directory].emplace(file.path.substr(length), file.size_bytes);
+    const std::string_view path = file.path, parent = path.substr(0, path.rfind('/') + 1);
+    if (!path.substr(parent.size()).starts_with("part-")) continue;
+    if (parent != previous.first || file.partition != previous.second) {
+      previous = {parent, file.partition};
+      groups.clear();
+      // The receipt may be above all partitions, or each partition may be a separate output.
+      for (const std::string& directory :
+           {wire::RootOfPartition(path, file.partition), ParentPath(path)}) {
+        if (directories.size() < kReceiptsMax || directories.contains(directory))
+          groups.push_back(&directories[directory]);
       }
     }
+    for (InputParts* const group : groups) group->push_back(&file);
   }
   if (directories.empty()) return {};
   std::vector<std::string> paths;

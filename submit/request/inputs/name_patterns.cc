@@ -91,6 +91,7 @@ bool MatchName(std::string_view pattern, std::string_view name) {
     const std::string_view c = CharacterAt(name, n);
     size_t used = 0;
     if (p < pattern.size() && pattern[p] == '*') {
+      if (p + 1 == pattern.size()) return true;
       star = p++;
       star_n = n;
     } else if (p < pattern.size() && MatchOne(pattern.substr(p), c, used)) {

@@ -167,9 +167,13 @@ Status InspectSparkDirectory(Env& env, const LakeTableFinder& listed, SparkDirec
 
 std::vector<SparkDirectory> GroupSparkParts(const std::vector<wire::InputFile>& files) {
   std::map<std::string_view, std::vector<const std::string*>> by_parent;
+  auto group = by_parent.end();  // of the previous part
   for (const wire::InputFile& file : files) {
     if (!NameOfPart(file.path).starts_with("part-")) continue;
-    by_parent[std::string_view(file.path).substr(0, file.path.rfind('/'))].push_back(&file.path);
+    const std::string_view parent = std::string_view(file.path).substr(0, file.path.rfind('/'));
+    if (group == by_parent.end() || group->first != parent)
+      group = by_parent.try_emplace(parent).first;
+    group->second.push_back(&file.path);
   }
   std::vector<SparkDirectory> directories;
   std::map<std::string, size_t> tops;  // indexes in `directories`

@@ -60,14 +60,13 @@ std::string_view OriginalOfLeftover(std::string_view path) {
 }
 
 std::string CompressedCopyWarning(const std::vector<const wire::InputFile*>& tables) {
-  std::unordered_set<std::string_view> plain;
-  std::vector<std::string_view> compressed;
+  std::vector<std::string_view> uncompressed, compressed;
   for (const wire::InputFile* const file : tables) {
-    if (ExpectedContent(file->path).kind == ContentKind::kPlain)
-      plain.insert(file->path);
-    else
-      compressed.push_back(file->path);
+    const bool is_plain = ExpectedContent(file->path).kind == ContentKind::kPlain;
+    (is_plain ? uncompressed : compressed).push_back(file->path);
   }
+  if (compressed.empty()) return "";
+  const std::unordered_set<std::string_view> plain(uncompressed.begin(), uncompressed.end());
   for (const std::string_view path : compressed) {
     if (!plain.contains(path.substr(0, path.rfind('.')))) continue;
     return StrCat("both ", Printable(path, 4096),
