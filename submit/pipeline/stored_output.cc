@@ -18,6 +18,7 @@
 #include "common/output/request_threads.h"
 #include "common/wire/output_name.h"
 #include "submit/pipeline/file_marks.h"
+#include "submit/request/inputs/consume_each.h"
 
 namespace mr::submit {
 namespace {
@@ -234,6 +235,13 @@ std::vector<wire::InputFile> InputFilesOf(const std::vector<RecipeFile>& files) 
   return inputs;
 }
 
+std::vector<wire::InputFile> InputFilesOf(std::vector<RecipeFile>&& files) {
+  std::vector<wire::InputFile> inputs;
+  inputs.reserve(files.size());
+  ConsumeEach(std::move(files), [&](RecipeFile&& each) { inputs.push_back(std::move(each.file)); });
+  return inputs;
+}
+
 std::string StoredOutput::Label(std::string_view name) const {
   return LabelOf(receipt.labels, std::string(name));
 }
@@ -256,7 +264,10 @@ std::vector<RecipeFile> PartsOf(const StoredOutput& output, std::string_view nam
 }
 
 std::vector<RecipeFile> IdentifyFiles(Env& env, std::vector<wire::InputFile> files) {
-  std::vector<RecipeFile> identified(files.size());
+  std::vector<RecipeFile> identified;
+  identified.reserve(files.size());
+  ConsumeEach(std::move(files),
+              [&](wire::InputFile&& file) { identified.emplace_back().file = std::move(file); });
   std::map<std::string, std::vector<RecipeFile*>> by_directory;
   std::map<std::string, bool> has_receipt;
   const auto is_partitioned = [&](const std::string& directory) {
@@ -264,15 +275,14 @@ std::vector<RecipeFile> IdentifyFiles(Env& env, std::vector<wire::InputFile> fil
     if (is_new) known->second = env.Exists(JoinPath(directory, kSuccessFile));
     return known->second;
   };
-  for (size_t i = 0; i < files.size(); ++i) {
-    identified[i].file = std::move(files[i]);
-    const wire::InputFile& file = identified[i].file;
+  for (RecipeFile& each : identified) {
+    const wire::InputFile& file = each.file;
     if (OutputNameOfPart(file.path).empty()) continue;
     // The partitions may be those of one output, or each may be an output of its own.
     std::string directory = ParentPath(file.path);
     const std::string top = directory.substr(0, directory.rfind("/" + file.partition));
     if (!file.partition.empty() && is_partitioned(top)) directory = top;
-    by_directory[directory].push_back(&identified[i]);
+    by_directory[directory].push_back(&each);
   }
   const std::vector<std::pair<std::string, std::vector<RecipeFile*>>> groups(by_directory.begin(),
                                                                              by_directory.end());

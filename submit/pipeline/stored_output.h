@@ -35,6 +35,7 @@ struct RecipeFile {
 // The size, and the checksum, ETag or time: "1024 time 1700000000000000000".
 std::string VersionOf(const RecipeFile& file);
 std::vector<wire::InputFile> InputFilesOf(const std::vector<RecipeFile>& files);
+std::vector<wire::InputFile> InputFilesOf(std::vector<RecipeFile>&& files);
 
 struct StoredOutput {
   enum class State : uint8_t {

@@ -23,6 +23,7 @@
 #include "common/output/request_threads.h"
 #include "common/wire/partition_path.h"
 #include "submit/errors/error_codes.h"
+#include "submit/request/inputs/consume_each.h"
 #include "submit/request/inputs/input_objects.h"
 #include "submit/request/inputs/lake_tables.h"
 #include "submit/request/inputs/name_patterns.h"
@@ -143,8 +144,12 @@ class Search {
     const Result<std::vector<std::string>> names = env_.ListDirectory(place.path);
     if (!names && !env_.Exists(place.path)) return {};  // removed since
     if (!names) return Fail(names.error());
+    constexpr size_t kBatchPaths = 16'384;  // limits the memory for a huge directory
+    ReserveMore(found_, names->size());
     std::vector<std::string> paths;
     for (const std::string& name : *names) {
+      if (paths.size() == kBatchPaths)
+        MR_RETURN_IF_ERROR(EachPath(place, std::exchange(paths, {}), next));
       if (!MatchName(pattern, name)) continue;
       std::string path = JoinPath(place.path, name);
       if (pattern.front() == name.front() || !IsNoInput(place, name))
@@ -157,7 +162,6 @@ class Search {
 
   Status EachPath(const Place& place, std::vector<std::string> paths, size_t next) {
     const std::vector<Result<FileStat>> stats = StatEach(env_, paths);
-    ReserveMore(found_, paths.size());
     for (size_t i = 0; i < paths.size(); ++i)
       MR_RETURN_IF_ERROR(OnePath(place, std::move(paths[i]), stats[i], next));
     return {};
@@ -286,6 +290,7 @@ class Expander {
   }
 
   void LookAhead(std::vector<std::string_view> texts) {
+    ReserveMore(files_, texts.size());
     // It would list directories without the filter.
     std::erase_if(texts, [&](std::string_view text) {
       return filter_ != nullptr && (HasWildcard(text) || RowSuffixOf(text).empty());
@@ -489,8 +494,11 @@ class Expander {
 
   Status AddFiles(const InputPattern& pattern, std::vector<Search::Found> found) {
     ReserveMore(files_, found.size());
-    for (auto& [path, stat] : found) MR_RETURN_IF_ERROR(AddFile(pattern, std::move(path), stat));
-    return {};
+    Status added;
+    ConsumeEach(std::move(found), [&](Search::Found&& file) {
+      if (added) added = AddFile(pattern, std::move(file.path), file.stat);
+    });
+    return added;
   }
 
   Status AddFile(const InputPattern& pattern, std::string path, const FileStat& stat) {
