@@ -289,23 +289,32 @@ Status Cluster::AwaitProtocol(uint32_t minor, std::string_view needed_for) {
   }
 }
 
-Result<wire::SubmitJobResponse> Cluster::Submit(wire::SubmitJobRequest request) {
-  if (const ProtocolNeed need = ProtocolOfJob(request.spec); need.minor > 0) {
+Result<wire::SubmitJobResponse> Cluster::Submit(const wire::JobSpec& spec, uint64_t nonce,
+                                                bool dry_run) {
+  wire::SubmitJobRequest request;
+  request.spec.config = spec.config;
+  request.dry_run = dry_run;
+  request.nonce = nonce;
+  if (const ProtocolNeed need = ProtocolOfJob(spec); need.minor > 0) {
     request.spec.config.plan.needs_minor = need.minor;
     MR_RETURN_IF_ERROR(AwaitProtocol(need.minor, need.feature));
   }
-  std::vector<wire::RequestBody> pages;
-  const size_t inputs = request.spec.inputs.size();
-  for (std::string& page : TakeInputPages(request.spec.inputs)) {
-    request.input_pages.push_back(Sha256Hex(page));
-    pages.push_back(wire::PutBlobRequest{request.input_pages.back(), page.size(), 0,
-                                         std::move(page), /*is_input_page=*/true});
-  }
-  MR_RETURN_IF_ERROR(CheckSize(request, inputs));
+  const auto pages = DivideIntoPages(spec.inputs);
+  if (pages.empty()) request.spec.inputs = spec.inputs;
+  // To save memory, a page is encoded only when it is sent. Until then, its hash is a placeholder.
+  request.input_pages.assign(pages.size(), Sha256Hex(""));
+  MR_RETURN_IF_ERROR(CheckSize(request, spec.inputs.size()));
+  wire::InputPage page;
   // The coordinator removes pages if the submission does not follow soon.
   for (int tries_left = 5;; --tries_left) {
-    for (const wire::RequestBody& page : pages)
-      MR_RETURN_IF_ERROR(Ask<wire::PutBlobResponse>(page));
+    for (size_t i = 0; i < pages.size(); ++i) {
+      page.inputs.assign(pages[i].begin(), pages[i].end());
+      const std::string bytes = wire::Encode(page);
+      request.input_pages[i] = Sha256Hex(bytes);
+      wire::PutBlobRequest put{request.input_pages[i], bytes.size(), 0, bytes,
+                               /*is_input_page=*/true};
+      MR_RETURN_IF_ERROR(Ask<wire::PutBlobResponse>(std::move(put)));
+    }
     Result<wire::SubmitJobResponse> answer = Ask<wire::SubmitJobResponse>(request);
     const bool missing = !answer && answer.error().code == ErrorCode::kNotFound && !pages.empty();
     if (!missing || tries_left == 0) return answer;

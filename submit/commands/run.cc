@@ -249,7 +249,7 @@ int RunCommand(Invocation& invocation) {
 
   if (!options->then.empty()) return RunChain(site, *options);
   Step<JobParts> found = parts ? std::move(*parts) : FindJobParts(site, *options);
-  return found ? RunJob(site, *options, std::move(*found), nonce) : found.error();
+  return found ? RunJob(site, std::move(*options), std::move(*found), nonce) : found.error();
 }
 
 }  // namespace mr::submit

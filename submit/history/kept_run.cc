@@ -58,10 +58,10 @@ std::string KeptRun::ReadPipeline() const {
   return ReadWholeFile(env_, JoinPath(directory_, kPipelineFile), 4096).value_or("");
 }
 
-Status KeptRun::WriteAnswer(const wire::ResponseBody& answer) const {
+Status KeptRun::WriteAnswer(wire::ResponseBody answer) const {
   const auto name = std::visit([](const auto& body) { return MrName(body); }, answer);
   wire::Response response;
-  response.body = answer;
+  response.body = std::move(answer);
   return ReplaceFile(env_, JoinPath(directory_, AnswerFile(name)), wire::Encode(response));
 }
 

@@ -44,7 +44,7 @@ class KeptRun {
   std::string ReadPipeline() const;  // the same text for all jobs of one command; else empty
 
   // Replaces the answer of the same type.
-  Status WriteAnswer(const wire::ResponseBody& answer) const;
+  Status WriteAnswer(wire::ResponseBody answer) const;
   // Errors: kNotFound if there is none; kDataLoss if it is damaged, or if another version wrote it.
   template <class R>
   Result<R> ReadAnswer() const {

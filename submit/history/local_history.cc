@@ -144,23 +144,23 @@ Result<std::string> LocalHistory::ReadPlugin(const std::string& sha256) const {
                                            " was damaged; run the job again with the same plugin"));
 }
 
-Status LocalHistory::WriteSpec(const KeptRun& run, const wire::JobSpec& spec,
+Status LocalHistory::WriteSpec(const KeptRun& run, wire::JobSpec spec,
                                std::string_view plugin) const {
   const std::string& sha256 = spec.config.code.plugin_sha256;
   MR_RETURN_IF_ERROR(StorePlugin(sha256, plugin));
   MR_RETURN_IF_ERROR(run.WriteOrigin({MarkOfThisProcess(env_), sha256}));
-  return run.WriteAnswer(wire::GetSpecResponse{spec});
+  return run.WriteAnswer(wire::GetSpecResponse{std::move(spec)});
 }
 
-Status LocalHistory::Begin(const wire::JobView& job, const wire::JobSpec& spec,
-                           std::string_view plugin, JobId pipeline) const {
+Status LocalHistory::Begin(const wire::JobView& job, wire::JobSpec spec, std::string_view plugin,
+                           JobId pipeline) const {
   const std::string name = ToString(job.id);
   const std::string unfinished = PathOf(StrCat(std::string(1, kUnfinished), name));
   MR_ASSIGN_OR_RETURN(const auto lock, Lock());
   const auto write = [&]() -> Status {
     MR_RETURN_IF_ERROR(env_.CreateDirectories(unfinished));
     const KeptRun run(env_, unfinished);
-    MR_RETURN_IF_ERROR(WriteSpec(run, spec, plugin));
+    MR_RETURN_IF_ERROR(WriteSpec(run, std::move(spec), plugin));
     if (pipeline.value != 0) MR_RETURN_IF_ERROR(run.WritePipeline(pipeline));
     MR_RETURN_IF_ERROR(run.WriteAnswer(wire::JobResponse{job}));
     return env_.Rename(unfinished, PathOf(name));

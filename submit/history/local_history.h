@@ -53,7 +53,7 @@ class LocalHistory {
   Status AddPlugin(const std::string& sha256, std::string_view bytes) const;
   std::string plugin_directory() const;
   // Adds a run of this process. `pipeline`: the first job of its pipeline; none for other jobs.
-  Status Begin(const wire::JobView& job, const wire::JobSpec& spec, std::string_view plugin,
+  Status Begin(const wire::JobView& job, wire::JobSpec spec, std::string_view plugin,
                JobId pipeline = {}) const;
   // The job runs another plugin now.
   Status ReplacePlugin(JobId job, const wire::JobSpec& spec, std::string_view plugin) const;
@@ -87,7 +87,7 @@ class LocalHistory {
   std::string PluginPath(const std::string& sha256) const;
   Result<uint64_t> ReadNext() const;
   Status StorePlugin(const std::string& sha256, std::string_view bytes) const;
-  Status WriteSpec(const KeptRun& run, const wire::JobSpec& spec, std::string_view plugin) const;
+  Status WriteSpec(const KeptRun& run, wire::JobSpec spec, std::string_view plugin) const;
   Status RemoveRun(JobId job) const;
   void RemoveUnneeded() const;
 

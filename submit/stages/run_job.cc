@@ -300,12 +300,14 @@ Status CheckSideDirectories(const Invocation& invocation, const PluginJob& job,
 
 Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options,
                                 const PluginJob& job) {
-  std::vector<InputPattern> patterns = options.inputs;
+  std::vector<InputPattern> with_stdin;
   if (options.stdin_is_input) {
     MR_ASSIGN_OR_RETURN(std::string path,
                         SpoolStdin(site.in.env, JoinPath(site.local->directory(), "input")));
-    patterns.push_back({std::move(path), ""});
+    with_stdin = options.inputs;
+    with_stdin.push_back({std::move(path), ""});
   }
+  const std::vector<InputPattern>& patterns = options.stdin_is_input ? with_stdin : options.inputs;
   // Inputs must not lie in the output directory. For the first stage, that is the directory of the
   // whole chain. Later stages read from there, so there is nothing to check.
   std::string output = wire::WholeOutput(options.config, options.config.writing.output_dir);
@@ -508,10 +510,6 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
   MarkPlace(site, options, config);
   if (site.local && !options.dry_run)
     site.keeper->Announce(plugin.copy.sha256(), plugin.copy.bytes());
-  wire::SubmitJobRequest request;
-  request.spec = job.spec;
-  request.dry_run = options.dry_run;
-  request.nonce = nonce;
   // A Ctrl-C waits for the answer, which names the job to kill, but no longer than kSubmitPatience.
   if (!site.local) {
     site.events.SetDeparture(
@@ -521,7 +519,8 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
   } else if (!site.is_watching) {
     site.events.SetDeparture({kSubmitPatience, "interrupted", std::nullopt});
   }
-  const Result<wire::SubmitJobResponse> answer = site.cluster->Submit(std::move(request));
+  const Result<wire::SubmitJobResponse> answer =
+      site.cluster->Submit(job.spec, nonce, options.dry_run);
   if (!answer) {
     Error error = WithPrefix(site.context, answer.error());
     const bool is_tolerated = tolerates && tolerates(answer.error());
@@ -538,7 +537,8 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
     return tl::unexpected(kExitDone);
   }
   if (site.local)
-    site.keeper->Begin(*site.cluster, answer->job, job.spec, plugin.copy.bytes());
+    site.keeper->Begin(*site.cluster, answer->job, {config, std::move(job.spec.inputs)},
+                       plugin.copy.bytes());
   else if (const auto history = HistoryOf(site.in)) [[maybe_unused]]
     const Status told = history->SetLast(answer->job);
   return answer->job;

@@ -126,7 +126,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
 // Whether the caller deals with this refusal of the coordinator.
 using RefusalFilter = std::function<bool(const Error&)>;
 // `nonce`: for the job's id. Returns no job (0) after a refusal that the caller tolerates. A dry
-// run ends the command here, because there is no job to watch.
+// run ends the command here, because there is no job to watch. May consume job.spec.inputs.
 Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
                       ReadyJob& job, uint64_t nonce, const RefusalFilter& tolerates = {});
 

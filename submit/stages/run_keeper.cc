@@ -184,8 +184,7 @@ void RunKeeper::Announce(const std::string& sha256, std::string_view plugin) con
     const Status added = history_->AddPlugin(sha256, plugin);
 }
 
-void RunKeeper::Begin(Cluster& cluster, JobId job, const wire::JobSpec& spec,
-                      std::string_view plugin) {
+void RunKeeper::Begin(Cluster& cluster, JobId job, wire::JobSpec spec, std::string_view plugin) {
   if (!history_) return;
   next_job_ = {std::max(next_job_.value, job.value + 1), 0};
   if (next_job_.value > end_of_ids_.value) {
@@ -197,7 +196,8 @@ void RunKeeper::Begin(Cluster& cluster, JobId job, const wire::JobSpec& spec,
   const auto begin = [&]() -> Status {
     if (keeps()) {
       MR_ASSIGN_OR_RETURN(const wire::JobView view, cluster.Watch(job, 0, 0));
-      MR_RETURN_IF_ERROR(history_->Begin(view, spec, plugin, is_pipeline_ ? first_job_ : JobId{}));
+      MR_RETURN_IF_ERROR(
+          history_->Begin(view, std::move(spec), plugin, is_pipeline_ ? first_job_ : JobId{}));
     }
     return history_->SetLast(job);
   };

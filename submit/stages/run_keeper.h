@@ -40,7 +40,7 @@ class RunKeeper {
   // A job with this plugin is about to be submitted.
   void Announce(const std::string& sha256, std::string_view plugin) const;
   // The job has been submitted.
-  void Begin(Cluster& cluster, JobId job, const wire::JobSpec& spec, std::string_view plugin);
+  void Begin(Cluster& cluster, JobId job, wire::JobSpec spec, std::string_view plugin);
   // The job has ended. Asks its coordinator for everything that readers may want to know. Returns a
   // line that says how to read what the tasks wrote; empty if they wrote nothing.
   std::string End(Cluster& cluster, EventSource& events, const LocalCluster& local,

@@ -67,10 +67,10 @@ std::string WhyNotReusable(const RunOptions& options) {
 
 std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
                                const PluginCopy& plugin, const PluginJob& job,
-                               const std::vector<wire::InputFile>& inputs) {
+                               std::vector<wire::InputFile>& inputs) {
   Env& env = invocation.env;
   Result<Recipe> recipe =
-      MakeRecipe(env, options, plugin.watched_sha256(), job, IdentifyFiles(env, inputs));
+      MakeRecipe(env, options, plugin.watched_sha256(), job, IdentifyFiles(env, std::move(inputs)));
   if (!recipe) return StopBefore(invocation, recipe.error()).value();
   AddNamedFiles(env, options, job, plugin.source(), *recipe);
   // A run that was killed may have moved the output aside.
@@ -92,6 +92,7 @@ std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
   }
   if (freshness.state == Freshness::State::kStale) options.config.writing.overwrite = true;
   AttachRecipe(*recipe, options.config);
+  inputs = InputFilesOf(std::move(recipe->inputs));
   return std::nullopt;
 }
 

@@ -18,9 +18,10 @@ std::string WhyNotReusable(const RunOptions& options);
 
 // Returns the exit code if the command ends here, because the output is up to date or must not be
 // replaced. Otherwise prepares `options` for a job with exactly this plugin and these inputs. Call
-// it before the output is checked and before a cluster is started.
+// it before the output is checked and before a cluster is started. `inputs` is moved into the
+// recipe, and restored unless the command ends.
 std::optional<int> ReuseOutput(Invocation& invocation, RunOptions& options,
                                const PluginCopy& plugin, const PluginJob& job,
-                               const std::vector<wire::InputFile>& inputs);
+                               std::vector<wire::InputFile>& inputs);
 
 }  // namespace mr::submit

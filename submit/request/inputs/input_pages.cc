@@ -1,8 +1,5 @@
 #include "submit/request/inputs/input_pages.h"
 
-#include <utility>
-
-#include "common/wire/codec.h"
 #include "common/wire/request_size.h"
 
 namespace mr::submit {
@@ -12,24 +9,21 @@ constexpr uint64_t kEmptyPageBytes = 16;
 
 }  // namespace
 
-std::vector<std::string> TakeInputPages(std::vector<wire::InputFile>& inputs) {
-  std::vector<std::string> pages;
-  wire::InputPage page;
+std::vector<std::span<const wire::InputFile>> DivideIntoPages(
+    std::span<const wire::InputFile> inputs) {
+  std::vector<std::span<const wire::InputFile>> pages;
+  size_t begin = 0;
   uint64_t bytes = kEmptyPageBytes;
-  for (wire::InputFile& input : std::exchange(inputs, {})) {
-    const uint64_t more = wire::RoomFor(input);
-    if (bytes + more > wire::kBlobChunkBytes || page.inputs.size() == wire::kMaxInputsPerPage) {
-      pages.push_back(wire::Encode(page));
-      page.inputs.clear();
+  for (size_t i = 0; i < inputs.size(); ++i) {
+    const uint64_t more = wire::RoomFor(inputs[i]);
+    if (bytes + more > wire::kBlobChunkBytes || i - begin == wire::kMaxInputsPerPage) {
+      pages.push_back(inputs.subspan(begin, i - begin));
+      begin = i;
       bytes = kEmptyPageBytes;
     }
     bytes += more;
-    page.inputs.push_back(std::move(input));
   }
-  if (pages.empty())
-    inputs = std::move(page.inputs);
-  else
-    pages.push_back(wire::Encode(page));
+  if (!pages.empty()) pages.push_back(inputs.subspan(begin));
   return pages;
 }
 

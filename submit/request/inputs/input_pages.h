@@ -1,14 +1,16 @@
 // A list of inputs that is too long for one request goes to the coordinator in pages.
 #pragma once
 
-#include <string>
+#include <span>
 #include <vector>
 
 #include "common/wire/control.h"
 
 namespace mr::submit {
 
-// Moves the inputs into encoded InputPages, if there are many; a short list stays where it is.
-std::vector<std::string> TakeInputPages(std::vector<wire::InputFile>& inputs);
+// Divides `inputs` into ranges that each fit into an InputPage. Returns none if the list is short
+// enough for the submission itself.
+std::vector<std::span<const wire::InputFile>> DivideIntoPages(
+    std::span<const wire::InputFile> inputs);
 
 }  // namespace mr::submit

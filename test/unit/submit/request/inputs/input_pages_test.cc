@@ -20,19 +20,14 @@ std::vector<wire::InputFile> Inputs(size_t count) {
   return inputs;
 }
 
-TEST(InputPages, ShortListStaysInTheRequest) {
-  std::vector<wire::InputFile> inputs = Inputs(1000);
-  EXPECT_TRUE(TakeInputPages(inputs).empty());
-  EXPECT_EQ(inputs, Inputs(1000));
-}
+TEST(InputPages, ShortListStaysInTheRequest) { EXPECT_TRUE(DivideIntoPages(Inputs(1000)).empty()); }
 
 void ExpectPagesThatFit(const std::vector<wire::InputFile>& all) {
-  std::vector<wire::InputFile> inputs = all;
-  const std::vector<std::string> pages = TakeInputPages(inputs);
-  EXPECT_TRUE(inputs.empty());
+  const auto pages = DivideIntoPages(all);
   EXPECT_GT(pages.size(), 3u);
   std::vector<wire::InputFile> together;
-  for (const std::string& bytes : pages) {
+  for (const auto inputs : pages) {
+    const std::string bytes = wire::Encode(wire::InputPage{{inputs.begin(), inputs.end()}});
     EXPECT_LE(bytes.size(), wire::kBlobChunkBytes);
     const auto page = wire::Decode<wire::InputPage>(bytes);
     ASSERT_TRUE(page.has_value()) << page.error().text;
