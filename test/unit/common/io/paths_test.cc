@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <random>
 #include <thread>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "common/base/strings.h"
 #include "common/io/env.h"
 #include "common/io/given_file.h"
+#include "common/io/real_path_cache.h"
 
 namespace mr {
 namespace {
@@ -36,6 +38,48 @@ class PathsOnDisk : public testing::Test {
 
   std::string root_;
 };
+
+TEST_F(PathsOnDisk, RealPathCache_AgreesWithRealPathOnRandomTrees) {
+  MakeFile("file");
+  for (uint32_t seed = 0; seed < 10; ++seed) {
+    std::mt19937 random(seed);
+    const auto pick = [&](const auto& list) { return list[random() % list.size()]; };
+    std::vector<std::string> directories{StrCat("tree", seed)}, names = directories;
+    MakeDirectory(directories[0]);
+    for (int i = 0; i < 60; ++i) {
+      const std::string name = StrCat(pick(directories), "/", i);
+      names.push_back(name);
+      const auto kind = random() % 6;
+      if (kind == 0) {
+        MakeDirectory(directories.emplace_back(name));
+      } else if (kind == 1) {
+        MakeLink(Path(pick(names)), name);  // it may dangle, or lead to itself
+      } else if (kind == 2) {
+        ASSERT_TRUE(MakeHardLink(Path("file"), Path(name)));
+      }
+    }
+    RealPathCache cache;
+    for (int i = 0; i < 1000; ++i) {
+      const std::vector<std::string> ends{"", "", "", "/", "/.", "/..", StrCat("/", i % 60)};
+      const std::string path = Path(pick(names)) + pick(ends);
+      ASSERT_EQ(cache.Resolve(path), RealPath(path)) << path;
+    }
+  }
+}
+
+TEST_F(PathsOnDisk, RealPathCache_FindsALinkThatAPartialScanMisses) {
+  MakeFile("file");
+  MakeDirectory("many");
+  for (int i = 0; i < 3000; ++i) ASSERT_TRUE(MakeHardLink(Path("file"), Path(StrCat("many/", i))));
+  // The file system decides the order of the entries, so the link gets several names.
+  for (int i = 0; i < 10; ++i) {
+    const std::string link = StrCat("many/link", i);
+    MakeLink("../file", link);
+    RealPathCache cache;
+    for (int k = 0; k < 20; ++k) ASSERT_EQ(cache.Resolve(Path(link)), RealPath(Path("file")));
+    ASSERT_TRUE(PosixEnv().RemoveFile(Path(link)));
+  }
+}
 
 TEST_F(PathsOnDisk, AbsolutePath_DotDotBehindALinkIsTheKernels) {
   MakeDirectory("real/deep");

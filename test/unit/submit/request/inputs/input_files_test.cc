@@ -11,6 +11,7 @@
 #include "common/base/strings.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_lists.h"
+#include "submit/request/inputs/input_receipts.h"
 #include "submit/request/inputs/name_patterns.h"
 #include "test/support/fault_env.h"
 #include "test/unit/submit/temporary_tree.h"
@@ -64,6 +65,27 @@ TEST(ExpandInputs, File_KeepsOrderSizeAndTag) {
   EXPECT_GT((*files)[0].mtime_ns, 0);
   EXPECT_EQ((*files)[1].path, tree.Path("a.gz"));
   EXPECT_EQ((*files)[1].compression, wire::Compression::kAuto) << "its content was not read yet";
+}
+
+// The directory is examined in batches, and the list releases its memory while it is converted.
+TEST(ExpandInputs, HugeDirectory_YieldsEveryFileInOrder) {
+  TemporaryTree tree;
+  std::vector<std::string> names{"d/0"};
+  const std::string first = tree.Write(names[0], "x");
+  for (int i = 10'000; i < 27'000; ++i)
+    ASSERT_EQ(::link(first.c_str(), tree.Path(names.emplace_back(StrCat("d/", i))).c_str()), 0);
+
+  EXPECT_EQ(Expand(tree, {"d"}), names);
+}
+
+TEST(CheckInputReceipts, EachPartIsComparedWithTheReceiptOfItsDirectory) {
+  TemporaryTree tree;
+  for (const char* name : {"d/a", "d/b", "d/c"}) tree.WriteOutput(name);
+  tree.Write("d/b/part-r-00000", "longer");
+  const auto files = ExpandInputs(PosixEnv(), {{tree.Path("d"), ""}});
+
+  EXPECT_THAT(CheckInputReceipts(PosixEnv(), files.value()),
+              ElementsAre(HasSubstr("d/b may be incomplete: part-r-00000 has 6 bytes")));
 }
 
 TEST(ExpandInputs, Directory_RecursiveSortedWithoutMarkers) {
