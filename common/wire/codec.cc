@@ -141,6 +141,7 @@ MR_WIRE_MESSAGE(InputPage);
 MR_WIRE_MESSAGE(Response);
 MR_WIRE_MESSAGE(FinishWork);
 MR_WIRE_MESSAGE(EarlierOutput);
+MR_WIRE_MESSAGE(JobConfig);
 MR_WIRE_MESSAGE(ToTaskMessage);
 MR_WIRE_MESSAGE(FromTaskMessage);
 MR_WIRE_MESSAGE(Record);

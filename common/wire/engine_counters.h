@@ -43,6 +43,7 @@ inline constexpr EngineCounter kEngineCounters[] = {
     {"mr.extra_merges", "Temporary files written because there were too many runs for one merge."},
     {"mr.map_materialized_bytes", "Map output files, after combining and compression."},
     {"mr.reused_map_tasks", "Map tasks whose output came from an earlier job."},
+    {"mr.reused_reduce_tasks", "Reduce tasks whose output came from an earlier job."},
     {"mr.differing_maps", "Map tasks that ran again, and wrote other records than before."},
     {"mr.mixed_maps", "Only in jobs of 0.2.0: those whose two outputs the result may mix."},
     {"mr.shuffle_bytes", "Map outputs fetched by reduce tasks, compressed."},

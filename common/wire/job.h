@@ -51,7 +51,9 @@ struct ReduceWork {
   // position in the job's list of changes; later changes follow in SourceUpdates
   uint64_t position = 0;
   bool complete = true;  // no further map outputs will come
-  MR_FIELDS(ReduceWork, partition, sources, position, complete)
+  // If `complete`: a digest of the records that all maps have written for the partition's band.
+  uint64_t maps_digest = 0;
+  MR_FIELDS(ReduceWork, partition, sources, position, complete, maps_digest)
 };
 
 // Changes to map outputs since the `position` of the previous message to the attempt. Applying an
@@ -63,7 +65,8 @@ struct SourceUpdate {
   std::vector<MapOutput> sources;  // new outputs, and outputs that have moved
   std::vector<uint32_t> gone;      // maps without an output: lost and to be repeated, or given up
   bool complete = false;           // no further map outputs will come
-  MR_FIELDS(SourceUpdate, attempt, position, sources, gone, complete)
+  uint64_t maps_digest = 0;        // as in ReduceWork
+  MR_FIELDS(SourceUpdate, attempt, position, sources, gone, complete, maps_digest)
 };
 inline constexpr size_t kMaxSourceChanges = 10'000;  // in all updates of one response together
 
@@ -185,8 +188,10 @@ struct MapResult {
   // The number of partitions, if bytes and records are summed up by band; otherwise 0.
   uint32_t banded_partitions = 0;
   RowBounds rows = {};
+  // If set, the worker has no file: the output is in this copy, which an earlier job has kept.
+  std::string copy = {};
   MR_FIELDS(MapResult, output_bytes, partition_bytes, partition_records, partition_digests, files,
-            skipped, groups, banded_partitions, rows)
+            skipped, groups, banded_partitions, rows, copy)
 };
 
 // A finished map task of an earlier job whose output equals this attempt's: only the plugin's bytes
@@ -211,8 +216,9 @@ struct Assignment {
   std::vector<uint64_t> earlier_writers;
   std::string owner;  // of the job (Principal::name)
   KeyPair job_key;    // with which the job's tasks fetch map outputs; empty without encryption
+  bool output_was_lost = false;  // the map has completed before, so it must not adopt a copy
   MR_FIELDS(Assignment, attempt, map_count, config, work, earlier, skip, earlier_writers, owner,
-            job_key)
+            job_key, output_was_lost)
 };
 
 // ---- the outcome of an attempt ------------------------------------------------------------------

@@ -233,6 +233,19 @@ struct FaultPolicy {
   bool operator==(const FaultPolicy&) const = default;
 };
 
+// How a job keeps its finished tasks for a later job (common/output/kept_work.h).
+struct Keeping {
+  std::string name;   // of the kept work; empty = the job keeps nothing
+  std::string parts;  // a random word, shared by the jobs that may adopt each other's parts
+  // Digests for common/options/same_job.h.
+  std::string watched_plugin;  // of the plugin without the files of --ship-unwatched
+  std::string named_files;     // of the code that the job loads from elsewhere
+  std::string side_files;      // empty = their content is unknown
+  bool continues = false;      // an earlier job has kept work under this name
+  bool replaces = false;       // the output directory has other kept work, which tasks remove
+  MR_FIELDS(Keeping, name, parts, watched_plugin, named_files, side_files, continues, replaces)
+};
+
 // What the submitter has derived from the plugin, the files and the cluster. No option sets it.
 struct PlanResults {
   // Programs that speak less than protocol 1.`needs_minor` would misread the job.
@@ -274,13 +287,14 @@ struct PlanResults {
   bool infers_output_schema = false;
   // Each task's main file goes into the directories of its input's InputFile::partition.
   bool keeps_partitions = false;
-  // Map only: the name under which tasks keep and adopt finished work (common/output/kept_work.h),
-  // or empty. The coordinator clears it unless the whole cluster knows this field.
+  // Keeping::name for a map-only job with a recipe, whose tasks keep their files at once instead of
+  // publishing them. The coordinator clears it unless the whole cluster knows this field.
   std::string kept_name;
   std::string kept_plugin;  // the plugin_sha256 at submission: no other plugin shares that work
   // For each input tag: the types that the columns of ReadingConfig::where have in text files (see
   // common/options/condition_types.h). Decided at submission.
   std::map<std::string, std::string> condition_types;
+  Keeping keep;  // the coordinator clears it unless the whole cluster knows this field
   bool operator==(const PlanResults&) const = default;
 };
 
@@ -330,7 +344,8 @@ struct JobConfig {
             plan.open_bytes, plan.pack_shuffle, writing.partition_by, plan.keeps_partitions,
             limits.gpu_milli, reading.where, plan.partition_types, plan.table_schemas,
             reading.files_as_rows, plan.divided_group_bytes, plan.row_step, plan.kept_name,
-            plan.kept_plugin, reading.csv_escape, writing.csv_formulas, plan.condition_types)
+            plan.kept_plugin, reading.csv_escape, writing.csv_formulas, plan.condition_types,
+            plan.keep)
 };
 
 // Identifies the contents of a job's configuration, which change while the job runs.

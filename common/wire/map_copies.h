@@ -19,7 +19,9 @@ struct CopyOrder {
   std::vector<AttemptId> maps;        // of one job, by task index; at least one
   JobConfig config;                   // without the long lists, which a copy does not need
   std::string owner;                  // as in Assignment
-  MR_FIELDS(CopyOrder, name, maps, config, owner)
+  // Sealed results of `maps` (kept_result.h), with which a later job can adopt the copy.
+  std::string results = {};
+  MR_FIELDS(CopyOrder, name, maps, config, owner, results)
 };
 
 struct CopyOutcome {
