@@ -17,6 +17,9 @@ namespace {
 
 // The one for pre-shared keys, unless the callbacks below name another.
 constexpr const char* kCipher = "TLS_AES_128_GCM_SHA256";
+// All key exchange groups of RFC 8446.
+constexpr const char* kGroups =
+    "X25519:P-256:X448:P-384:P-521:ffdhe2048:ffdhe3072:ffdhe4096:ffdhe6144:ffdhe8192";
 // Encrypted bytes that wait for the socket, and bytes that are received at once. A record has only
 // 16 KiB, so without these buffers each one would cost a system call.
 constexpr size_t kBatchBytes = 256u << 10;
@@ -80,6 +83,17 @@ std::string Reason() {
 struct FreeSsl {
   void operator()(SSL* ssl) const { Ssl().SSL_free(ssl); }
 };
+
+// A host's configuration may put P-384 first, which makes a handshake several times as expensive.
+// Only clients change the order, so a server still asks for another group if its host forbids
+// X25519. A library with a post-quantum group keeps its order, as does one that lacks these groups.
+void OfferCheapGroupFirst(SSL_CTX* context, SSL* client) {
+  static const bool has_post_quantum = [context] {
+    const std::unique_ptr<SSL, FreeSsl> probe(Ssl().SSL_new(context));
+    return probe == nullptr || Ssl().SSL_set1_groups_list(probe.get(), "X25519MLKEM768") == 1;
+  }();
+  if (!has_post_quantum) Ssl().SSL_set1_groups_list(client, kGroups);
+}
 
 class Tls final : public ByteStream {
  public:
@@ -194,6 +208,7 @@ Status Tls::Start() {
   Ssl().BIO_set_init(transport, 1);
   Ssl().SSL_set_bio(ssl_.get(), transport, transport);
   Ssl().SSL_set_ex_data(ssl_.get(), 0, this);
+  Ssl().SSL_set_read_ahead(ssl_.get(), 1);
   if (find_ != nullptr) {
     Ssl().SSL_set_psk_server_callback(ssl_.get(), &FindKey);
     Ssl().SSL_set_accept_state(ssl_.get());
@@ -201,10 +216,10 @@ Status Tls::Start() {
   } else {
     Ssl().SSL_set_psk_client_callback(ssl_.get(), &UseKey);
     Ssl().SSL_set_connect_state(ssl_.get());
+    OfferCheapGroupFirst(Context(), ssl_.get());
     // A server without the key could offer a certificate. There is none that this side trusts.
     Ssl().SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
     Ssl().SSL_set_default_read_buffer_len(ssl_.get(), kBatchBytes);
-    Ssl().SSL_set_read_ahead(ssl_.get(), 1);
   }
   return {};
 }
@@ -222,7 +237,7 @@ Result<bool> Tls::Flush() {
 
 Result<size_t> Tls::Pause(int result) {
   const int error = Ssl().SSL_get_error(ssl_.get(), result);
-  const std::string reason = Reason();
+  const std::string reason = error == SSL_ERROR_WANT_READ ? "" : Reason();
   // Also after an error: the other side should learn the reason.
   const auto flushed = Flush();
   if (error == SSL_ERROR_SSL)

@@ -5,6 +5,7 @@
 #include <openssl/x509.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 
 namespace mr::net {
@@ -129,6 +130,30 @@ TEST(TlsStream, Certificate_DoesNotReplaceTheKey) {
   }
   EXPECT_LE(got, 0) << "it has received the text";
   EXPECT_FALSE(sent.has_value());
+}
+
+// Returns the key exchange group of a connection to a server that allows only `groups`.
+int GroupAgreedWith(const char* groups) {
+  auto ends = Pair();
+  const auto client = std::move(*TlsClient(std::move(ends[0]), {"job", Secret("the secret")}));
+  const Impostor server(std::move(ends[1]));
+  SSL_set_psk_server_callback(server.ssl, [](SSL*, const char*, unsigned char* secret, unsigned) {
+    const std::string_view text = "the secret";
+    std::ranges::copy(text, secret);
+    return static_cast<unsigned>(text.size());
+  });
+  if (SSL_set1_groups_list(server.ssl, groups) != 1) return NID_undef;
+  char received = 0;
+  for (int round = 0; round < 10 && received == 0 && client->Write("x"); ++round)
+    SSL_read(server.ssl, &received, 1);
+  EXPECT_EQ(received, 'x') << groups;
+  return static_cast<int>(SSL_get_negotiated_group(server.ssl));
+}
+
+TEST(TlsStream, KeyExchange_IsTheCheapestThatTheServerAllows) {
+  const bool has_post_quantum = GroupAgreedWith("X25519MLKEM768") != NID_undef;
+  EXPECT_TRUE(has_post_quantum || GroupAgreedWith("P-384:X25519") == NID_X25519);
+  EXPECT_EQ(GroupAgreedWith("P-384"), NID_secp384r1);
 }
 
 TEST(TlsStream, Bytes_AreNotReadableOnTheWay) {
