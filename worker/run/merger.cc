@@ -57,7 +57,7 @@ Step Merger::Restart() {
   if (state_ == State::kFailed) return Step::kError;
   uint64_t returned = 0, cursor_bytes = kCursorBytes;
   for (size_t leaf = 0; leaf < cursors_.size(); ++leaf) {
-    const SegmentCursor& cursor = *cursors_[leaf];
+    const SegmentCursor& cursor = cursors_[leaf];
     const bool has_record = !exhausted_[leaf] && cursor.refused_bytes() == 0;
     returned += cursor.records_read() - (has_record ? 1 : 0);
     cursor_bytes = std::max(cursor_bytes, cursor.refused_bytes());
@@ -83,11 +83,12 @@ bool Merger::OpenAll() {
   large_blocks_ = {.limit_bytes =
                        options_.memory_bytes - std::min(options_.memory_bytes, usual_bytes)};
   LargeBlockBudget* const budget = inputs_.size() > 2 ? &large_blocks_ : nullptr;
+  bytes_read_ = 0;
   cursors_.reserve(inputs_.size());
   for (const SegmentInput& input : inputs_) {
-    cursors_.push_back(std::make_unique<SegmentCursor>(env_, input, budget));
+    cursors_.emplace_back(env_, input, budget, &bytes_read_);
     exhausted_.push_back(false);
-    if (!cursors_.back()->Next() && !Exhaust(static_cast<uint32_t>(cursors_.size() - 1)))
+    if (!cursors_.back().Next() && !Exhaust(static_cast<uint32_t>(cursors_.size() - 1)))
       return false;
   }
   return true;
@@ -95,7 +96,7 @@ bool Merger::OpenAll() {
 
 // Returns false if the cursor has failed or lacks memory, instead of having ended.
 bool Merger::Exhaust(uint32_t leaf) {
-  const SegmentCursor& cursor = *cursors_[leaf];
+  const SegmentCursor& cursor = cursors_[leaf];
   if (!cursor.status()) return Fail(cursor.status().error(), &cursor.input());
   if (cursor.refused_bytes() > 0) return false;
   winner_.prefix = kLastPrefix;
@@ -105,7 +106,7 @@ bool Merger::Exhaust(uint32_t leaf) {
 
 bool Merger::BeforeInFull(uint32_t a, uint32_t b) const {
   if (exhausted_[a] || exhausted_[b]) return exhausted_[a] == exhausted_[b] ? a < b : exhausted_[b];
-  int order = CompareFrom(sizeof(Player::prefix), cursors_[a]->key(), cursors_[b]->key());
+  int order = CompareFrom(sizeof(Player::prefix), cursors_[a].key(), cursors_[b].key());
   return order != 0 ? order < 0 : a < b;
 }
 
@@ -114,7 +115,7 @@ void Merger::BuildTree() {
   constexpr Player kWaiting{0, kNobody};
   losers_.assign(cursors_.size(), kWaiting);
   for (uint32_t leaf = 0; leaf < cursors_.size(); ++leaf) {
-    Player winner{exhausted_[leaf] ? kLastPrefix : cursors_[leaf]->prefix(), leaf};
+    Player winner{exhausted_[leaf] ? kLastPrefix : cursors_[leaf].prefix(), leaf};
     for (size_t match = (leaf + cursors_.size()) / 2; match > 0 && winner.leaf != kNobody;
          match /= 2) {
       if (losers_[match].leaf == kNobody) {
@@ -125,7 +126,7 @@ void Merger::BuildTree() {
     }
     if (winner.leaf != kNobody) winner_ = winner;
   }
-  current_ = cursors_[winner_.leaf].get();
+  current_ = &cursors_[winner_.leaf];
 }
 
 // Merges slices of inputs until at most fan_in are left. Merging k segments leaves k - 1 fewer. A
@@ -218,12 +219,6 @@ std::optional<SegmentInput> Merger::MergeSlice(size_t begin, size_t count) {
   merged.is_packed = run_options.packed;
   merged.bytes = run.extents()[0].bytes;
   return merged;
-}
-
-uint64_t Merger::bytes_read() const {
-  uint64_t bytes = 0;
-  for (const auto& cursor : cursors_) bytes += cursor->bytes_read();
-  return bytes;
 }
 
 }  // namespace mr::worker

@@ -77,7 +77,7 @@ class Merger {
   const Error& error() const { return error_; }
   // The map attempt with the unusable output, if that is the error.
   const std::optional<AttemptId>& damaged_source() const { return damaged_source_; }
-  uint64_t bytes_read() const;  // of all segments of the last pass
+  uint64_t bytes_read() const { return bytes_read_; }  // of all segments of the last pass
   // Scratch runs written so far because there were too many inputs.
   uint64_t scratch_runs() const { return scratch_count_; }
 
@@ -127,7 +127,7 @@ class Merger {
       winner = {winner.prefix ^ prefixes, winner.leaf ^ leaves};
     }
     winner_ = winner;
-    current_ = cursors_[winner.leaf].get();
+    current_ = &cursors_[winner.leaf];
     return Current();
   }
 
@@ -139,7 +139,8 @@ class Merger {
   Error error_;
   std::optional<AttemptId> damaged_source_;
   LargeBlockBudget large_blocks_;
-  std::vector<std::unique_ptr<SegmentCursor>> cursors_;
+  uint64_t bytes_read_ = 0;
+  std::vector<SegmentCursor> cursors_;
   std::vector<uint8_t> exhausted_;  // by leaf
   std::vector<Player> losers_;      // by match: 1 is the final, 0 is unused
   Player winner_;

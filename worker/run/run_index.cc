@@ -1,6 +1,7 @@
 #include "worker/run/run_index.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/base/hash.h"
@@ -46,11 +47,16 @@ tl::unexpected<Error> Damaged(const ReadableFile& file, std::string_view what) {
                                            "; the task that wrote it has to run again"));
 }
 
-// Reads exactly `bytes` bytes at `offset`, or fails with kDataLoss.
+// Fills `place` with the bytes at `offset`, or fails with kDataLoss.
+Status ReadExactly(const ReadableFile& file, uint64_t offset, std::span<char> place) {
+  MR_ASSIGN_OR_RETURN(size_t got, file.ReadAt(offset, place));
+  if (got != place.size()) return Damaged(file, "it is shorter than expected");
+  return {};
+}
+
 Result<std::string> ReadExactly(const ReadableFile& file, uint64_t offset, uint64_t bytes) {
   std::string result(bytes, '\0');
-  MR_ASSIGN_OR_RETURN(size_t got, file.ReadAt(offset, result));
-  if (got != bytes) return Damaged(file, "it is shorter than expected");
+  MR_RETURN_IF_ERROR(ReadExactly(file, offset, result));
   return result;
 }
 
@@ -228,8 +234,11 @@ Status RunIndex::ReadEntry(const ReadableFile& file, uint32_t partition,
     extents.front() = all_entries_[partition];
   } else {
     const uint64_t bytes = IndexEntryBytes(maps_.size());
-    MR_ASSIGN_OR_RETURN(const std::string entry,
-                        ReadExactly(file, index_offset_ + partition * bytes, bytes));
+    // A merge reads each entry of each unmerged run twice, so these need no allocation.
+    std::array<char, IndexEntryBytes(1)> single{};
+    std::vector<char> merged(is_merged() ? bytes : 0);
+    const std::span<char> entry(is_merged() ? merged.data() : single.data(), bytes);
+    MR_RETURN_IF_ERROR(ReadExactly(file, index_offset_ + partition * bytes, entry));
     if (Hash64({entry.data(), bytes - 8}, partition) != LoadLittle<uint64_t>(&entry[bytes - 8]))
       return Damaged(file, StrCat("the checksum of index entry ", partition, " does not match"));
     auto offset = LoadLittle<uint64_t>(entry.data());

@@ -12,6 +12,13 @@ void SegmentBytes::Reserve(uint64_t bytes) {
   capacity_ = bytes;
 }
 
+void SegmentBytes::ReserveFrom(SegmentBytes& slab, uint64_t bytes) {
+  CHECK(capacity_ == 0);
+  data_ = std::shared_ptr<char[]>(slab.data_, slab.Room().data());
+  capacity_ = bytes;
+  slab.Extend(bytes);
+}
+
 void SegmentBytes::Append(std::string_view bytes) {
   CHECK_LE(bytes.size(), capacity_ - size_);
   std::copy(bytes.begin(), bytes.end(), data_.get() + size_);

@@ -30,12 +30,16 @@ struct PartitionExtent {
 class SegmentBytes {
  public:
   SegmentBytes() = default;
+  SegmentBytes(SegmentBytes&&) = default;
+  SegmentBytes& operator=(SegmentBytes&&) = default;
   explicit SegmentBytes(std::string_view bytes) {
     Reserve(bytes.size());
     Append(bytes);
   }
   // Call it at most once. Throws std::bad_alloc.
   void Reserve(uint64_t bytes);
+  // Like Reserve(), but takes the bytes from the Room() of `slab`, and keeps its buffer alive.
+  void ReserveFrom(SegmentBytes& slab, uint64_t bytes);
   void Append(std::string_view bytes);  // must fit the reserved size
   // For bytes that are received where they belong: put them at the front of Room(), then Extend().
   std::span<char> Room() { return {data_.get() + size_, capacity_ - size_}; }
@@ -44,7 +48,7 @@ class SegmentBytes {
   std::string_view view() const { return {data_.get(), size_}; }
 
  private:
-  std::unique_ptr<char[]> data_;
+  std::shared_ptr<char[]> data_;
   uint64_t size_ = 0;
   uint64_t capacity_ = 0;
 };

@@ -63,8 +63,9 @@ uint64_t CursorBytesFor(std::string_view memory) {
          (header->codec == kStoredRaw ? 0 : header->raw_bytes);
 }
 
-SegmentCursor::SegmentCursor(Env& env, SegmentInput input, LargeBlockBudget* budget)
-    : env_(env), input_(std::move(input)), budget_(budget) {}
+SegmentCursor::SegmentCursor(Env& env, SegmentInput input, LargeBlockBudget* budget,
+                             uint64_t* total_read)
+    : env_(env), input_(std::move(input)), budget_(budget), total_read_(total_read) {}
 
 tl::unexpected<Error> SegmentCursor::Damaged(std::string_view what) const {
   bool scratch = input_.source.task.job.value == 0;
@@ -117,6 +118,7 @@ Result<bool> SegmentCursor::NextBlock() {
   if (!raw) return Damaged(raw.error().text);
   if (raw->empty()) return Damaged("it has an empty block");
   position_ += kBlockHeaderBytes + header->stored_bytes;
+  if (total_read_ != nullptr) *total_read_ += kBlockHeaderBytes + header->stored_bytes;
   earlier_records_ += std::exchange(block_read_, 0);
   block_count_ = header->record_count;
   begin_ = raw->data();

@@ -50,8 +50,10 @@ struct LargeBlockBudget {
 // attempt. One thread.
 class SegmentCursor {
  public:
-  // `budget`: null means no limit. It must outlive the cursor.
-  SegmentCursor(Env& env, SegmentInput input, LargeBlockBudget* budget = nullptr);
+  // `budget`: null means no limit. `total_read`, unless null, grows along with bytes_read(). Both
+  // must outlive the cursor.
+  SegmentCursor(Env& env, SegmentInput input, LargeBlockBudget* budget = nullptr,
+                uint64_t* total_read = nullptr);
 
   // Moves to the next record; the first call moves to the first one. Returns false at the end,
   // after an error (see status()), or if the budget has no room for the next block (see
@@ -119,6 +121,7 @@ class SegmentCursor {
   ByteBuffer raw_;
   uint64_t earlier_records_ = 0;  // of the blocks before this one
   LargeBlockBudget* budget_;
+  uint64_t* total_read_;
   uint64_t stored_bytes_max_ = kBlockTargetBytes;  // what the two buffers may have grown to
   uint64_t raw_bytes_max_ = kBlockTargetBytes;
   uint64_t refused_bytes_ = 0;

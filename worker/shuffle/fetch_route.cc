@@ -73,6 +73,8 @@ Attempted<bool> FetchRoute::Step(Time now) {
   is_busy_ = stream_ != nullptr;
   for (int i = 0; i < kMovesPerStep && is_busy_ && !has_ended_; ++i) {
     const Result<Moved> moved = Move(now);
+    context_.black_box.shuffle_bytes_done.fetch_add(std::exchange(unreported_bytes_, 0),
+                                                    std::memory_order_relaxed);
     if (!moved) return tl::unexpected(FailureOf(moved.error()));
     is_busy_ = *moved == Moved::kSome;
   }
@@ -297,7 +299,7 @@ void FetchRoute::Count(size_t bytes) {
   source.received += bytes;
   missing_ -= bytes;
   DCHECK_EQ(source.received + missing_, source.segment.bytes) << "it would never be complete";
-  context_.black_box.shuffle_bytes_done.fetch_add(bytes, std::memory_order_relaxed);
+  unreported_bytes_ += bytes;
   if (missing_ == 0) EndAnswer();
 }
 

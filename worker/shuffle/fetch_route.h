@@ -80,6 +80,7 @@ class FetchRoute {
   bool was_refused_ = false;          // a source
   bool has_ended_ = false;
   bool is_busy_ = false;
+  uint64_t unreported_bytes_ = 0;  // an atomic addition costs more than a small segment
 
   // Of the present connection.
   std::unique_ptr<net::ByteStream> stream_;

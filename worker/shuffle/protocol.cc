@@ -137,14 +137,13 @@ Result<FetchRequest> DecodeRequest(std::string_view bytes) {
   request.sources.reserve(head.count);
   Reader reader(bytes.substr(kRequestHeadBytes));
   for (uint32_t i = 0; i < head.count; ++i) {
-    FetchSource source;
+    FetchSource& source = request.sources.emplace_back();
     source.attempt.task.job.value = reader.Take<uint64_t>();
     source.attempt.task.job.nonce = reader.Take<uint64_t>();
     source.attempt.task.index = reader.Take<uint32_t>();
     source.attempt.number = reader.Take<uint32_t>();
     source.attempt.epoch = reader.Take<uint64_t>();
     source.resume_at = reader.Take<uint64_t>();
-    request.sources.push_back(source);
   }
   return request;
 }

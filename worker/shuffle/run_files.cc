@@ -27,8 +27,8 @@ std::string FindRunFile(Env& env, const std::vector<std::string>& output_dirs,
                         const AttemptId& attempt) {
   const std::string name = RunFileName(attempt);
   const std::string in_folder = JoinPath(JobFileName(attempt.task.job), name);
-  for (const std::string& directory : output_dirs) {
-    for (const std::string* const place : {&name, &in_folder}) {
+  for (const std::string* const place : {&in_folder, &name}) {
+    for (const std::string& directory : output_dirs) {
       std::string path = JoinPath(directory, *place);
       if (env.Exists(path) && !IsLink(path)) return path;
     }

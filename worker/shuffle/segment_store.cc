@@ -1,16 +1,33 @@
 #include "worker/shuffle/segment_store.h"
 
+#include <algorithm>
+
 #include "common/base/logging.h"
 
 namespace mr::worker {
 
+bool MemoryBudget::Allocate(Segment& segment) {
+  constexpr uint64_t kSlabBytes = 64u << 10;
+  constexpr uint64_t kSharedBytesMax = kSlabBytes / 32;  // limits the unused end of a slab
+  if (!Has(segment.bytes)) return false;
+  left_ -= segment.bytes;
+  if (segment.bytes > kSharedBytesMax) {
+    segment.memory.Reserve(segment.bytes);
+    return true;
+  }
+  if (slab_.Room().size() < segment.bytes) {
+    left_ -= std::min<uint64_t>(left_, slab_.Room().size());
+    slab_ = {};
+    slab_.Reserve(kSlabBytes);
+  }
+  segment.memory.ReserveFrom(slab_, segment.bytes);
+  return true;
+}
+
 Status SegmentStore::Begin(Segment& segment) {
   DCHECK(segment.path.empty() && segment.memory.size() == 0)
       << "the bytes of an earlier fetch must be discarded first";
-  if (budget_.Reserve(segment.bytes)) {
-    segment.memory.Reserve(segment.bytes);
-    return {};
-  }
+  if (budget_.Allocate(segment)) return {};
   if (!spill_) {
     MR_ASSIGN_OR_RETURN(spill_, env_.CreateNew(spill_path_));
   }

@@ -17,14 +17,12 @@ class MemoryBudget {
  public:
   explicit MemoryBudget(uint64_t bytes) : left_(bytes) {}
   bool Has(uint64_t bytes) const { return bytes <= left_; }
-  bool Reserve(uint64_t bytes) {
-    if (!Has(bytes)) return false;
-    left_ -= bytes;
-    return true;
-  }
+  // Reserves segment.bytes in segment.memory. Returns false if they exceed the budget.
+  bool Allocate(Segment& segment);
 
  private:
   uint64_t left_;
+  SegmentBytes slab_;  // small segments share an allocation
 };
 
 // Stores segments one after the other. A segment that does not fit into memory is appended to a

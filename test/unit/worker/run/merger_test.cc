@@ -67,6 +67,9 @@ TEST(Merger, Next_EqualsAStableSortForAnyNumberOfSegments) {
     EXPECT_EQ(Drain(merger, end), prepared.expected) << count;
     EXPECT_EQ(end, Step::kEnd);
     EXPECT_EQ(merger.Next(), Step::kEnd);
+    uint64_t bytes = 0;
+    for (const SegmentInput& input : prepared.inputs) bytes += input.bytes;
+    EXPECT_EQ(merger.bytes_read(), bytes);
   }
 }
 

@@ -10,6 +10,7 @@
 #include "test/unit/worker/shuffle/raw_peer.h"
 #include "test/unit/worker/shuffle/shuffle_testing.h"
 #include "worker/shuffle/protocol.h"
+#include "worker/shuffle/segment_store.h"
 
 namespace mr::worker {
 namespace {
@@ -561,6 +562,24 @@ TEST(RunFileCache, RemovedRun_IsSoonClosed) {
   ASSERT_TRUE(cache.Open(MapAttempt(2), later).has_value());
   cache.Sweep(later);
   EXPECT_EQ(cache.open_count(), 1u);
+}
+
+TEST(MemoryBudget, SmallSegments_ShareSlabsThatOutliveIt) {
+  std::vector<Segment> segments(100);
+  {
+    MemoryBudget budget(101'000);
+    char filling = 0;
+    for (Segment& segment : segments) {
+      segment.bytes = 1000;
+      ASSERT_TRUE(budget.Allocate(segment));
+      segment.memory.Append(std::string(1000, ++filling));
+    }
+    EXPECT_FALSE(budget.Has(1000)) << "the unused end of the first slab counts";
+  }
+  EXPECT_TRUE(segments[0].memory.view().data() + 1000 == segments[1].memory.view().data());
+  char filling = 0;
+  for (const Segment& segment : segments)
+    EXPECT_EQ(segment.memory.view(), std::string(1000, ++filling));
 }
 
 }  // namespace
