@@ -240,14 +240,12 @@ std::string AddressOf(zmq::message_t& frame) {
   return address == nullptr ? "" : address;
 }
 
+// The C++ wrapper would throw whenever a request socket expects no reply, which is after each one.
 bool ReceiveFrame(zmq::socket_t& socket, zmq::message_t& frame) {
-  for (;;) {
-    try {
-      return socket.recv(frame, zmq::recv_flags::dontwait).has_value();
-    } catch (const zmq::error_t& error) {
-      if (error.num() != EINTR) return false;
-    }
+  while (::zmq_msg_recv(frame.handle(), socket.handle(), ZMQ_DONTWAIT) < 0) {
+    if (::zmq_errno() != EINTR) return false;
   }
+  return true;
 }
 
 bool ReceiveFrame(PolledSocket& socket, zmq::message_t& frame) {

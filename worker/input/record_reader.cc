@@ -83,7 +83,7 @@ class FixedReader final : public RecordReader {
     const uint64_t in_range = range_.end - buffer_->offset();
     size_t taken = 0;
     while (taken < in_range && taken < kBatchBytes && buffer_->size() - taken >= record_bytes_) {
-      records_.push_back({buffer_->data() + taken, record_bytes_});
+      records_.emplace_back() = {buffer_->data() + taken, record_bytes_};
       taken += record_bytes_;
     }
     buffer_->Consume(taken);
