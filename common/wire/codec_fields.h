@@ -248,13 +248,7 @@ class Decoder {
     } else if constexpr (kIsVariant<T>) {
       return GetVariant(value);
     } else if constexpr (std::is_same_v<T, MapOutputs>) {
-      MapOutputTable table;
-      if (!Get(table)) return false;
-      std::optional<MapOutputs> outputs = MapOutputs::From(table);
-      if (!outputs)
-        return Refuse(ErrorCode::kInvalidArgument, "the table of map outputs contradicts itself");
-      value = std::move(*outputs);
-      return true;
+      return GetMapOutputs(value);
     } else if constexpr (IdStruct<T>) {
       auto parts = Parts(value);
       return GetId(parts);
@@ -352,6 +346,33 @@ class Decoder {
     }
     if (!sizes) return Refuse(ErrorCode::kInvalidArgument, "this is not a list of sizes");
     value = std::move(*sizes);
+    return true;
+  }
+
+  // All reduces of a job come with the same table. If they share one list, a worker or a task
+  // process decodes it only once, and the worker encodes it only once.
+  bool GetMapOutputs(MapOutputs& value) {
+    struct Decoded {
+      std::string bytes;
+      uint64_t memory = 0;
+      MapOutputs outputs;
+    };
+    thread_local Decoded last;
+    const std::string_view bytes = in_.rest();
+    // No msgpack value is a prefix of another.
+    if (!last.bytes.empty() && bytes.starts_with(last.bytes)) {
+      in_ = Reader(bytes.substr(last.bytes.size()));
+      value = last.outputs;
+      return Spend(last.memory);
+    }
+    const uint64_t memory_before = memory_;
+    MapOutputTable table;
+    if (!Get(table)) return false;
+    std::optional<MapOutputs> outputs = MapOutputs::From(table);
+    if (!outputs)
+      return Refuse(ErrorCode::kInvalidArgument, "the table of map outputs contradicts itself");
+    value = std::move(*outputs);
+    last = {std::string(bytes.substr(0, bytes.size() - left())), memory_before - memory_, value};
     return true;
   }
 

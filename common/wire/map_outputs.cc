@@ -48,11 +48,6 @@ MapOutputTable MapOutputs::Table() const {
 }
 
 std::optional<MapOutputs> MapOutputs::From(const MapOutputTable& table) {
-  // All reduces of a job come with the same table. If they share one list, a worker or a task
-  // process builds it only once, and the worker encodes it only once.
-  thread_local MapOutputTable last_table;
-  thread_local MapOutputs last_outputs;
-  if (table == last_table) return last_outputs;
   const std::vector<uint32_t>& numbers = table.numbers;
   if (numbers.size() % kNumbers != 0 || numbers.size() / kNumbers > kMaxMapTasks)
     return std::nullopt;
@@ -73,10 +68,7 @@ std::optional<MapOutputs> MapOutputs::From(const MapOutputTable& table) {
       return std::nullopt;
     list[i].copy = table.copies[place];
   }
-  MapOutputTable kept = table;  // may throw, and the two must change together
-  last_outputs = MapOutputs(std::move(list));
-  last_table = std::move(kept);
-  return last_outputs;
+  return MapOutputs(std::move(list));
 }
 
 }  // namespace mr::wire

@@ -34,6 +34,7 @@ class Reader {
   explicit Reader(std::string_view bytes) : rest_(bytes) {}
 
   size_t left() const { return rest_.size(); }
+  std::string_view rest() const { return rest_; }
   bool AtNil() const { return !rest_.empty() && static_cast<uint8_t>(rest_.front()) == 0xc0; }
 
   Head Next() {

@@ -53,13 +53,18 @@ TEST(MapOutputs, CopyOfEachOutput_DoesNotRepeatItsWorker) {
 }
 
 TEST(MapOutputs, SameTableAgain_SharesTheList) {
-  MapOutputTable table = MapOutputs(ManyOutputs(20)).Table();
-  MapOutputs first = MapOutputs::From(table).value();
-  EXPECT_EQ(&first.list(), &MapOutputs::From(table)->list());
+  MapOutputs sent = ManyOutputs(20);
+  const auto receive = [&sent] {
+    const ToTaskMessage message = Decode<ToTaskMessage>(Encode(Assign(sent))).value();
+    EXPECT_EQ(Encode(message), Encode(Assign(sent)));
+    return std::get<ReduceWork>(std::get<RunAttempt>(message.body).assignment.work).sources;
+  };
+  MapOutputs first = receive();
+  EXPECT_EQ(&first.list(), &receive().list());
   first.Edit().pop_back();
-  EXPECT_EQ(MapOutputs::From(table)->size(), 20u);
-  table.holders[0].endpoint = "ipc:///elsewhere";
-  EXPECT_EQ(MapOutputs::From(table).value()[0].endpoint, "ipc:///elsewhere");
+  EXPECT_EQ(receive().size(), 20u);
+  sent.Edit().back().attempt.number = 9;
+  EXPECT_EQ(receive().back().attempt.number, 9u);
 }
 
 TEST(MapOutputs, Edit_ChangesNoOtherCopy) {
