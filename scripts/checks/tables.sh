@@ -55,7 +55,7 @@ worker/web            common/base common/web/http common/wire worker/web
 worker/agent          common worker/table worker/sandbox worker/plugin worker/shuffle worker/web worker/agent
 worker/agent/spawn    common worker/sandbox worker/userjob worker/agent/spawn
 worker/agent/core     common/abi common/base common/wire worker/shuffle worker/plugin worker/process worker/diagnosis worker/userjob worker/agent/core
-worker/agent/shell    common worker/table worker/sandbox worker/plugin worker/process worker/diagnosis worker/shuffle worker/userjob worker/web worker/agent/core worker/agent/spawn worker/agent/shell
+worker/agent/shell    common worker/table worker/sandbox worker/plugin worker/process worker/diagnosis worker/run worker/shuffle worker/userjob worker/web worker/agent/core worker/agent/spawn worker/agent/shell
 submit                common submit
 submit/errors         common submit/errors
 submit/config         common submit/errors submit/config
@@ -177,9 +177,10 @@ submit/pipeline/removal.cc             RemoveFile,RemoveDirectory  what a receip
 submit/request/table_tool.cc           ReplaceFile  in the temporary directory of this run
 submit/verify/rerun_check.cc           RemoveTree  the temporary directory of a capsule that it has made
 submit/views/export_file.cc            RemoveFile,RenameNoReplace  the temporary file that it has created
-worker/agent/main.cc                   RemoveTree,Lock  names of jobs in a marked scratch directory
+worker/agent/main.cc                   Lock  a marked scratch directory
 worker/agent/shell/output_memory.cc    RemoveFile,Rename,RenameNoReplace  names of map outputs in a marked scratch directory and in the worker's memory
 worker/agent/shell/plugin_cache.cc     RemoveFile,Rename  names with a SHA-256 in a marked scratch directory
+worker/agent/shell/saved_outputs.cc    RemoveTree  names of jobs in a marked scratch directory
 worker/agent/shell/scratch_files.cc    RemoveTree,RenameNoReplace  names of jobs, attempts and plugins in a marked scratch directory
 worker/agent/shell/shared_file.cc      RemoveFile,RemoveDirectory,RenameNoReplace  a random name, for mrsubmit doctor --paths
 worker/agent/shell/unmarked_scratch.cc RemoveTree,Lock  a directory in which every entry has a name that workers use

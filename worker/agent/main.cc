@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -39,6 +40,7 @@
 #include "common/store/credentials.h"
 #include "worker/agent/sandbox_setup.h"
 #include "worker/agent/shell/agent.h"
+#include "worker/agent/shell/saved_outputs.h"
 #include "worker/agent/shell/scratch.h"
 #include "worker/agent/shell/stop_signals.h"
 #include "worker/agent/shell/unmarked_scratch.h"
@@ -65,6 +67,7 @@ struct Scratch {
   std::vector<ScratchPaths> paths;
   std::vector<std::unique_ptr<FileLock>> locks;
   bool is_private = false;
+  std::vector<FoundOutput> found;
 };
 
 Result<std::string> PrivateScratch(Spawner& spawner) {
@@ -72,17 +75,6 @@ Result<std::string> PrivateScratch(Spawner& spawner) {
   MR_ASSIGN_OR_RETURN(std::string root, CreateTemporaryDirectory(JoinPath(base, "mrworker-")));
   MR_RETURN_IF_ERROR(spawner.RemoveAtEnd(root));
   return AbsolutePath(root);
-}
-
-// Removes only names that jobs use: the other files are not this worker's.
-Status ClearAttempts(Env& env, const ScratchPaths& paths) {
-  for (const std::string& directory : {paths.map_outputs, paths.attempts}) {
-    MR_RETURN_IF_ERROR(env.CreateDirectories(directory));
-    MR_ASSIGN_OR_RETURN(std::vector<std::string> names, env.ListDirectory(directory));
-    for (const std::string& name : OwnJobNames(std::move(names)))
-      MR_RETURN_IF_ERROR(env.RemoveTree(JoinPath(directory, name)));
-  }
-  return {};
 }
 
 Result<Scratch> OpenScratch(Env& env, const std::string& given, Spawner& spawner) {
@@ -100,10 +92,14 @@ Result<Scratch> OpenScratch(Env& env, const std::string& given, Spawner& spawner
         ClaimDirectory(env, root, kScratchMark, ProgramVersion(), Keep::kWhileRunning));
     MR_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock, env.Lock(JoinPath(root, "lock")));
     scratch.locks.push_back(std::move(lock));
-    const ScratchPaths& paths = scratch.paths.emplace_back(root);
-    // Drop the map outputs of an earlier process: their tasks have been rerun by now.
-    MR_RETURN_IF_ERROR(ClearAttempts(env, paths));
+    scratch.paths.emplace_back(root);
   }
+  scratch.found = FindOutputs(env, scratch.paths);
+  std::set<AttemptId> kept;
+  for (const FoundOutput& output : scratch.found) kept.insert(output.attempt);
+  if (!kept.empty()) LOG(INFO) << "found " << Counted(kept.size(), "map output") << " in --scratch";
+  for (const ScratchPaths& paths : scratch.paths)
+    MR_RETURN_IF_ERROR(ClearScratch(env, paths, kept));
   MR_RETURN_IF_ERROR(env.CreateDirectories(scratch.paths.front().plugins));
   return scratch;
 }
@@ -163,8 +159,9 @@ Result<net::Security> AwaitKeyFile(const std::string& path, StopSignals& signals
 // Waits for the rendezvous file if it does not exist yet. Without endpoints if a signal asks to
 // stop.
 Result<net::Contact> FindCoordinator(const WorkerOptions& options, StopSignals& signals,
-                                     const Clock& clock) {
-  const int64_t death_timeout_ms = *ParseDeathTimeout(options.death_timeout);
+                                     const Clock& clock, const Scratch& scratch) {
+  const int64_t death_timeout_ms = std::max(*ParseDeathTimeout(options.death_timeout),
+                                            scratch.found.empty() ? 0 : HoldingTimeoutMs(options));
   constexpr Duration kSlice = std::chrono::milliseconds(200);
   const Time start = clock.Read().mono;
   for (;;) {
@@ -196,6 +193,9 @@ AgentConfig MakeConfig(const WorkerOptions& options, const Scratch& scratch,
   config.labels = options.labels;
   config.drain_timeout_ms = options.drain_timeout_ms;
   config.death_timeout_ms = *ParseDeathTimeout(options.death_timeout);
+  config.holding_timeout_ms = HoldingTimeoutMs(options);
+  config.keeps_outputs = !scratch.is_private;
+  config.found_outputs = scratch.found;
   config.log = options.task_log;
   config.has_parquet = FindParquetModule().has_value();
   if (const Status usable = CheckProcessorForParquet(); !usable)
@@ -232,7 +232,8 @@ std::optional<TimeoutsChanged> ReadAgain(DaemonCommandLine& command_line) {
   WorkerOptions options;
   if (!command_line.ReadAgain(OptionsOf(options), [&] { return CheckWorkerOptions(options); }))
     return std::nullopt;
-  return TimeoutsChanged{options.drain_timeout_ms, *ParseDeathTimeout(options.death_timeout)};
+  return TimeoutsChanged{options.drain_timeout_ms, *ParseDeathTimeout(options.death_timeout),
+                         HoldingTimeoutMs(options)};
 }
 
 int Serve(const WorkerOptions& options, DaemonCommandLine& command_line, ServiceNotify& service,
@@ -260,7 +261,7 @@ int Serve(const WorkerOptions& options, DaemonCommandLine& command_line, Service
   }
   auto scratch = OfOption("--scratch", OpenScratch(env, options.scratch, spawner));
   if (!scratch) return Complain(kExitCannotStart, options, scratch.error().text);
-  auto contact = OfOption("--coordinator", FindCoordinator(options, signals, clock));
+  auto contact = OfOption("--coordinator", FindCoordinator(options, signals, clock, *scratch));
   if (!contact) {
     const bool unknown = contact.error().code == ErrorCode::kTimeout;
     return Complain(unknown ? kExitNoCoordinator : kExitCannotStart, options, contact.error().text);
@@ -336,17 +337,23 @@ int Serve(const WorkerOptions& options, DaemonCommandLine& command_line, Service
   if (!chores) return Complain(kExitCannotStart, options, chores.error().text);
   signals.AllowAfterSignal(std::chrono::milliseconds(options.drain_timeout_ms) + kLeaveTime);
   int code = 0;
+  std::set<AttemptId> kept;
   {
     Agent agent(std::move(settings), context, env, clock, spawner, signals, std::move(*chores));
     code = agent.Run();
+    kept = agent.AwaitSavedOutputs();
     // ~Agent waits for the helper threads, which a dead disk may block
     signals.EndWithin(kLeaveTime);
   }
   signals.EndWithin(kRemoveTime);
+  if (!kept.empty()) {
+    LOG(INFO) << "keeping " << Counted(kept.size(), "map output") << " in " << options.scratch
+              << "; the next worker there serves or removes them";
+  }
   if (!scratch->is_private) {
     // Tasks may still run; the spawner kills them later. The next start removes what they leave.
     for (const ScratchPaths& paths : scratch->paths) {
-      if (const Status cleared = ClearAttempts(env, paths); !cleared)
+      if (const Status cleared = ClearScratch(env, paths, kept); !cleared)
         LOG(WARNING) << cleared.error().text;
     }
   }

@@ -147,7 +147,8 @@ std::vector<DaemonOption> OptionsOf(WorkerOptions& o) {
        {},
        /*live=*/true},
       {{"death-timeout", 0, kValue, "D",
-        "exit with code 7 after this time without the coordinator, or never", "60s"},
+        "exit with code 7 after this time without the coordinator, or never (default: 60s, but 2h "
+        "while the worker has tasks or map outputs)"},
        &o.death_timeout,
        {},
        /*live=*/true},
@@ -213,6 +214,7 @@ Result<uint64_t> ParseMapMemory(const std::string& text, uint64_t whole) {
 }
 
 Result<int64_t> ParseDeathTimeout(const std::string& text) {
+  if (text.empty()) return 60'000;
   if (text == "never") return 0;
   auto duration = ParseDurationMs(text);
   if (!duration || *duration <= 0) {
@@ -220,6 +222,10 @@ Result<int64_t> ParseDeathTimeout(const std::string& text) {
         StrCat("--death-timeout '", text, "' is neither never nor a duration such as 60s"));
   }
   return *duration;
+}
+
+int64_t HoldingTimeoutMs(const WorkerOptions& options) {
+  return options.death_timeout.empty() ? 7'200'000 : 0;
 }
 
 bool UsesKeys(const WorkerOptions& options) {

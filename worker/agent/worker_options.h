@@ -73,6 +73,7 @@ Result<uint64_t> ParseShare(const std::string& option, const std::string& text,
                             uint64_t whole);                               // 80%, or a size
 Result<uint64_t> ParseMapMemory(const std::string& text, uint64_t whole);  // or off: 0
 Result<int64_t> ParseDeathTimeout(const std::string& text);  // a duration, or never: 0
+int64_t HoldingTimeoutMs(const WorkerOptions& options);      // as in AgentConfig
 // Validates the options before the worker starts. Returns the first problem.
 Status CheckWorkerOptions(const WorkerOptions& options);
 

@@ -3,13 +3,21 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/log_text.h"
+#include "common/wire/job.h"
 #include "common/wire/sandbox.h"
 
 namespace mr::worker {
+
+// A map output that an earlier process has left in the scratch directories.
+struct FoundOutput {
+  AttemptId attempt;
+  std::optional<wire::AttemptOutcome> outcome = {};  // if the coordinator may not have recorded it
+};
 
 struct AgentConfig {
   std::string name;
@@ -29,6 +37,10 @@ struct AgentConfig {
   wire::Sandbox sandbox;              // of its tasks
   bool tasks_are_root = false;        // and may be only those of this worker's own user
   bool has_parquet = false;           // the Parquet module is installed
+  // Replaces a shorter death timeout while the worker has attempts, results or map outputs.
+  int64_t holding_timeout_ms = 0;
+  bool keeps_outputs = false;  // its scratch directories outlive the process
+  std::vector<FoundOutput> found_outputs;
 };
 
 }  // namespace mr::worker

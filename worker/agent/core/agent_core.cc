@@ -15,6 +15,10 @@ constexpr Duration kLastReportTime = milliseconds(2000);
 constexpr Duration kFarewellTime = milliseconds(500);
 constexpr Duration kUnheardTime = milliseconds(4000);  // two unanswered requests
 constexpr Duration kTogetherTime = milliseconds(2);
+// Verifying found outputs delays the registration at most this long, because their lease is running
+// out. Reduces verify each block that they read in any case.
+constexpr Duration kVerifyTime = milliseconds(2000);
+constexpr Duration kSaveAfter = milliseconds(2000);  // of silence, beyond two heartbeats
 constexpr size_t kOutcomesTogether = 64;
 
 }  // namespace
@@ -29,7 +33,13 @@ AgentCore::AgentCore(AgentConfig config, Now now)
       requests_(milliseconds(config_.hold_ms)),
       next_report_(now.mono),
       next_work_(now.mono),
-      attempts_(config_, now_, actions_, report_now_, results_) {}
+      attempts_(config_, now_, actions_, report_now_, results_) {
+  if (config_.found_outputs.empty()) return;
+  lacks_job_keys_ = true;
+  next_report_ += kVerifyTime;
+  for (FoundOutput& found : std::exchange(config_.found_outputs, {}))
+    results_.AddFound(std::move(found));
+}
 
 AgentActions AgentCore::Step(Now now, AgentEvent event) {
   DCHECK(now.mono >= now_.mono) << "time goes backwards";
@@ -47,6 +57,7 @@ void AgentCore::Advance() {
   if (!takes_work() || stuck_slots_ > 0)
     attempts_.Return([this](const QueuedAttempt& attempt) { return !CanBegin(attempt); });
   attempts_.StartQueued(stuck_slots_);
+  if (draining_ || now_.mono - last_contact_ >= 2 * heartbeat_ + kSaveAfter) SaveOutputs();
   CheckEnd();
   if (!leaving_) SendDue();
 }
@@ -159,6 +170,26 @@ void AgentCore::On(const ScratchListed& event) {
   Do(std::move(leftovers));
 }
 
+void AgentCore::On(const OutputsDamaged& event) {
+  for (const AttemptId& map : event.outputs) {
+    if (!results_.Forget(map)) continue;
+    Do(Note{true, StrCat("the output of ", ToString(map), " is lost: ", event.why)});
+    Do(DropAttempt{map});
+    lost_outputs_.push_back(map);
+  }
+}
+
+void AgentCore::On(const FoundOutputsVerified&) { next_report_ = now_.mono; }
+
+void AgentCore::SaveOutputs() {
+  if (!config_.keeps_outputs) return;
+  for (SaveOutput& save : results_.TakeUnsaved()) Do(std::move(save));
+}
+
+std::set<AttemptId> AgentCore::OutputsToKeep() const {
+  return config_.keeps_outputs ? results_.AllOutputs() : std::set<AttemptId>();
+}
+
 // ---- shutdown
 // -------------------------------------------------------------------------------------------------
 
@@ -166,10 +197,14 @@ void AgentCore::On(const ScratchListed& event) {
 void AgentCore::On(const TimeoutsChanged& event) {
   if (!draining_) config_.drain_timeout_ms = event.drain_timeout_ms;
   config_.death_timeout_ms = event.death_timeout_ms;
+  config_.holding_timeout_ms = event.holding_timeout_ms;
 }
 
 void AgentCore::On(const StopRequested&) {
-  if (draining_) return Leave(0, "second request to stop");
+  if (draining_) {
+    leave_by_ = now_.mono;
+    return Leave(0, "second request to stop");
+  }
   draining_ = true;
   attempts_.ExcuseFailures();
   drain_until_ = now_.mono + milliseconds(config_.drain_timeout_ms);
@@ -224,17 +259,27 @@ void AgentCore::CheckDrain() {
 void AgentCore::CheckEnd() {
   if (draining_) CheckDrain();
   if (leaving_ || config_.death_timeout_ms <= 0) return;
-  if (now_.mono - last_contact_ < milliseconds(config_.death_timeout_ms)) return;
+  int64_t timeout_ms = config_.death_timeout_ms;
+  if (results_.has_finished_work() || busy_slots() > 0)
+    timeout_ms = std::max(timeout_ms, config_.holding_timeout_ms);
+  if (now_.mono - last_contact_ < milliseconds(timeout_ms)) return;
   Leave(kExitNoCoordinator,
-        StrCat("no answer from the coordinator for ",
-               static_cast<double>(config_.death_timeout_ms) / 1000,
+        StrCat("no answer from the coordinator for ", static_cast<double>(timeout_ms) / 1000,
                " s (--death-timeout): is it running, and is --coordinator right?"));
 }
 
 void AgentCore::Leave(int code, std::string reason) {
   DCHECK(!leaving_) << "the worker exits twice: " << reason;
   leaving_ = true;
+  if (!draining_) leave_by_ = now_.mono + kLastReportTime;
+  SaveOutputs();
   Do(Exit{code, std::move(reason)});
+}
+
+// The cluster ends, so nothing would remove map outputs later.
+void AgentCore::LeaveForGood(std::string reason) {
+  config_.keeps_outputs = false;
+  Leave(0, std::move(reason));
 }
 
 }  // namespace mr::worker

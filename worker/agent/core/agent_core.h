@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,6 +56,9 @@ class AgentCore {
   std::string StateText() const;  // "serving", or why it takes no work
   bool scratch_full() const { return scratch_free_bytes_ && *scratch_free_bytes_ == 0; }
   bool scratch_silent() const;  // a disk does not answer
+  // After Exit: the map outputs that stay on disk, and until when SaveOutput may continue.
+  std::set<AttemptId> OutputsToKeep() const;
+  Time leave_by() const { return leave_by_; }
 
  private:
   void On(const Ticked&) {}
@@ -70,6 +74,8 @@ class AgentCore {
   void On(const FileSeen& event);
   void On(const MapsCompared& event);
   void On(const OutputsCopied& event);
+  void On(const OutputsDamaged& event);
+  void On(const FoundOutputsVerified&);
   void On(const StopRequested&);
   void On(const TimeoutsChanged& event);
   // The events of tasks and plugins go to Attempts.
@@ -82,6 +88,7 @@ class AgentCore {
   // ---- the session (agent_core_session.cc)
   void OnError(Channel channel, const wire::RequestBody& request, const wire::ErrorResponse& error);
   void OnRegistered(const wire::RegisterResponse& response);
+  bool ServeJobs(const wire::RegisterResponse& response);
   void OnWork(const wire::WorkRequest& request, wire::WorkResponse response);
   bool TakeConfig(const wire::WorkRequest& request, wire::WorkResponse& response);
   void OnReport(const wire::ReportResponse& response);
@@ -102,12 +109,14 @@ class AgentCore {
   Time ReportDue() const;
 
   void Advance();  // does everything that is due
+  void SaveOutputs();
   void CheckEnd();
   void CheckDrain();
   bool ServesOutputs() const;
   Time ServesUntil() const;
   void Do(AgentAction action) { actions_.push_back(std::move(action)); }
   void Leave(int code, std::string reason);
+  void LeaveForGood(std::string reason);
 
   AgentConfig config_;
   Now now_;               // of the current step
@@ -133,6 +142,9 @@ class AgentCore {
   size_t queue_mark_ = 0;            // with so few queued attempts left, the worker asks for more
   std::vector<AttemptId> accepted_;  // assignments not yet acknowledged to the coordinator
   uint64_t log_bytes_granted_ = 0;   // for the next report
+
+  std::vector<AttemptId> lost_outputs_;  // until a report with them is answered
+  bool lacks_job_keys_ = false;          // of the outputs of an earlier process
 
   Results results_;
   Attempts attempts_;

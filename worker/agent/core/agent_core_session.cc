@@ -100,6 +100,7 @@ wire::ReportRequest AgentCore::MakeReport() {
   request.seen_files = seen_files_.ready();
   request.compared_maps = compared_maps_.ready();
   request.copied = copies_.ready();
+  request.lost_outputs = lost_outputs_;
   attempts_.AddTo(request, kLogBytesPerReport + std::exchange(log_bytes_granted_, 0));
   results_.AddTo(request);
   if (request.outcomes.size() < results_.owed_count()) request.leaving = false;
@@ -146,6 +147,8 @@ void AgentCore::On(Replied event) {
     const auto* report = std::get_if<wire::ReportRequest>(&request);
     if (report != nullptr) {
       attempts_.DropSentLogs(report->logs);
+      lost_outputs_.erase(lost_outputs_.begin(),
+                          lost_outputs_.begin() + std::ssize(report->lost_outputs));
       OnReport(*response);
     }
     if (report != nullptr && report->leaving && !leaving_)
@@ -204,8 +207,20 @@ bool AgentCore::WouldRunOthersAsRoot(bool others_submit) {
   return true;
 }
 
+// Returns false if the worker must register again, without the outputs of the earlier process:
+// before protocol 1.3, a coordinator does not send the keys with which they are fetched.
+bool AgentCore::ServeJobs(const wire::RegisterResponse& response) {
+  if (!std::exchange(lacks_job_keys_, false)) return true;
+  for (const wire::ServedJob& served : response.served_jobs)
+    Do(ServeJob{served.job, served.job_key});
+  const bool keeps_none = response.keep_outputs.empty() && response.keep_running.empty();
+  if (keeps_none || !response.served_jobs.empty()) return true;
+  for (const AttemptId& attempt : results_.KeepOnly({}, {})) Do(DropAttempt{attempt});
+  return false;
+}
+
 void AgentCore::OnRegistered(const wire::RegisterResponse& response) {
-  if (WouldRunOthersAsRoot(response.others_submit)) return;
+  if (WouldRunOthersAsRoot(response.others_submit) || !ServeJobs(response)) return;
   registered_ = true;
   registered_at_ = now_.mono;
   name_refusals_ = 0;
@@ -228,7 +243,8 @@ void AgentCore::OnRegistered(const wire::RegisterResponse& response) {
 void AgentCore::OnWork(const wire::WorkRequest& request, wire::WorkResponse response) {
   next_work_ = now_.mono;
   if (response.verdict == wire::WorkVerdict::kLeave)
-    return Leave(0, "the coordinator has no more work");
+    return LeaveForGood("the coordinator has no more work");
+  for (const JobId job : response.ended_jobs) EndJob(job, false);
   for (const wire::SourceUpdate& update : response.updates) attempts_.ForwardSources(update);
   if (response.finish_page) attempts_.AddFinishPage(*response.finish_page);
   if (TakeConfig(request, response)) Accept(std::move(response.assignments));
@@ -294,7 +310,7 @@ void AgentCore::OnReport(const wire::ReportResponse& response) {
   all_copied_ = response.all_copied;
   log_bytes_granted_ = response.log_bytes_granted;
   report_now_ = report_now_ || log_bytes_granted_ > 0;
-  if (response.leave) Leave(0, "the coordinator is shutting down");
+  if (response.leave) LeaveForGood("the coordinator is shutting down");
 }
 
 void AgentCore::On(const FileSeen& event) {

@@ -53,6 +53,12 @@ struct Describer {
   std::string operator()(const KeepJob& keep) const {
     return StrCat("keep the outputs of ", ToString(keep.job));
   }
+  std::string operator()(const SaveOutput& save) const {
+    return StrCat("save ", ToString(save.attempt), save.outcome ? " with its outcome" : "");
+  }
+  std::string operator()(const ServeJob& serve) const {
+    return StrCat("serve ", ToString(serve.job));
+  }
   std::string operator()(const ListScratch&) const { return "list the scratch directory"; }
   std::string operator()(const RemoveLeftovers& remove) const {
     const ScratchListed& names = remove.names;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -150,6 +151,12 @@ struct MapsCompared {
 struct OutputsCopied {
   wire::CopyOutcome outcome;
 };
+// The files of these map outputs are missing or damaged.
+struct OutputsDamaged {
+  std::vector<AttemptId> outputs;
+  std::string why{};
+};
+struct FoundOutputsVerified {};  // all of AgentConfig::found_outputs have been read
 // The names in the scratch directories.
 struct ScratchListed {
   std::vector<std::string> map_outputs;
@@ -164,6 +171,7 @@ struct StopRequested {};
 struct TimeoutsChanged {
   int64_t drain_timeout_ms = 0;
   int64_t death_timeout_ms = 0;  // 0 = never
+  int64_t holding_timeout_ms = 0;
 };
 
 using AgentEvent =
@@ -172,7 +180,7 @@ using AgentEvent =
                     TaskWrote, TakenBack, TaskReported, TaskDied, SlotsStuck, GpusReleased,
                     TaskBrokeLink, TaskObserved, TaskOutgrewLimit, ScratchObserved, ScratchSilent,
                     ScratchListed, ResourcesMeasured, FileSeen, MapsCompared, OutputsCopied,
-                    StopRequested, TimeoutsChanged>;
+                    OutputsDamaged, FoundOutputsVerified, StopRequested, TimeoutsChanged>;
 
 // ---- actions
 // -------------------------------------------------------------------------------------------------
@@ -228,6 +236,15 @@ struct DropJob {  // everything kept for the job
 struct KeepJob {
   JobId job;
 };
+// Put the map output on disk, where the next process finds it (FoundOutput).
+struct SaveOutput {
+  AttemptId attempt;
+  std::optional<wire::AttemptOutcome> outcome = {};  // if it is not recorded yet
+};
+struct ServeJob {  // let tasks with this key fetch the job's map outputs
+  JobId job;
+  wire::KeyPair key;
+};
 struct ListScratch {};  // ScratchListed follows
 // Delete these files and directories.
 struct RemoveLeftovers {
@@ -254,8 +271,9 @@ struct Exit {
 
 using AgentAction =
     CompiledVariant<SendRequest, FetchPlugin, StartAttempt, TakeBack, GrantCommit, PassSources,
-                    AskForStack, KillTask, StopTask, DropAttempt, DropJob, KeepJob, ListScratch,
-                    RemoveLeftovers, LookAtFile, CompareOutputs, CopyOutputs, Note, Exit>;
+                    AskForStack, KillTask, StopTask, DropAttempt, DropJob, KeepJob, SaveOutput,
+                    ServeJob, ListScratch, RemoveLeftovers, LookAtFile, CompareOutputs, CopyOutputs,
+                    Note, Exit>;
 using AgentActions = std::vector<AgentAction>;
 
 // One line per action, for logs and tests.

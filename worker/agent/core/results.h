@@ -11,6 +11,8 @@
 #include "common/base/ids.h"
 #include "common/wire/control.h"
 #include "common/wire/request_size.h"
+#include "worker/agent/core/agent_config.h"
+#include "worker/agent/core/events.h"
 
 namespace mr::worker {
 
@@ -25,6 +27,9 @@ class Results {
   // kMaxOutcomeBytes.
   void Owe(wire::AttemptOutcome outcome, bool holds_output, uint64_t bytes);
   void Record(const AttemptId& attempt);
+  void AddFound(FoundOutput found);
+  // Returns each map output of this process once.
+  std::vector<SaveOutput> TakeUnsaved();
   // A new session with the coordinator has begun. Drops the outcomes and outputs that it does not
   // name, and returns their attempts.
   std::vector<AttemptId> KeepOnly(const std::set<AttemptId>& outcomes,
@@ -34,8 +39,12 @@ class Results {
   void KeepForResume(JobId job) { kept_jobs_.insert(job); }
   void Drop(JobId job);  // its map outputs
   void Drop(const AttemptId& map) { outputs_.erase(map); }
+  // Also drops an outcome that is not recorded. Returns whether there was either.
+  bool Forget(const AttemptId& map) { return outputs_.erase(map) + owed_.erase(map) > 0; }
 
   bool Contains(const AttemptId& attempt) const;
+  std::set<AttemptId> AllOutputs() const;  // recorded or not
+  bool has_finished_work() const;          // a map output, or a result that is not recorded
   size_t owed_count() const { return owed_.size(); }
   size_t output_count() const { return outputs_.size(); }
   size_t served_count() const;  // outputs that reduces may still fetch
@@ -58,6 +67,7 @@ class Results {
 
   std::map<AttemptId, Owed> owed_;
   std::set<AttemptId> outputs_;
+  std::vector<AttemptId> unsaved_;  // some may have been dropped
   std::set<JobId> kept_jobs_;
 };
 

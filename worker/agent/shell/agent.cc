@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <csignal>
+#include <future>
 #include <thread>
 #include <utility>
 
 #include "common/base/exit_codes.h"
 #include "common/base/logging.h"
+#include "worker/agent/shell/output_checks.h"
 #include "worker/agent/shell/poll_keys.h"
+#include "worker/agent/shell/saved_outputs.h"
 #include "worker/agent/shell/shared_file.h"
 #include "worker/diagnosis/compare_maps.h"
 
@@ -16,6 +19,7 @@ namespace {
 
 constexpr Duration kPause = std::chrono::milliseconds(1);
 constexpr Duration kStackPoll = std::chrono::milliseconds(5);
+constexpr Duration kSavePoll = std::chrono::milliseconds(50);
 constexpr Duration kSharedFileTime = std::chrono::seconds(1);
 
 }  // namespace
@@ -23,6 +27,7 @@ constexpr Duration kSharedFileTime = std::chrono::seconds(1);
 Agent::Agent(AgentSettings settings, net::NetContext& context, Env& env, const Clock& clock,
              Spawner& spawner, StopSignals& signals, std::unique_ptr<Chores> chores)
     : settings_(std::move(settings)),
+      env_(env),
       clock_(clock),
       started_(clock.Read()),
       spawner_(spawner),
@@ -49,6 +54,7 @@ int Agent::Run() {
     LOG(ERROR) << connected.error().text;
     return kExitCannotStart;
   }
+  VerifyFoundOutputs(loop_, env_, scratch_.output_dirs(), settings_.core.found_outputs);
   tasks_.AddSpares();
   Feed(Ticked{});
   while (!exit_code_) {
@@ -73,6 +79,22 @@ int Agent::Run() {
     tasks_.LendIdleSlots();
   }
   return *exit_code_;
+}
+
+std::set<AttemptId> Agent::AwaitSavedOutputs() {
+  std::set<AttemptId> outputs = core_.OutputsToKeep();
+  if (outputs.empty()) return outputs;
+  const auto saved = std::make_shared<std::promise<void>>();
+  const std::future<void> done = saved->get_future();
+  chores_->AddUnhurried([saved]() -> Chores::Sequel {
+    saved->set_value();
+    return {};
+  });
+  while (done.wait_for(kSavePoll) == std::future_status::timeout) {
+    const int number = signals_.Next().value_or(0);
+    if (number == SIGINT || number == SIGTERM || clock_.Read().mono >= core_.leave_by()) break;
+  }
+  return outputs;
 }
 
 // While tasks of less than a millisecond follow each other, handling their events together saves
@@ -131,6 +153,22 @@ void Agent::Perform(const DropJob& action) {
 void Agent::Perform(const KeepJob& action) {
   copiers_.Abandon(action.job);
   memory_.MoveJob(action.job);
+}
+
+void Agent::Perform(SaveOutput action) {
+  memory_.MoveIfRoom(action.attempt, scratch_.disks().front().reserve_bytes);
+  if (!action.outcome) return;
+  chores_->AddUnhurried([this, outcome = std::move(*action.outcome)]() -> Chores::Sequel {
+    if (const Status saved = SaveOutcome(env_, scratch_.paths().front(), outcome); !saved)
+      LOG(WARNING) << "a finished map would not survive a restart: " << saved.error().text;
+    return {};
+  });
+}
+
+// Without the check, the copy of a missing output would be ordered again and again.
+void Agent::Perform(CopyOutputs action) {
+  CheckOutputsExist(loop_, env_, scratch_.output_dirs(), action.order.maps);
+  copiers_.Add(std::move(action.order));
 }
 
 void Agent::Perform(LookAtFile action) {

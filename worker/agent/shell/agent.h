@@ -7,6 +7,7 @@
 //   plugin_supply      plugins, from the disk or the coordinator
 //   scratch_files      files of attempts, and free space
 //   output_memory      map outputs in memory
+//   output_checks      finds missing and damaged map outputs
 //   output_merges      merges map outputs that have small segments
 //   resource_monitor   samples of CPU, memory, disks and network
 //   stacks             task stacks for the log (SIGUSR1)
@@ -17,6 +18,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base/clock.h"
@@ -51,6 +53,8 @@ class Agent {
 
   // Runs until the core exits. Returns the exit code. Tasks that still run end with the spawner.
   int Run();
+  // Call it after Run. Waits until the map outputs for the next process are saved, and returns them.
+  std::set<AttemptId> AwaitSavedOutputs();
 
  private:
   void Feed(AgentEvent event);
@@ -59,12 +63,14 @@ class Agent {
   void Perform(const DropAttempt& action) { scratch_.Perform(action); }
   void Perform(const DropJob& action);
   void Perform(const KeepJob& action);
+  void Perform(SaveOutput action);
+  void Perform(const ServeJob& action) { settings_.job_keys->Add(action.job, action.key); }
   void Perform(StartAttempt action);
   void Perform(const ListScratch& action) { scratch_.Perform(action); }
   void Perform(const RemoveLeftovers& action);
   void Perform(LookAtFile action);
   void Perform(CompareOutputs action);
-  void Perform(CopyOutputs action) { copiers_.Add(std::move(action.order)); }
+  void Perform(CopyOutputs action);
   void Perform(const Note& action);
   void Perform(const Exit& action);
   // The other actions go to Tasks.
@@ -86,6 +92,7 @@ class Agent {
   ServiceNotify::Report ReportToService() const;
 
   AgentSettings settings_;  // only `keys` changes
+  Env& env_;
   const Clock& clock_;
   const Now started_;
   Spawner& spawner_;

@@ -170,6 +170,18 @@ void OutputMemory::MoveJob(JobId job) {
   });
 }
 
+void OutputMemory::MoveIfRoom(const AttemptId& output, uint64_t reserve_bytes) {
+  if (!is_there()) return;
+  chores_.AddUnhurried([this, output, reserve_bytes]() -> Chores::Sequel {
+    const std::string job = JobFileName(output.task.job);
+    const Result<FileStat> file = env_.Stat(RunFilePath(JoinPath(place_.here, job), output));
+    const Result<SpaceInfo> space = env_.Space(disk_);
+    if (file && space && space->free_bytes > reserve_bytes + file->size_bytes)
+      Move(job, StrCat(AttemptFileName(output), ".run"));
+    return {};
+  });
+}
+
 void OutputMemory::MoveOutputs(const std::vector<AttemptId>& outputs, Chores::Sequel then) {
   if (!is_there()) return then();
   chores_.Add([this, outputs, then = std::move(then)]() -> Chores::Sequel {

@@ -49,6 +49,8 @@ class OutputMemory {
   void MoveJob(JobId job);
   // `then` runs in the loop afterwards.
   void MoveOutputs(const std::vector<AttemptId>& outputs, Chores::Sequel then);
+  // Moves the output when nothing is more urgent, unless that would use up the disk's reserve.
+  void MoveIfRoom(const AttemptId& output, uint64_t reserve_bytes);
 
   uint64_t size_bytes() const { return place_.size_bytes; }
   uint64_t used_bytes() const { return used_bytes_; }  // when last observed
