@@ -27,8 +27,10 @@ constexpr Option kClientOptions[] = {
      "10s", "", kPatience},
     {"connect-timeout", 0, kValue, "D", "how long to wait for the coordinator", "10s", "",
      kPatience},
-    {"outage-timeout", 0, kValue, "D", "how long to watch a job whose coordinator does not respond",
-     "10m", "", kPatience},
+    {"outage-timeout", 0, kValue, "D",
+     "how long to watch a job whose coordinator does not respond (default: 10m, but 2h with --then "
+     "or --tie)",
+     "", "", kPatience},
     {"key-file", 0, kValue, "FILE",
      "authenticate with the keys in this file, made by 'mrsubmit config keygen'"},
     {"yes", 0, kFlag, "", "answer yes to every question"},

@@ -47,9 +47,11 @@ class Outage {
 
 inline constexpr Duration kUnavailablePause = std::chrono::milliseconds(500);
 
-// --outage-timeout
+// --outage-timeout. A chain or a tied job loses its finished work if the client gives up, so that
+// client waits as long as workers with map outputs do.
 inline Result<Duration> OutageTimeout(const Settings& settings) {
-  MR_ASSIGN_OR_RETURN(const int64_t ms, settings.DurationMs("outage-timeout", 600'000));
+  const int64_t default_ms = settings.Has("then") || settings.Has("tie") ? 7'200'000 : 600'000;
+  MR_ASSIGN_OR_RETURN(const int64_t ms, settings.DurationMs("outage-timeout", default_ms));
   return Duration(std::chrono::milliseconds(ms));
 }
 

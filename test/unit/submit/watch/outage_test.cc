@@ -9,6 +9,17 @@ using std::chrono::minutes;
 using std::chrono::seconds;
 using Verdict = Outage::Verdict;
 
+TEST(Outage, JobsThatNeedTheirClientWaitLongerByDefault) {
+  EXPECT_EQ(OutageTimeout(Settings()).value(), minutes(10));
+  for (const char* option : {"then", "tie"}) {
+    Settings settings;
+    settings.AddWeaker(option, Setting{{"1m"}, "--"});
+    EXPECT_EQ(OutageTimeout(settings).value(), minutes(120));
+    settings.AddWeaker("outage-timeout", Setting{{"5s"}, "--"});
+    EXPECT_EQ(OutageTimeout(settings).value(), seconds(5));
+  }
+}
+
 TEST(Outage, IsSaidAtOnceThenEverMoreRarelyThenGivenUp) {
   Outage outage(minutes(10));
   const Time began{seconds(1000)};
