@@ -114,8 +114,10 @@ void CoordinatorCore::On(const StopAsked&) {
   const Error error{
       ErrorCode::kUnavailable,
       "the coordinator is shutting down; jobs in its --state-dir continue after a restart"};
-  for (Worker& worker : core_.workers.workers())
+  for (Worker& worker : core_.workers.workers()) {
+    sessions_.TellEndedJobs(worker);
     core_.AnswerHeld(worker, wire::ErrorResponse{error.code, error.text});
+  }
   clients_.AnswerAllWatches(error);
   core_.actions.stop = true;
 }

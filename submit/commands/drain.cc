@@ -25,8 +25,10 @@ std::string Sentence(const wire::WorkerView& worker, const std::string& reason) 
   if (!worker.taken_out) return StrCat(worker.name, " gets tasks again");
   if (!worker.alive)
     return StrCat(worker.name, " is gone; it will get no tasks when it comes back");
-  if (worker.busy == 0 && worker.outputs_held == 0)
-    return StrCat(worker.name, " is drained: it can be stopped");
+  if (worker.busy == 0 && worker.outputs_held == 0) {
+    return StrCat(worker.name, worker.outputs_lost == 0 ? " is drained: it can be stopped"
+                                                        : " has nothing left to save");
+  }
   const std::string trouble = DrainTrouble(worker, reason);
   return StrCat(worker.name, " gets no new tasks; it runs ", worker.busy, " and holds ",
                 Counted(worker.outputs_held, "map output"), " that jobs still need",
@@ -109,6 +111,11 @@ Result<int> DrainCommand(Invocation& invocation) {
       return Fail(drained.error());
     }
     worker = std::move(*drained);
+  }
+  if (worker.taken_out && worker.outputs_lost > 0) {
+    invocation.console.Warn(
+        StrCat(worker.name, " has lost ", Counted(worker.outputs_lost, "map output"),
+               " of unfinished jobs, whose maps must run again; 'mrsubmit events JOB' says why"));
   }
   if (invocation.console.json())
     invocation.console.Out(WorkersJson({worker}) + "\n");

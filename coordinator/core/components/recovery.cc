@@ -52,10 +52,11 @@ std::vector<Attempt> KnownAttempts(const TaskEntry& entry) {
     attempts.back().worker_name = failed.worker_name;
     attempts.back().cause = DescribeFailure(failed.failure);
   }
-  if (entry.completion) {
-    const Completion& won = *entry.completion;
-    attempts.push_back(MakeAttempt(won.attempt, wire::AttemptState::kCompleted, won.times));
-    attempts.back().worker_name = won.worker_name;
+  if (const Completion* won = entry.Latest()) {
+    const auto state =
+        entry.completion ? wire::AttemptState::kCompleted : wire::AttemptState::kLost;
+    attempts.push_back(MakeAttempt(won->attempt, state, won->times));
+    attempts.back().worker_name = won->worker_name;
   }
   return attempts;
 }

@@ -176,7 +176,7 @@ class TaskPool {
   void GiveUp(const TaskId& id);
   // The output of the task that this attempt won is lost or discarded, so the task runs again.
   void LoseOutput(const AttemptId& winner);
-  // Reverts LoseOutput when every reduce is done. No attempt of the map may be running.
+  // Reverts LoseOutput. No attempt of the map may be running.
   void MarkCompleted(const TaskId& map);
 
   // ---- after a restart of the coordinator
@@ -196,6 +196,9 @@ class TaskPool {
   void RestoreSettled(Phase phase, uint32_t completed, uint32_t given_up);
   // A worker still runs this attempt from before the restart. False: the attempt is stale.
   bool Adopt(const AttemptId& id, WorkerRef worker, const std::string& worker_name, const Now& now);
+  // Lets an aborted attempt count again. False: it is not the newest attempt of a pending task.
+  bool Revive(const AttemptId& id, WorkerRef worker, const std::string& worker_name,
+              const Now& now);
   // Stops waiting for an attempt that may have been publishing. Its task is pending again.
   void ReleaseGrant(const AttemptId& id);
   // Completed maps whose output has no copy, and no worker has reported it yet. No reduce starts

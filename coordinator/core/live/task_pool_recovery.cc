@@ -66,12 +66,23 @@ bool TaskPool::Adopt(const AttemptId& id, WorkerRef worker, const std::string& w
     return false;
   // No task has this many attempts, so the number is invalid.
   if (id.number > task->attempts.size() + 10'000) return false;
-  DCHECK_LT(id.epoch, epoch_) << ToString(id) << " was started in this life";
   FillUp(*task, id.task, id.number);
   Of(id.task.phase).pending.erase(id.task.index);
   std::erase_if(delayed_, [&](const auto& delayed) { return delayed.second == id.task; });
   Append(id.task, id.number, id.epoch, worker, worker_name, now).acknowledged = true;
   return true;
+}
+
+bool TaskPool::Revive(const AttemptId& id, WorkerRef worker, const std::string& worker_name,
+                      const Now& now) {
+  Task* task = Find(id.task);
+  if (task == nullptr || task->state != wire::TaskState::kPending || !task->running.empty() ||
+      task->attempts.empty())
+    return false;
+  const Attempt& newest = task->attempts.back();
+  if (newest.id != id || newest.state != wire::AttemptState::kAborted) return false;
+  task->attempts.pop_back();
+  return Adopt(id, worker, worker_name, now);
 }
 
 void TaskPool::ReleaseGrant(const AttemptId& id) {

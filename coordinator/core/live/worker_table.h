@@ -89,12 +89,14 @@ struct Worker {
   uint64_t tasks_failed = 0;
   ResourceHistory resources;  // of all its sessions
 
-  std::set<AttemptId> running;           // assigned to this session
-  uint32_t queued = 0;                   // of these attempts, those that have not begun
-  uint32_t busy_slots = 0;               // occupied by the others
-  std::map<AttemptId, uint32_t> absent;  // how many successive reports did not name the attempt
-  std::set<AttemptId> map_outputs;       // completed here and still needed
-  std::set<AttemptId> uncopied;          // those of them that have no copy
+  std::set<AttemptId> running;             // assigned to this session
+  uint32_t queued = 0;                     // of these attempts, those that have not begun
+  uint32_t busy_slots = 0;                 // occupied by the others
+  std::map<AttemptId, uint32_t> absent;    // how many successive reports did not name the attempt
+  std::set<AttemptId> map_outputs;         // completed here and still needed
+  std::set<AttemptId> uncopied;            // those of them that have no copy
+  std::map<JobId, uint32_t> lost_outputs;  // how many it has lost without a copy
+  std::optional<Time> returned_at;         // when it last registered with map outputs
   std::optional<HeldWork> held;
   Notices<JobId> ended_jobs;
   Notices<JobId> kept_jobs;  // ended too, but the worker keeps their map outputs
@@ -106,6 +108,7 @@ struct Worker {
   uint64_t register_client = 0, register_request = 0;
   uint64_t report_client = 0, report_request = 0;
   uint64_t work_client = 0, work_request = 0;
+  uint64_t replaced_client = 0;  // register_client of the process before this one
 
   WorkerRef ref() const { return {id, session}; }
   // The endpoint that serves its map outputs, without the number of the server.

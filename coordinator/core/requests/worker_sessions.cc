@@ -100,11 +100,12 @@ void WorkerSessions::ClaimName(const Asker& asker, const std::string& name) {
 
 // A name belongs to one process. A second one is refused until the first has ended or been silent
 // for half its lease. Only one process can have the lock of a scratch directory, so a second one
-// with the same directory shows that the first has ended.
+// with the same directory shows that the first has ended. A late request of the first shows nothing.
 Status WorkerSessions::CheckNameIsFree(const Asker& asker, const Worker& worker,
                                        const std::string& scratch_id) const {
   const bool fresh = worker.alive && core_.now.mono < worker.lease_until - core_.options.lease / 2;
-  const bool has_its_scratch = !scratch_id.empty() && scratch_id == worker.info.scratch_id;
+  const bool has_its_scratch = !scratch_id.empty() && scratch_id == worker.info.scratch_id &&
+                               asker.client != worker.replaced_client;
   if (!fresh || has_its_scratch || asker.client == worker.register_client) return {};
   return Fail(worker.draining ? ErrorCode::kUnavailable : ErrorCode::kAlreadyExists,
               StrCat("another worker process is registered as '", Printable(worker.info.name),
@@ -135,6 +136,7 @@ void WorkerSessions::OpenSession(const Asker& asker, Worker& worker,
                                  const wire::RegisterRequest& request) {
   ++core_.supply;
   core_.DropHeld(worker);
+  LoseEarlierName(worker, request);
   if (core_.state().IsDead(request.name, asker.client)) {
     core_.trials.Returned(request.name, asker.client, core_.state());
     core_.Commit(wire::WorkerReturned{request.name, asker.client});
@@ -154,7 +156,10 @@ void WorkerSessions::OpenSession(const Asker& asker, Worker& worker,
       outputs_.Lose(attempt, StrCat("worker ", request.name, " was restarted"));
   }
   // A new process may run on a repaired host.
-  if (asker.client != worker.register_client) core_.health.Reset(worker.id);
+  if (asker.client != worker.register_client) {
+    core_.health.Reset(worker.id);
+    worker.replaced_client = worker.register_client;
+  }
   worker.register_client = asker.client;
   worker.register_request = asker.request_id;
   worker.session = core_.workers.NewSession();
@@ -171,48 +176,6 @@ void WorkerSessions::OpenSession(const Asker& asker, Worker& worker,
   NoteDeadline(worker);
   core_.recovery.CountWorkers(core_.workers.alive_count(), core_.options.expected_workers,
                               core_.now.mono);
-}
-
-// Moves the worker's attempts and outputs to the new session. After a restart of the coordinator,
-// also adopts those that it does not know yet.
-void WorkerSessions::OnInventory(Worker& worker, const wire::RegisterRequest& request) {
-  for (const AttemptId& id : request.running) {
-    if (worker.running.contains(id) || !MayAdopt(core_.state(), core_.options.epoch, id)) continue;
-    JobRun& run = core_.RunOf(id.task.job);
-    // It may have begun with the guess. An attempt with the commit grant has only its result left.
-    const bool may_be_wrong = id.task.phase == Phase::kMap &&
-                              run.row_starts.IsMisguessed(id.task.index) &&
-                              core_.state().At(id.task).granted != id;
-    if (may_be_wrong || !run.pool.Adopt(id, worker.ref(), request.name, core_.now)) continue;
-    worker.running.insert(id);
-    worker.busy_slots += core_.JobOf(id.task.job).SlotsOf(id.task.phase);
-    run.Changed();
-  }
-  for (const AttemptId& id : request.map_outputs) outputs_.Adopt(worker, id);
-  for (const AttemptId& id : worker.running) {
-    Attempt& attempt = core_.AttemptOf(id);
-    attempt.worker = worker.ref();
-    attempt.acknowledged = true;
-    if (!attempt.begun) lifecycle_.OnBegun(worker, id);
-    worker.jobs.insert(id.task.job);
-  }
-  for (const AttemptId& id : worker.map_outputs) {
-    worker.jobs.insert(id.task.job);
-    core_.sources.Changed(id.task.job, id.task.index);  // its address may have changed
-  }
-}
-
-wire::RegisterResponse WorkerSessions::DescribeSession(const Worker& worker) const {
-  const std::set<AttemptId>& kept = core_.takeovers.KeptBy(worker.id);
-  wire::RegisterResponse response;
-  response.worker = worker.ref();
-  response.lease_ms = WholeMilliseconds(core_.options.lease);
-  response.heartbeat_ms = WholeMilliseconds(core_.options.heartbeat);
-  response.keep_running.assign(worker.running.begin(), worker.running.end());
-  response.keep_outputs.assign(worker.map_outputs.begin(), worker.map_outputs.end());
-  response.keep_outputs.insert(response.keep_outputs.end(), kept.begin(), kept.end());
-  response.others_submit = core_.options.others_submit;
-  return response;
 }
 
 // ---- requests for work --------------------------------------------------------------------------
@@ -348,6 +311,9 @@ void WorkerSessions::Handle(const Asker& asker, const wire::ReportRequest& reque
     if (!outputs_.OnCopied(worker, outcome)) continue;
     lifecycle_.CommitIfQuiet(core_.RunOf(outcome.job));
     lifecycle_.CleanUpIfQuiet(core_.RunOf(outcome.job));
+  }
+  for (const AttemptId& map : request.lost_outputs) {
+    if (worker.map_outputs.contains(map)) outputs_.Lose(map, "its file is missing or damaged");
   }
   // A worker that leaves would lose its grants within this report.
   if (!request.leaving) {

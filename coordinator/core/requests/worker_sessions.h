@@ -27,6 +27,8 @@ class WorkerSessions {
   void Handle(const Asker& asker, const wire::RegisterRequest& request);
   void Handle(const Asker& asker, const wire::WorkRequest& request);
   void Handle(const Asker& asker, const wire::ReportRequest& request);
+  // The coordinator stops. Keeps the worker from waiting with outputs that no job will need.
+  void TellEndedJobs(Worker& worker);
 
   // ---- time (the first four are in worker_sessions_lost.cc)
   // The coordinator was stalled. Workers may have reported meanwhile, so no lease ends before
@@ -50,8 +52,6 @@ class WorkerSessions {
   Status CheckNameIsFree(const Asker& asker, const Worker& worker,
                          const std::string& scratch_id) const;
   void OpenSession(const Asker& asker, Worker& worker, const wire::RegisterRequest& request);
-  void OnInventory(Worker& worker, const wire::RegisterRequest& request);
-  wire::RegisterResponse DescribeSession(const Worker& worker) const;
   bool AnswerWithFinishPage(Worker& worker, const wire::WorkRequest& request);
   void NoteWaiting(Worker& worker, const wire::WorkRequest& request);
   std::vector<AttemptId> FindUnacknowledged(const Worker& worker) const;
@@ -67,6 +67,11 @@ class WorkerSessions {
   void OnFreeSlot(Worker& worker);
   void NoteDeadline(const Worker& worker);
   void ReleaseNames();
+
+  // ---- worker_sessions_inventory.cc
+  void LoseEarlierName(const Worker& worker, const wire::RegisterRequest& request);
+  void OnInventory(Worker& worker, const wire::RegisterRequest& request);
+  wire::RegisterResponse DescribeSession(const Worker& worker) const;
 
   // ---- worker_sessions_lost.cc
   // Aborts the attempts of the worker and drops its map outputs, so that their tasks run again

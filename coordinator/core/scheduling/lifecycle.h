@@ -29,6 +29,9 @@ class Lifecycle {
   void OnBegun(Worker& worker, const AttemptId& attempt, Duration ago = {});
   // The worker reports how an attempt has ended.
   void OnOutcome(Worker& worker, const wire::AttemptOutcome& outcome);
+  // The worker has this map output. If that was declared lost and has not been replaced, it counts
+  // again (lifecycle_stale_reduces.cc).
+  void RestoreOutput(Worker& worker, const AttemptId& map);
   // Ends a running attempt that is not at fault. Its task runs again, at once or at `retry_at`.
   void Abort(const AttemptId& attempt, const std::string& cause,
              std::optional<Time> retry_at = std::nullopt);

@@ -88,7 +88,8 @@ uint32_t CountTrouble(const CoreContext& core, const TaskPool& pool, const wire:
   // A fetch often fails before the death of the holder is known, so it is excused afterwards.
   const auto excused = std::ranges::count_if(task.unfetched_from, [&](const WorkerRef& ref) {
     const Worker* holder = core.workers.Find(ref.worker);
-    return holder == nullptr || !holder->alive || holder->session != ref.session;
+    return holder == nullptr || !holder->alive || holder->session != ref.session ||
+           core.IsSilent(*holder);
   });
   return ++task.fetch_trouble - static_cast<uint32_t>(excused);
 }
@@ -229,7 +230,7 @@ void Lifecycle::OnResult(Worker& worker, const wire::AttemptOutcome& outcome) {
   OnFailure(worker, broken);
 }
 
-// The only way in which an attempt wins its task. Each step relies on the ones before it:
+// The only way in which a running attempt wins its task. Each step relies on the ones before it:
 //  1. Confirm the maps that continue its CSV file, and record the win. From now on the durable
 //     state has a winner, and every other attempt has lost.
 //  2. Update the task pool and the sums, which must agree with the state.

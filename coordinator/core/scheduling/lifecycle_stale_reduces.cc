@@ -66,6 +66,33 @@ bool Lifecycle::DiscardStaleReduces(const TaskId& map, const wire::MapResult& re
   return true;
 }
 
+// No reduce becomes stale: all that count have read the records of the map's latest output.
+void Lifecycle::RestoreOutput(Worker& worker, const AttemptId& map) {
+  const TaskEntry* entry = core_.state().Find(map.task);
+  if (entry == nullptr || entry->lost.empty() || entry->lost.front().attempt != map) return;
+  const JobEntry& job = core_.JobOf(map.task.job);
+  if (!job.needs_map_outputs()) return;
+  const Completion won = entry->lost.front();  // copied, because the record clears the original
+  AbortOthers(map, "the lost output of the map is back");
+  core_.Commit(wire::MapCompleted{map,
+                                  worker.ref(),
+                                  std::get<wire::MapResult>(won.result),
+                                  won.counters,
+                                  won.times,
+                                  {},
+                                  worker.info.name});
+  JobRun& run = core_.RunOf(job.id);
+  run.pool.MarkCompleted(map.task);
+  run.CountMapAgain(job, map.task.index, won);
+  Attempt& attempt = run.pool.At(map);
+  attempt.state = wire::AttemptState::kCompleted;
+  attempt.cause.clear();
+  run.Changed();
+  outputs_.Hold(worker, map);
+  if (uint32_t& lost = worker.lost_outputs[job.id]; lost > 0) --lost;
+  OnSettled(map.task);
+}
+
 // Returns whether it aborted any attempt. An attempt that was assigned after the job last lost a
 // map output cannot have read a lost output.
 bool Lifecycle::AbortStaleAttempts(const TaskId& reduce, const std::string& cause) {

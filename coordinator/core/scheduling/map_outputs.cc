@@ -14,6 +14,13 @@ namespace {
 // A live worker's output counts as lost after this many reduce attempts failed to fetch it.
 constexpr size_t kFetchReports = 3;
 
+// Whether the fetch may have failed only because the holder was restarting. The lease of a silent
+// worker decides about its outputs, if its scratch directory can outlive it.
+bool MayHaveBeenAway(CoreContext& core, const Worker& holder, const AttemptId& reduce) {
+  return (holder.returned_at && core.AttemptOf(reduce).assigned_at <= *holder.returned_at) ||
+         (core.IsSilent(holder) && !holder.info.scratch_id.empty());
+}
+
 }  // namespace
 
 // ---- outputs that reduces need ------------------------------------------------------------------
@@ -60,6 +67,11 @@ void MapOutputs::Lose(const AttemptId& map, const std::string& reason) {
   // If the output was only in a copy, the loss is that of the worker that has made it.
   const Worker* holder = core_.workers.Find(task.output_at);
   const WorkerRef loser = holder != nullptr ? holder->ref() : core_.AttemptOf(map).worker;
+  if (Worker* maker = core_.workers.FindByName(core_.AttemptOf(map).worker_name)) {
+    std::erase_if(maker->lost_outputs,
+                  [&](const auto& lost) { return !core_.active.contains(lost.first); });
+    ++maker->lost_outputs[job.id];
+  }
   JobRun& run = core_.RunOf(job.id);
   run.lost_work.OnMapLost(job, loser);
   run.last_loss_at = core_.now.mono;
@@ -118,14 +130,16 @@ void MapOutputs::OnFetchFailure(const Worker& reader, const AttemptId& reduce,
   const bool read_copy = !failure.failed_copy.empty();
   // The report is stale: the copy was dropped before, or the reduce has not heard of it.
   if (read_copy ? failure.failed_copy != entry->copy : holder == nullptr) return;
-  if (std::ranges::find(task.fetch_reports, reduce) == task.fetch_reports.end())
-    task.fetch_reports.push_back(reduce);
   // The output is not there, or its bytes are damaged. A retry would not help.
   const bool denied = failure.type == ErrorCodeName(ErrorCode::kNotFound) ||
                       failure.type == ErrorCodeName(ErrorCode::kDataLoss);
+  if (!denied && MayHaveBeenAway(core_, *holder, reduce)) return;
+  if (std::ranges::find(task.fetch_reports, reduce) == task.fetch_reports.end())
+    task.fetch_reports.push_back(reduce);
   const size_t reports = task.fetch_reports.size();
   if (read_copy && (denied || reports >= kFetchReports)) DropCopy(run.id, failure);
   if (holder == nullptr) return;
+  if (read_copy && MayHaveBeenAway(core_, *holder, core_.AttemptOf(reduce))) return;
   // A reduce reads a copy only if the holder has failed it, so such a report counts against both.
   if ((denied && !read_copy) || !holder->alive) {
     Lose(source, "its worker does not have it");

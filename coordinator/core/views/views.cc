@@ -337,6 +337,9 @@ wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker) {
   if (const std::string trouble = CopyTroubleOf(core, worker); !trouble.empty())
     view.note += StrCat(view.note.empty() ? "" : "; ", trouble);
   view.outputs_held = static_cast<uint32_t>(worker.uncopied.size());
+  for (const auto& [job, count] : worker.lost_outputs) {
+    if (core.active.contains(job)) view.outputs_lost += count;
+  }
   view.abi_major = worker.info.abi_major;
   view.abi_minor = worker.info.abi_minor;
   view.data_endpoint = worker.data_address();
