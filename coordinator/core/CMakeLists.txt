@@ -30,6 +30,6 @@ mr_room(mr_coordinator_scheduling
   DEPS mr_coordinator_views)
 mr_room(mr_coordinator_requests
   SOURCES requests/client_requests.cc requests/client_requests_changes.cc requests/permit.cc requests/trail.cc
-    requests/worker_sessions.cc requests/worker_sessions_lost.cc
+    requests/worker_sessions.cc requests/worker_sessions_inventory.cc requests/worker_sessions_lost.cc
   DEPS mr_coordinator_scheduling)
 mr_room(mr_coordinator_core SOURCES coordinator_core.cc DEPS mr_coordinator_requests)
