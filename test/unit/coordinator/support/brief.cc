@@ -198,6 +198,11 @@ struct ResponsePrinter {
   std::string operator()(const wire::WorkResponse& response) const {
     if (const auto& page = response.finish_page)
       return StrCat("page of ", ToString(page->attempt), " at ", page->offset);
+    if (!response.ended_jobs.empty()) {
+      std::string text = "ended";
+      for (const JobId job : response.ended_jobs) text += StrCat(" ", ToString(job));
+      return text;
+    }
     if (response.verdict == wire::WorkVerdict::kNothing) return UpdatesText(response.updates);
     if (response.verdict == wire::WorkVerdict::kLeave) return "leave";
     std::string text;
