@@ -69,6 +69,7 @@ class CoordinatorCore {
   std::string FindIdleMatch() const { return scheduler_.FindIdleMatch(); }
   uint64_t looks() const { return scheduler_.looks(); }
   std::vector<Contender> Contenders() const { return ContendersOf(core_); }
+  uint64_t WantedSlots() const { return CountWantedSlots(core_); }
   wire::ClusterResponse ClusterView() const { return clients_.ClusterView(); }
   std::vector<wire::JobView> JobViews(const wire::ListJobsRequest& request) const {
     return clients_.JobViews(request);

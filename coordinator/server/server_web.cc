@@ -79,6 +79,7 @@ void Server::PublishSnapshot() {
     snapshot->jobs =
         JobsOfSnapshot(*core, snapshot->cluster.jobs_running + snapshot->cluster.jobs_queued);
     snapshot->users = UserLoadsOf(*core);
+    snapshot->slots_wanted = core->WantedSlots();
   } else {
     const CoreOptions options = parts_.core_options();
     snapshot->cluster.cluster = options.cluster;

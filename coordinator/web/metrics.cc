@@ -107,6 +107,10 @@ void AddWorkerMetrics(http::MetricsText& metrics, const WebSnapshot& snapshot) {
   metrics.Sample("mr_slots", "state=\"busy\"", live.slots_busy);
   metrics.Sample("mr_slots", "state=\"free\"",
                  live.slots_total - std::min(live.slots_busy, live.slots_total));
+  metrics.Family("mr_slots_wanted", "gauge",
+                 "Slots that jobs could use now, given enough workers. Reduces that wait for maps "
+                 "do not count.");
+  metrics.Sample("mr_slots_wanted", "", snapshot.slots_wanted);
   metrics.Family("mr_worker_heartbeat_age_seconds", "gauge",
                  "Time since the last report of a live worker.");
   for (const wire::WorkerView& worker : snapshot.cluster.workers) {

@@ -53,6 +53,7 @@ struct WebSnapshot {
   std::vector<uint32_t> slots_busy;  // in the last ten minutes, oldest first
   double bytes_per_second = 0;       // of input that all jobs read
   std::vector<UserLoad> users;
+  uint64_t slots_wanted = 0;  // see CountWantedSlots
   LoadLevels levels;
   std::vector<LoadSample> history;
   std::map<JobId, Duration> stalled_jobs;  // see LoadHistory

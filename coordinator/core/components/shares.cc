@@ -73,6 +73,31 @@ std::vector<JobId> OrderByShare(const std::vector<Contender>& jobs, const CoreOp
   return order;
 }
 
+struct TaskDemand {
+  uint64_t working = 0;  // attempts that run and do not wait for maps
+  uint64_t ready = 0;    // further tasks that the job may run beside them
+};
+
+// Tasks that back off, or that a new leader holds back, are ready: they will need a slot sooner
+// than a new worker can start.
+TaskDemand TaskDemandOf(const JobEntry& job, const TaskPool& pool) {
+  if (job.stage != JobStage::kActive) return {.ready = 1};  // the finish task
+  const Phase phase = job.maps_done() ? Phase::kReduce : Phase::kMap;
+  TaskDemand demand{.working = pool.running_count(phase) + pool.backup_count(phase)};
+  // While a lost map runs again, reduces that have fetched its output continue.
+  for (const TaskId& task : pool.running_tasks()) {
+    if (task.phase == phase) continue;
+    for (const Attempt* attempt : pool.At(task).Running())
+      demand.working += attempt->awaits_sources ? 0 : 1;
+  }
+  if (job.paused()) return demand;
+  demand.ready = pool.tasks(phase).size() - pool.completed_count(phase) -
+                 pool.given_up_count(phase) - pool.running_count(phase);
+  if (const uint64_t limit = job.spec.config.limits.max_running; limit > 0)
+    demand.ready = std::min(demand.ready, limit - std::min(limit, demand.working));
+  return demand;
+}
+
 }  // namespace
 
 std::vector<Contender> ContendersOf(const CoreContext& core) {
@@ -133,6 +158,29 @@ UserShare ShareOf(const CoreContext& core, std::string_view name, uint32_t all_s
   const uint64_t fair = (all_slots * user.weight + weights / 2) / weights;
   return {static_cast<uint32_t>(user.slots), static_cast<uint32_t>(std::max<uint64_t>(fair, 1)),
           static_cast<uint32_t>(users.size())};
+}
+
+uint64_t CountWantedSlots(const CoreContext& core) {
+  std::map<std::string_view, uint64_t> slots_by_user;
+  std::map<JobId, uint64_t> ready_tasks;
+  for (const JobId id : core.active) {
+    const JobEntry& job = core.JobOf(id);
+    const TaskDemand demand = TaskDemandOf(job, core.RunOf(id).pool);
+    slots_by_user[SubmitterOf(job)] += demand.working * job.SlotsOf(WaitingPhase(job));
+    ready_tasks[id] = demand.ready;
+  }
+  // Ready tasks get what the running ones leave of their user's limit.
+  const uint64_t limit =
+      core.options.max_slots_per_user > 0 ? core.options.max_slots_per_user : UINT64_MAX;
+  for (const auto& [id, ready] : ready_tasks) {
+    const JobEntry& job = core.JobOf(id);
+    const uint64_t per_task = job.SlotsOf(WaitingPhase(job));
+    uint64_t& slots = slots_by_user[SubmitterOf(job)];
+    slots += std::min(ready, (limit - std::min(limit, slots)) / per_task) * per_task;
+  }
+  uint64_t wanted = 0;
+  for (const auto& [user, slots] : slots_by_user) wanted += slots;
+  return wanted;
 }
 
 }  // namespace mr::coordinator

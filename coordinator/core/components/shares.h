@@ -53,4 +53,8 @@ struct UserShare {
 // All 0 if the user has no active job.
 UserShare ShareOf(const CoreContext& core, std::string_view user, uint32_t all_slots);
 
+// The slots that the active jobs would use now if there were enough workers, within the limits of
+// jobs and users. Reduces that wait for maps do not count. Visits only the tasks that run.
+uint64_t CountWantedSlots(const CoreContext& core);
+
 }  // namespace mr::coordinator

@@ -97,6 +97,7 @@ TEST_F(MetricsTest, Member_ThatDoesNotLead_HasOnlyItsOwnFamilies) {
   snapshot_.replica.leads = false;
   const std::string text = MetricsText(snapshot_, {{{"/api/v1/jobs/ID", 404}, 2}});
   EXPECT_THAT(text, Not(HasSubstr("mr_workers")));
+  EXPECT_THAT(text, Not(HasSubstr("mr_slots_wanted"))) << "a 0 would remove all workers";
   EXPECT_THAT(text, Not(HasSubstr("mr_jobs")));
   EXPECT_THAT(text, HasSubstr("mr_log_leads 0\n"));
   EXPECT_THAT(text, HasSubstr("process_start_time_seconds "));

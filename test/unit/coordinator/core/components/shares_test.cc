@@ -102,5 +102,62 @@ TEST(ShareOf, DividesTheSlotsAmongUsersWithActiveJobs) {
   EXPECT_EQ(ShareOf(parts.core, "cy", 8).users, 0u);
 }
 
+TEST(CountWantedSlots, FollowsAJobThroughItsPhases) {
+  test::CoreParts parts;
+  wire::JobSpec spec = test::MakeSpec(2, 3);
+  spec.config.limits.slots_per_task = 2;
+  parts.Submit(spec);
+  EXPECT_EQ(CountWantedSlots(parts.core), 4u) << "there is no worker yet";
+  const WorkerId worker = parts.Register("w", 4);
+  parts.Succeed(parts.Ask(worker).value());
+  const AttemptId last_map = parts.Ask(worker).value();
+  const AttemptId early_reduce = parts.Ask(worker).value();
+  EXPECT_EQ(CountWantedSlots(parts.core), 2u) << "all reduces wait for the last map";
+  parts.BackUp(last_map.task, parts.Register("other"));
+  EXPECT_EQ(CountWantedSlots(parts.core), 4u);
+  parts.Succeed(last_map);
+  EXPECT_EQ(CountWantedSlots(parts.core), 6u);
+  EXPECT_EQ(CountWantedSlots(test::CoreParts::AfterRestartOf(parts).core), 6u);
+  parts.Succeed(early_reduce);
+  for (int i = 0; i < 2; ++i) parts.Succeed(parts.Ask(worker).value());
+  EXPECT_EQ(CountWantedSlots(parts.core), 1u) << "the finish task";
+  parts.Succeed(parts.Ask(worker).value());
+  EXPECT_EQ(CountWantedSlots(parts.core), 0u);
+}
+
+TEST(CountWantedSlots, AfterALostMap_CountsTheReducesThatHaveTheirInput) {
+  test::CoreParts parts;
+  parts.Submit(test::MakeSpec(1, 9));
+  const WorkerId worker = parts.Register("w");
+  const AttemptId map = parts.Ask(worker).value();
+  parts.Succeed(map);
+  parts.core.AttemptOf(parts.Ask(worker).value()).awaits_sources = false;
+  parts.outputs.Lose(map, "damaged");
+  EXPECT_EQ(CountWantedSlots(parts.core), 2u);
+}
+
+TEST(CountWantedSlots, StaysWithinLimitsAndPauses) {
+  test::CoreParts parts;
+  wire::JobSpec spec = test::MakeSpec(50, 1);
+  spec.config.limits.max_running = 5;
+  spec.config.faults.on_failure = wire::OnFailure::kPause;
+  parts.Submit(spec);
+  const WorkerId worker = parts.Register("w");
+  ASSERT_TRUE(parts.Ask(worker).has_value());
+  EXPECT_EQ(CountWantedSlots(parts.core), 5u);
+  parts.Fail(parts.Ask(worker).value(), wire::FailureCause::kFatal, "broken");
+  EXPECT_EQ(CountWantedSlots(parts.core), 1u) << "one map of the paused job still runs";
+
+  parts.core.options.max_slots_per_user = 9;
+  spec = test::MakeSpec(50, 1, "/wide");
+  spec.config.limits.slots_per_task = 3;
+  parts.Submit(spec);
+  EXPECT_EQ(CountWantedSlots(parts.core), 7u) << "a third wide task would exceed the limit";
+  spec = test::MakeSpec(50, 1, "/other");
+  spec.config.user = "another";
+  parts.Submit(spec);
+  EXPECT_EQ(CountWantedSlots(parts.core), 16u);
+}
+
 }  // namespace
 }  // namespace mr::coordinator
