@@ -80,6 +80,9 @@ struct CoreContext {
   JobMemory ActiveMemory() const;
   // The worker has missed several heartbeats, so its process may be dead.
   bool IsSilent(const Worker& worker) const;
+  bool MustRunAlone(const TaskId& task) const {
+    return trials.MustRunAlone(task, state_, suspects, options.heartbeat);
+  }
   // Neither a member of the coordinator nor a worker is too old for copies of map outputs. Once the
   // job has copies, old workers get none of its tasks.
   bool CanCopy(const JobEntry& job) const;

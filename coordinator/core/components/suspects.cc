@@ -1,7 +1,9 @@
 #include "coordinator/core/components/suspects.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "common/base/logging.h"
 
@@ -20,18 +22,38 @@ bool MayHaveRunUserCode(const JobEntry& job, const TaskPool& pool, const Attempt
 }
 
 void Suspects::Update(const State& state) {
-  std::map<TaskId, uint32_t> deaths;
-  for (const WorkerDeath& death : state.deaths) {
-    for (const TaskId& task : death.tasks) ++deaths[task];
+  using Deaths = std::vector<size_t>;  // indexes into state.deaths
+  std::map<TaskId, Deaths> deaths_by_task;
+  for (size_t i = 0; i < state.deaths.size(); ++i) {
+    for (const TaskId& task : state.deaths[i].tasks) deaths_by_task[task].push_back(i);
   }
-  tasks_.clear();
-  for (const auto& [task, count] : deaths) {
+  // Cohorts do not span phases, or a reduce could block the map for which it waits.
+  std::map<std::tuple<JobId, Phase, Deaths>, std::vector<TaskId>> cohorts;
+  for (const auto& [task, deaths] : deaths_by_task) {
     CHECK(state.IsOpen(task)) << ToString(task) << " is closed, but deaths still count against it";
     // With a limit of one death, the next death already decides.
     const bool strict = state.At(task.job).spec.config.faults.max_worker_deaths == 1;
-    if (count >= (strict ? 1 : kDeathsOfASuspect)) tasks_.insert(task);
+    if (deaths.size() >= (strict ? 1 : kDeathsOfASuspect))
+      cohorts[{task.job, task.phase, deaths}].push_back(task);
+  }
+  const std::map<TaskId, Entry> before = std::exchange(tasks_, {});
+  for (const auto& [key, cohort] : cohorts) {
+    Entry entry{std::get<Deaths>(key).size(), cohort.front(), (cohort.size() + 1) / 2};
+    const auto known = before.find(cohort.front());
+    if (known != before.end() && known->second.deaths == entry.deaths)
+      entry.max_per_worker = known->second.max_per_worker;
+    for (const TaskId& task : cohort) tasks_[task] = entry;
   }
   reserved_for_supply_ = 0;
+}
+
+bool Suspects::IsCohortAtLimit(const TaskId& task, const std::set<AttemptId>& running) const {
+  if (!Contains(task)) return false;
+  const Entry& entry = tasks_.at(task);
+  const auto count = std::ranges::count_if(running, [&](const AttemptId& id) {
+    return Contains(id.task) && tasks_.at(id.task).cohort == entry.cohort;
+  });
+  return static_cast<size_t>(count) >= entry.max_per_worker;
 }
 
 std::set<AttemptId> Suspects::ExtractTakenBack(WorkerId worker) {
@@ -64,7 +86,7 @@ void Suspects::ReserveWorkers(uint64_t supply, const Choose& choose) {
   if (reserved_for_supply_ == supply) return;
   reserved_for_supply_ = supply;
   reserved_.clear();
-  for (const TaskId& task : tasks_) {
+  for (const auto& [task, entry] : tasks_) {
     if (const std::optional<WorkerId> worker = choose(task)) reserved_[task] = *worker;
   }
 }

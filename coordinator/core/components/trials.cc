@@ -16,11 +16,16 @@ constexpr uint32_t kHitsToConvict = 4;
 // With fewer deaths than this, a task gets a trial only if the last two came equally long after its
 // start. This spares most healthy tasks the idle period, which is long if the window is wide.
 constexpr size_t kDeathsForWideWindow = 10;
+// After this many deaths, a task runs alone even if they look random. It may kill its workers at
+// varying times, or only together with other tasks.
+constexpr size_t kDeathsToRunAlone = 6;
 
-// A job with --max-worker-deaths 1 or 2 would rather fail by chance than lose more workers. It
-// needs trials only if workers also die without the task.
+// A job with --max-worker-deaths 1 or 2 would rather fail by chance than lose more workers.
+bool IsStrictLimit(uint32_t limit) { return limit == 1 || limit == 2; }
+
+// Such a job needs trials only if workers also die without the task.
 bool DeathCountSuffices(uint32_t limit, const DeathToll& toll) {
-  return limit < 3 && toll.others == 0;
+  return IsStrictLimit(limit) && toll.others == 0;
 }
 
 }  // namespace
@@ -74,25 +79,43 @@ void Trials::Prune(const State& state, const Suspects& suspects) {
   });
 }
 
+std::optional<Trials::Trial> Trials::Predict(const std::vector<Duration>& survived,
+                                             Duration heartbeat) {
+  if (survived.size() < 2) return std::nullopt;
+  const bool wide = survived.size() == kDeathsForWideWindow;
+  const auto [shortest, longest] =
+      std::minmax_element(wide ? survived.begin() : survived.end() - 2, survived.end());
+  const Duration slack = heartbeat + *longest / 10;
+  if (!wide && *longest - *shortest > slack) return std::nullopt;
+  return Trial{{}, std::max(*shortest - slack, Duration{0}), *longest + slack};
+}
+
+bool Trials::MustRunAlone(const TaskId& task, const State& state, const Suspects& suspects,
+                          Duration heartbeat) const {
+  if (!suspects.Contains(task)) return false;
+  const Suspects::Entry& suspect = suspects.tasks().at(task);
+  const uint32_t limit = state.At(task.job).spec.config.faults.max_worker_deaths;
+  if (IsStrictLimit(limit) || suspect.deaths >= kDeathsToRunAlone) return true;
+  const auto found = evidence_.find(task);
+  if (found == evidence_.end()) return false;
+  const Evidence& evidence = found->second;
+  return evidence.trial || (suspect.max_per_worker == 1 && Predict(evidence.survived, heartbeat));
+}
+
 void Trials::Begin(const AttemptId& attempt, const State& state, Time now, Duration heartbeat) {
   const auto found = evidence_.find(attempt.task);
   if (found == evidence_.end()) return;
   Evidence& evidence = found->second;
   // The previous trial has ended without a death.
   if (std::exchange(evidence.trial, std::nullopt)) evidence.hits = 0;
-  const std::vector<Duration>& survived = evidence.survived;
   const uint32_t limit = state.At(attempt.task.job).spec.config.faults.max_worker_deaths;
   if (limit == 0 || DeathCountSuffices(limit, state.TollOf(attempt.task))) return;
-  if (survived.size() < 2 || evidence.hits >= kHitsToConvict) return;
-  const bool wide = survived.size() == kDeathsForWideWindow;
-  const auto [shortest, longest] =
-      std::minmax_element(wide ? survived.begin() : survived.end() - 2, survived.end());
-  const Duration slack = heartbeat + *longest / 10;
-  if (!wide && *longest - *shortest > slack) return;
-  Trial trial{attempt, std::max(*shortest - slack, Duration{0}), *longest + slack};
+  std::optional<Trial> trial = Predict(evidence.survived, heartbeat);
+  if (!trial || evidence.hits >= kHitsToConvict) return;
+  trial->attempt = attempt;
   // A worker dies up to a heartbeat after its last report.
-  const Duration width = trial.latest + heartbeat - trial.earliest;
-  trial.withheld_until = now + kIdlePeriodInWindows * width - trial.earliest;
+  const Duration width = trial->latest + heartbeat - trial->earliest;
+  trial->withheld_until = now + kIdlePeriodInWindows * width - trial->earliest;
   evidence.trial = trial;
 }
 

@@ -41,7 +41,10 @@ class Trials {
   // Drops the evidence against closed tasks, and the trials of tasks that are no longer suspects.
   void Prune(const State& state, const Suspects& suspects);
 
-  // Turns a suspect's new attempt into a trial, if the time of a death can be predicted.
+  // Whether the task may only run on a worker that runs nothing else.
+  bool MustRunAlone(const TaskId& task, const State& state, const Suspects& suspects,
+                    Duration heartbeat) const;
+  // Turns such a task's new attempt into a trial, if the time of a death can be predicted.
   void Begin(const AttemptId& attempt, const State& state, Time now, Duration heartbeat);
   // The end of the idle period, if the attempt is a trial whose assignment has not been sent yet.
   std::optional<Time> WithheldUntil(const AttemptId& attempt) const;
@@ -60,6 +63,9 @@ class Trials {
     uint32_t hits = 0;  // successive trials in which the worker died as predicted
     std::optional<Trial> trial;
   };
+
+  // A trial with only its window set, if the times in `survived` allow a prediction.
+  static std::optional<Trial> Predict(const std::vector<Duration>& survived, Duration heartbeat);
 
   std::map<TaskId, Evidence> evidence_;
 };

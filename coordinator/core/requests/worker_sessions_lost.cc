@@ -184,8 +184,11 @@ std::set<AttemptId> WorkerSessions::RecordDeath(const Worker& worker) {
   if (ran.empty() && core_.state().deaths.empty()) return {};
   wire::WorkerDied death{
       worker.info.name, worker.register_client, {}, ran.size() == 1 && !beside_others};
-  for (const auto& [task, attempt] : ran) death.tasks.push_back(task);
-  const std::set<TaskId> before = core_.suspects.tasks();
+  std::set<TaskId> already_alone;
+  for (const auto& [task, attempt] : ran) {
+    death.tasks.push_back(task);
+    if (core_.MustRunAlone(task)) already_alone.insert(task);
+  }
   core_.Commit(std::move(death));
   std::set<AttemptId> guilty;
   const Time last_report = worker.lease_until - core_.options.lease;
@@ -195,7 +198,7 @@ std::set<AttemptId> WorkerSessions::RecordDeath(const Worker& worker) {
     const DeathToll toll = core_.state().TollOf(task);
     if (core_.trials.IsGuilty(task, core_.state())) {
       guilty.insert(attempt);
-    } else if (core_.suspects.Contains(task) && !before.contains(task)) {
+    } else if (core_.MustRunAlone(task) && !already_alone.contains(task)) {
       core_.RunOf(task.job).Warn(StrCat("workers died ", Times(toll.deaths), " while ",
                                         ToString(task), " ran (", Join(toll.workers, ", "),
                                         "); it now runs alone on its worker"));

@@ -58,15 +58,16 @@ bool Scheduler::AnotherSuitsBetter(const JobEntry& job, const TaskId& task,
          });
 }
 
-bool Scheduler::RunsSuspect(const Worker& worker) const {
+bool Scheduler::RunsLoneSuspect(const Worker& worker) const {
   return !core_.suspects.empty() &&
          std::any_of(worker.running.begin(), worker.running.end(),
-                     [this](const AttemptId& id) { return core_.suspects.Contains(id.task); });
+                     [this](const AttemptId& id) { return core_.MustRunAlone(id.task); });
 }
 
 // Prefers the worker with the fewest doubts, then the one with the fewest busy slots.
 void Scheduler::ReserveForSuspects() {
   core_.suspects.ReserveWorkers(core_.supply, [this](const TaskId& task) {
+    if (!core_.MustRunAlone(task)) return std::optional<WorkerId>();
     const JobEntry& job = core_.JobOf(task.job);
     std::optional<std::tuple<uint32_t, uint32_t, WorkerId>> best;
     for (const Worker& worker : core_.workers.workers()) {
@@ -91,9 +92,11 @@ bool Scheduler::IsBeingEmptied(const JobRun& run, const Worker& worker) const {
 TaskPool::Fit Scheduler::FitOf(const JobEntry& job, const TaskId& task,
                                const Worker& worker) const {
   const std::string& name = worker.info.name;
-  const bool suspect = core_.suspects.Contains(task);
-  // A suspect runs only on an empty worker.
-  if (suspect && !worker.running.empty()) return TaskPool::Fit::kNotAtAll;
+  const bool alone = core_.MustRunAlone(task);
+  if (alone && !worker.running.empty()) return TaskPool::Fit::kNotAtAll;
+  // An early reduce would keep the whole worker idle.
+  if (alone && !core_.RunOf(job.id).pool.MayStart(task)) return TaskPool::Fit::kNotAtAll;
+  if (core_.suspects.IsCohortAtLimit(task, worker.running)) return TaskPool::Fit::kNotAtAll;
   const bool died = core_.state().DiedWith(task, name);
   const TaskEntry* entry = job.Find(task);
   const bool failed = entry != nullptr && entry->FailedOn(name);
@@ -106,7 +109,7 @@ TaskPool::Fit Scheduler::FitOf(const JobEntry& job, const TaskId& task,
                            MayLackSomething(entry->failures.back().failure) &&
                            AnotherMayReach(core_, job, task, worker);
   const bool last_chance = failed && NeedsSecondOpinion(job, *entry, name);
-  return ((suspect && died) || unread_here || last_chance) && AnotherSuitsBetter(job, task, worker)
+  return ((alone && died) || unread_here || last_chance) && AnotherSuitsBetter(job, task, worker)
              ? TaskPool::Fit::kNotAtAll
              : TaskPool::Fit::kPoorly;
 }
@@ -193,7 +196,7 @@ Scheduler::Pick Scheduler::FirstPickOf(const std::vector<JobId>& turns,
 Scheduler::Pick Scheduler::PickFor(const Worker& worker, const std::vector<JobId>& turns) const {
   if (!worker.held || worker.held->free_slots == 0 || !IsUsable(core_, worker)) return {};
   if (core_.health.IsProbing(worker.id) && !worker.running.empty()) return {};
-  if (RunsSuspect(worker)) return {};
+  if (RunsLoneSuspect(worker)) return {};
   const auto needs_gpus = [this](JobId id) {
     return core_.JobOf(id).spec.config.limits.gpu_milli > 0;
   };
@@ -232,9 +235,9 @@ AttemptId Scheduler::Assign(const Pick& pick, Worker& worker) {
   JobRun& run = core_.RunOf(pick.job);
   const Attempt& attempt = Start(pick, worker);
   // Another worker may have been kept free for this task.
-  if (std::exchange(offers_[pick.job].holds_slots, false) || core_.suspects.Contains(pick.task))
+  if (std::exchange(offers_[pick.job].holds_slots, false) || core_.MustRunAlone(pick.task))
     ++core_.supply;
-  if (pick.kind == Pick::Kind::kTask && core_.suspects.Contains(pick.task)) BeginTrial(attempt.id);
+  if (pick.kind == Pick::Kind::kTask && core_.MustRunAlone(pick.task)) BeginTrial(attempt.id);
   worker.running.insert(attempt.id);
   worker.busy_slots += slots;
   worker.jobs.insert(pick.job);

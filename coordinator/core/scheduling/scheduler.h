@@ -101,7 +101,7 @@ class Scheduler {
   bool MayRun(const JobEntry& job, const Worker& worker) const;
   uint32_t DoubtsAbout(const JobEntry& job, const TaskId& task, const Worker& worker) const;
   bool AnotherSuitsBetter(const JobEntry& job, const TaskId& task, const Worker& worker) const;
-  bool RunsSuspect(const Worker& worker) const;
+  bool RunsLoneSuspect(const Worker& worker) const;
   void ReserveForSuspects();
   void BeginTrial(const AttemptId& attempt);
   bool IsBeingEmptied(const JobRun& run, const Worker& worker) const;

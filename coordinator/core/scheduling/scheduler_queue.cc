@@ -36,8 +36,9 @@ bool Scheduler::MayQueue(const JobEntry& job, const Worker& worker) const {
                       core_.options.max_slots_per_user > 0;
   return job.stage == JobStage::kActive && !job.paused() && !counts &&
          config.limits.slots_per_task == 1 && core_.takeovers.CountFor(job.id) == 0 &&
-         core_.suspects.empty() && !core_.suspects.MayConcern(job.id, core_.state()) &&
-         !core_.health.IsProbing(worker.id) && CanRun(core_, job, Phase::kMap, worker);
+         core_.suspects.reserved().empty() && !RunsLoneSuspect(worker) &&
+         !core_.suspects.MayConcern(job.id, core_.state()) && !core_.health.IsProbing(worker.id) &&
+         CanRun(core_, job, Phase::kMap, worker);
 }
 
 // Another job has tasks for the worker, so its next free slot may not be for this one.

@@ -74,16 +74,18 @@ void Scheduler::MakeRoomFor(const JobEntry& job, const JobRun& run,
   }
   for (size_t i = 0; i < guests.size() && wanted > 0; ++i) {
     const Worker& worker = core_.workers.At(guests[i].worker);
+    const auto fit = [&](const TaskId& task) { return FitOf(job, task, worker); };
     const bool useful = MayRun(job, worker) &&
-                        (run.pool.has_pending() || core_.backups.NextFor(job, run.pool, worker));
+                        (run.pool.NextPending(fit) || core_.backups.NextFor(job, run.pool, worker));
     if (!useful) continue;
     // Only the worker knows on which device a guest runs, so any guest with GPUs may be in the way.
     if (GpusFor(job).devices > 0 && GpusFor(core_.JobOf(guests[i].attempt.task.job)).devices > 0) {
       if (!std::exchange(guests[i].leaves, true)) --wanted;
       continue;
     }
-    // A worker on probation takes a task only when it runs nothing else.
-    const uint32_t needed = core_.health.IsProbing(worker.id) ? worker.info.slots : slots;
+    // A worker on probation, or with a suspect that runs alone, takes a task only when it is empty.
+    const bool must_be_empty = core_.health.IsProbing(worker.id) || RunsLoneSuspect(worker);
+    const uint32_t needed = must_be_empty ? worker.info.slots : slots;
     if (HasSpareGpus(core_, job, worker) && FreeSlots(guests, worker, needed)) --wanted;
   }
   for (const auto& [task, host] : core_.suspects.reserved()) {  // a suspect needs the whole worker

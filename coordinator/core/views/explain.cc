@@ -383,8 +383,12 @@ class Explainer {
         return {"no worker is connected, and several died while it ran; it may kill new ones too",
                 StrCat("start workers, or mrsubmit kill ", ToString(id.job))};
       }
-      return {"several workers died while it ran, so it waits for an idle worker",
-              StrCat("mrsubmit tasks ", ToString(id.job))};
+      return {
+          StrCat("several workers died while it ran, so it waits for ",
+                 core_.MustRunAlone(id)
+                     ? "an idle worker"
+                     : "a slot on a worker that runs fewer than half of the tasks lost with it"),
+          StrCat("mrsubmit tasks ", ToString(id.job))};
     }
     return WhyItMoves(id).value_or(pending_);
   }

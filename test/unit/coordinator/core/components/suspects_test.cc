@@ -20,7 +20,8 @@ TEST(Suspects, Update_SuspectsATaskAfterTwoDeathsUntilItCompletes) {
 
   one.Record(wire::WorkerDied{"b", 2, {OneJob::Map(0)}, true});
   suspects.Update(one.state);
-  EXPECT_EQ(suspects.tasks(), std::set{OneJob::Map(0)});
+  EXPECT_TRUE(suspects.Contains(OneJob::Map(0)));
+  EXPECT_FALSE(suspects.Contains(OneJob::Map(1)));
 
   one.CompleteMap(attempt);
   suspects.Update(one.state);

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -230,6 +232,102 @@ TEST_F(SchedulerTest, MakeRoom_TakesTheSlotOfAnEarlyReduceAfterOneHeartbeat) {
   EXPECT_THAT(parts_.scheduler.MakeRoom(), IsEmpty()) << "a free worker may be about to ask";
   parts_.Advance(std::chrono::milliseconds(1));
   EXPECT_THAT(parts_.scheduler.MakeRoom(), ElementsAre(reduce));
+}
+
+// A cluster of one worker, which is replaced whenever it dies.
+class DyingWorker {
+ public:
+  DyingWorker(uint32_t slots, uint32_t maps)
+      : job(parts.Submit(test::MakeSpec(maps, 0))),
+        slots_(slots),
+        id_(parts.Register("w", slots)) {}
+
+  // Starts as many attempts as the worker gets, after the rest of a trial if there is one.
+  std::set<AttemptId> Fill() {
+    const Worker& worker = parts.worker(id_);
+    while (worker.busy_slots < slots_ && parts.Ask(id_)) continue;
+    if (!worker.running.empty() && parts.core.trials.WithheldUntil(*worker.running.begin())) {
+      parts.Advance(std::chrono::hours(24));
+      EXPECT_TRUE(parts.Ask(id_).has_value());
+    }
+    return worker.running;
+  }
+  void DieAfter(int seconds) {
+    parts.Advance(std::chrono::seconds(seconds));
+    parts.worker(id_).lease_until = parts.core.now.mono + parts.core.options.lease;
+    id_ = parts.Register("w", slots_);
+  }
+
+  test::CoreParts parts;
+  const JobId job;
+
+ private:
+  uint32_t slots_;
+  WorkerId id_;
+};
+
+TEST(SchedulerSuspects, RunInTwoHalves_BesideOtherTasks) {
+  for (const int second_life : {2, 7}) {
+    DyingWorker worker(8, 8);
+    for (const int life : {2, second_life}) {
+      ASSERT_EQ(worker.Fill().size(), 8u);
+      worker.DieAfter(life);
+    }
+    const std::set<AttemptId> half = worker.Fill();
+    EXPECT_EQ(half.size(), 4u);
+    for (const AttemptId& attempt : half) worker.parts.Succeed(attempt);
+    EXPECT_EQ(worker.Fill().size(), 4u);
+    worker.parts.Submit(test::MakeSpec(8, 0, "/other"));
+    EXPECT_EQ(worker.Fill().size(), 8u);
+  }
+}
+
+TEST(SchedulerSuspects, RandomDeaths_LeaveAtLeastHalfOfTheSlotsBusy) {
+  DyingWorker worker(8, 8);
+  for (const int life : {2, 7, 30, 12, 50, 20}) {
+    EXPECT_GE(worker.Fill().size(), 4u) << life;
+    worker.DieAfter(life);
+  }
+}
+
+TEST(SchedulerSuspects, ATaskThatKillsItsWorkers_FailsAfterABoundedNumberOfDeaths) {
+  for (const auto& [slots, varies, bound] :
+       {std::tuple(2u, false, 6), {8u, false, 8}, {64u, false, 10}, {8u, true, 14}}) {
+    for (const uint32_t index : {0u, slots / 2, slots - 1}) {
+      DyingWorker worker(slots, slots);
+      const TaskId killer{worker.job, Phase::kMap, index};
+      const JobEntry& job = worker.parts.core.JobOf(worker.job);
+      for (int deaths = 0; job.stage == JobStage::kActive;) {
+        const std::set<AttemptId> running = worker.Fill();
+        ASSERT_FALSE(running.empty());
+        if (std::ranges::count(running, killer, &AttemptId::task) == 0) {
+          for (const AttemptId& attempt : running) worker.parts.Succeed(attempt);
+          continue;
+        }
+        ASSERT_LE(++deaths, bound) << slots << " slots, map " << index;
+        worker.DieAfter(varies ? 10 + 10 * (deaths % 3) : 10);
+      }
+      EXPECT_EQ(job.At(killer).failures.size(), 1u);
+    }
+  }
+}
+
+TEST(SchedulerSuspects, AReduceThatRunsAlone_DoesNotHoldItsWorkerWhileMapsAreMissing) {
+  test::CoreParts parts;
+  wire::JobSpec spec = test::MakeSpec(2, 1);
+  spec.config.faults.max_worker_deaths = 1;
+  const JobId job = parts.Submit(spec);
+  const WorkerId worker = parts.Register("w", 8);
+  parts.core.Commit(wire::WorkerDied{"gone", 1, {{job, Phase::kReduce, 0}}, false});
+  parts.Succeed(parts.Ask(worker).value());
+  const AttemptId map = parts.Ask(parts.Register("other")).value();
+  ASSERT_EQ(parts.Ask(worker), std::nullopt);
+  parts.Succeed(map);
+  const AttemptId reduce = parts.Ask(worker).value();
+  parts.outputs.Lose(map, "damaged");
+  EXPECT_THAT(parts.scheduler.MakeRoom(), IsEmpty());
+  parts.Advance(parts.core.options.heartbeat);
+  EXPECT_THAT(parts.scheduler.MakeRoom(), ElementsAre(reduce));
 }
 
 }  // namespace
