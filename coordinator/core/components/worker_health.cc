@@ -94,6 +94,8 @@ bool WorkerHealth::Succeeded(const Attempt& attempt, Time now) {
 }
 
 bool WorkerHealth::Failed(const Attempt& attempt, const wire::Failure& failure, Time now) {
+  if (failure.cause == wire::FailureCause::kDiskFull)
+    jobs_[attempt.id.task.job].out_of_space.insert(attempt.worker.worker);
   const Duration took = now - attempt.assigned_at;
   if (SaysNothing(failure.cause) || took > kQuick) return false;
   Streak& failing = workers_[attempt.worker.worker].failing;
@@ -174,6 +176,16 @@ std::vector<JobId> WorkerHealth::QuarantineBlackHole(WorkerId worker, const JobR
   return jobs;
 }
 
+// ---- full disks ---------------------------------------------------------------------------------
+
+bool WorkerHealth::RanOutOfSpace(JobId job) const {
+  return jobs_.contains(job) && !jobs_.at(job).out_of_space.empty();
+}
+
+bool WorkerHealth::RanOutOfSpace(JobId job, WorkerId worker) const {
+  return jobs_.contains(job) && jobs_.at(job).out_of_space.contains(worker);
+}
+
 // ---- addresses that others cannot reach ---------------------------------------------------------
 
 bool WorkerHealth::Unreached(WorkerId source, const std::string& reader, size_t others) {
@@ -238,7 +250,10 @@ void WorkerHealth::BeginProbing(WorkerId worker) {
 void WorkerHealth::Forget(WorkerId worker) {
   workers_.erase(worker);
   unreachable_.erase(worker);
-  for (auto& [id, job] : jobs_) job.failures.erase(worker);
+  for (auto& [id, job] : jobs_) {
+    job.failures.erase(worker);
+    job.out_of_space.erase(worker);
+  }
 }
 
 std::string WorkerHealth::ReasonFor(WorkerId worker) const {

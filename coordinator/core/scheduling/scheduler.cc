@@ -131,6 +131,7 @@ Scheduler::Pick Scheduler::PickOf(JobId id, const Worker& worker, Turn turn) con
   std::optional<TaskId> task;
   if (turn == Turn::kEarly) {
     task = run.pool.NextEarlyReduce(fit);
+    if (task && (core_.health.RanOutOfSpace(id) || !HasSpaceForGuests(worker))) return {};
   } else {
     // A reserved task stays reserved until its holder has enough free slots and GPUs.
     if (has_gpus && job.SlotsOf(Phase::kMap) <= free_slots)

@@ -134,6 +134,7 @@ class Scheduler {
   void AddRecalls(const JobEntry& job, const Worker& worker, std::vector<AttemptId>& recalls) const;
 
   // ---- guests (scheduler_room.cc)
+  bool HasSpaceForGuests(const Worker& worker) const;
   std::vector<Guest> FindGuests() const;
   bool FreeSlots(std::vector<Guest>& guests, const Worker& worker, uint32_t slots) const;
   void MakeRoomFor(const JobEntry& job, const JobRun& run, std::vector<Guest>& guests) const;

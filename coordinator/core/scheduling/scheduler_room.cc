@@ -9,6 +9,12 @@
 
 namespace mr::coordinator {
 
+// The files of guests must not make other attempts run out of space until their job fails.
+bool Scheduler::HasSpaceForGuests(const Worker& worker) const {
+  return std::ranges::none_of(core_.active,
+                              [&](JobId id) { return core_.health.RanOutOfSpace(id, worker.id); });
+}
+
 // Reduces that wait for maps, the youngest job's first.
 std::vector<Scheduler::Guest> Scheduler::FindGuests() const {
   std::vector<Guest> guests;
@@ -97,6 +103,7 @@ void Scheduler::MakeRoomFor(const JobEntry& job, const JobRun& run,
 
 std::vector<AttemptId> Scheduler::MakeRoom() {
   std::vector<Guest> guests = FindGuests();
+  for (Guest& guest : guests) guest.leaves = !HasSpaceForGuests(core_.workers.At(guest.worker));
   if (!guests.empty()) {
     for (const JobId id : core_.active) MakeRoomFor(core_.JobOf(id), core_.RunOf(id), guests);
   }

@@ -234,6 +234,24 @@ TEST_F(SchedulerTest, MakeRoom_TakesTheSlotOfAnEarlyReduceAfterOneHeartbeat) {
   EXPECT_THAT(parts_.scheduler.MakeRoom(), ElementsAre(reduce));
 }
 
+TEST_F(SchedulerTest, MakeRoom_AfterAFullDisk_ReducesWaitUntilTheMapsAreDone) {
+  const JobId job = parts_.Submit(test::MakeSpec(2, 2));
+  parts_.Succeed(parts_.Ask(a_).value());
+  const AttemptId map = parts_.Ask(a_).value();
+  const AttemptId guest = parts_.Ask(a_).value();
+  parts_.Fail(map, wire::FailureCause::kDiskFull, "no space");
+  EXPECT_THAT(parts_.scheduler.MakeRoom(), IsEmpty());
+  parts_.Advance(parts_.core.options.heartbeat);
+  ASSERT_THAT(parts_.scheduler.MakeRoom(), ElementsAre(guest));
+  parts_.lifecycle.Abort(guest, "preempted");
+  parts_.core.RunOf(job).pool.Release(map.task);
+  const AttemptId retry = parts_.Ask(a_).value();
+  EXPECT_EQ(parts_.Ask(a_), std::nullopt);
+  EXPECT_EQ(parts_.Ask(b_), std::nullopt);
+  parts_.Succeed(retry);
+  EXPECT_TRUE(parts_.Ask(a_).has_value());
+}
+
 // A cluster of one worker, which is replaced whenever it dies.
 class DyingWorker {
  public:
