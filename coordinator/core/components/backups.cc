@@ -163,7 +163,11 @@ std::optional<TaskId> Backups::NextFor(const JobEntry& job, const TaskPool& pool
     if (!MayBackUp(job, pool, task)) continue;
     if (pool.At(task).Running()[0]->worker.worker == worker.id) continue;
     if (job.At(task).FailedOn(worker.info.name)) continue;
-    return task;
+    // The failure of a backup is not recorded, but would probably recur.
+    const auto was_backup_here = [&, id = task](const Attempt& attempt) {
+      return attempt.id.number > pool.At(id).running.front() && attempt.worker == worker.ref();
+    };
+    if (std::ranges::none_of(pool.At(task).attempts, was_backup_here)) return task;
   }
   return std::nullopt;
 }

@@ -313,6 +313,17 @@ void Lifecycle::OnFailure(Worker& worker, const wire::AttemptOutcome& outcome) {
     return Postpone(id, failure);
   if (core_.health.Failed(core_.AttemptOf(id), failure, core_.now.mono))
     QuarantineIfBlackHole(worker);
+  // If the backup's host or the backup itself may be the cause, the first attempt decides.
+  const bool is_backup = core_.TaskOf(id.task).running.front() != id.number;
+  if (is_backup && (IsLimitedByMaxAttempts(failure.cause) || MayLackSomething(failure))) {
+    ++worker.tasks_failed;
+    if (core_.health.CountFailure(id.task.job, worker.id)) ++core_.supply;
+    const std::string text = DescribeFailure(failure);
+    core_.RunOf(id.task.job)
+        .Warn(StrCat("the backup attempt ", ToString(id), " failed on ", worker.info.name,
+                     ", which does not count: ", text));
+    return Abort(id, text);
+  }
   // The finish task runs no user code, so its errors are never the job's fault.
   if (IsUsersFault(failure.cause) && id.task.phase != Phase::kFinish)
     return Fail(worker, id, failure);

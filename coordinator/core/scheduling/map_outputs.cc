@@ -150,7 +150,8 @@ void MapOutputs::OnFetchFailure(const Worker& reader, const AttemptId& reduce,
     NoteUnreached(*holder, reader, run.id);
 }
 
-// If other workers cannot fetch from `source`, it is quarantined, and its maps run again elsewhere.
+// If other workers cannot fetch from `source`, it is quarantined, and the job's maps run again
+// elsewhere. Other jobs keep their outputs, because the fault may end before they fetch them.
 void MapOutputs::NoteUnreached(const Worker& source, const Worker& reader, JobId job) {
   WorkerHealth& health = core_.health;
   const auto& all = core_.workers.workers();
@@ -158,12 +159,13 @@ void MapOutputs::NoteUnreached(const Worker& source, const Worker& reader, JobId
     return other.id != source.id && IsUsable(core_, other);
   });
   if (!health.Unreached(source.id, reader.info.name, static_cast<size_t>(others))) return;
-  if (!IsUsable(core_, reader) || health.IsQuarantined(source.id)) return;
+  if (!IsUsable(core_, reader)) return;
   if (!IsDispensable(core_, source)) return;
-  health.QuarantineUnreached(source, core_.now.mono);
+  if (!health.IsQuarantined(source.id)) health.QuarantineUnreached(source, core_.now.mono);
   ++core_.supply;
   core_.WarnOfQuarantine(source, {job});
-  for (const AttemptId& output : std::set<AttemptId>(source.map_outputs))
+  const auto [first, last] = RangeOf(source.map_outputs, job);
+  for (const AttemptId& output : std::set<AttemptId>(first, last))
     Lose(output, StrCat("worker ", source.info.name, " cannot be reached"));
 }
 

@@ -72,6 +72,16 @@ TEST_F(BackupsTest, NextFor_SkipsATaskThatHasFailedOnTheWorker) {
   EXPECT_EQ(NextFor(one_.AddWorker("third")), OneJob::Map(3));
 }
 
+TEST_F(BackupsTest, NextFor_SkipsAWorkerThatHasHadABackupOfTheTask) {
+  TaskPool& pool = one_.run().pool;
+  const AttemptId backup =
+      pool.StartBackup(OneJob::Map(3), one_.worker(quick_).ref(), "quick", one_.clock.Read()).id;
+  pool.End(backup, wire::AttemptState::kAborted, "exception", 1);
+  EXPECT_TRUE(Look(seconds(5)));
+  EXPECT_EQ(NextFor(quick_), std::nullopt);
+  EXPECT_EQ(NextFor(one_.AddWorker("third")), OneJob::Map(3));
+}
+
 TEST_F(BackupsTest, MayCommit_WaitsForLosersButNotForEver) {
   const AttemptId loser{OneJob::Reduce(0), 1, 1};
   backups_.Lost(loser, slow_);

@@ -222,5 +222,17 @@ TEST_F(LifecycleAttemptsTest, Fail_LastAttemptWhileABackupRuns_LeavesTheDecision
   EXPECT_EQ(job().reason, "j1-m0 failed 5 times (--max-attempts 4): broken, too");
 }
 
+TEST_F(LifecycleAttemptsTest, Fail_BackupsWhileTheFirstAttemptRuns_DoNotCount) {
+  const WorkerId b = parts_.Register("b");
+  const TaskId task = parts_.Ask(a_).value().task;
+  for (const FailureCause cause :
+       {FailureCause::kBadPlugin, FailureCause::kBadPlugin, FailureCause::kException}) {
+    parts_.Fail(parts_.BackUp(task, b), cause, "this host lacks a library");
+    ASSERT_EQ(job().stage, JobStage::kActive);
+  }
+  EXPECT_TRUE(job().At(task).failures.empty());
+  EXPECT_TRUE(parts_.core.health.Excludes(job_, b));
+}
+
 }  // namespace
 }  // namespace mr::coordinator

@@ -92,6 +92,17 @@ TEST_F(MapOutputsTest, OnFetchFailure_OfTwoWorkers_QuarantinesTheHolder) {
   EXPECT_EQ(CauseOf(maps_[0]), "worker holder cannot be reached");
 }
 
+TEST_F(MapOutputsTest, OnFetchFailure_Quarantine_KeepsTheOutputsOfOtherJobs) {
+  wire::JobSpec spec = test::MakeSpec(2, 1, "/other");
+  spec.config.limits.priority = wire::Priority::kHigh;
+  parts_.Submit(spec);
+  const AttemptId other = parts_.Ask(holder_).value();
+  parts_.Succeed(other);
+  FailToFetch(maps_[0], 0, reader_);
+  FailToFetch(maps_[1], 1, reader_);
+  EXPECT_THAT(parts_.worker(holder_).map_outputs, ElementsAre(other));
+}
+
 TEST_F(MapOutputsTest, Keep_OutputsOfAKilledJobForAnHour) {
   parts_.lifecycle.BeginFinish(job_, false, true, "killed");
   parts_.Succeed(*parts_.Ask(reader_));  // the cleanup
