@@ -78,6 +78,7 @@ constexpr bool IsEnumerator(E value) {
   if constexpr (std::is_same_v<E, OnFailure>) return number <= 1;
   if constexpr (std::is_same_v<E, Audit>) return number <= 2;
   if constexpr (std::is_same_v<E, CopyPolicy>) return number <= 2;
+  if constexpr (std::is_same_v<E, CopyKind>) return number <= 2;
   if constexpr (std::is_same_v<E, CsvFormulas>) return number <= 2;
   if constexpr (std::is_same_v<E, Compression>) return number <= 9;
   if constexpr (std::is_same_v<E, S3Addressing>) return number <= 2;

@@ -53,7 +53,9 @@ struct ReduceWork {
   bool complete = true;  // no further map outputs will come
   // If `complete`: a digest of the records that all maps have written for the partition's band.
   uint64_t maps_digest = 0;
-  MR_FIELDS(ReduceWork, partition, sources, position, complete, maps_digest)
+  // Workers are fetching copies in order to serve them, so wait instead of reading a copy.
+  bool restoring = false;
+  MR_FIELDS(ReduceWork, partition, sources, position, complete, maps_digest, restoring)
 };
 
 // Changes to map outputs since the `position` of the previous message to the attempt. Applying an
@@ -66,7 +68,8 @@ struct SourceUpdate {
   std::vector<uint32_t> gone;      // maps without an output: lost and to be repeated, or given up
   bool complete = false;           // no further map outputs will come
   uint64_t maps_digest = 0;        // as in ReduceWork
-  MR_FIELDS(SourceUpdate, attempt, position, sources, gone, complete, maps_digest)
+  bool restoring = false;          // as in ReduceWork
+  MR_FIELDS(SourceUpdate, attempt, position, sources, gone, complete, maps_digest, restoring)
 };
 inline constexpr size_t kMaxSourceChanges = 10'000;  // in all updates of one response together
 
@@ -318,11 +321,9 @@ struct Failure {
   std::string failed_copy = {};  // kFetch: the MapOutput::copy that was read instead of a worker
   // kFetch: further map outputs that are missing or damaged, such as those in the same merged run
   std::vector<AttemptId> also_lost = {};
-  bool evicted_copies = false;  // kDiskFull: it has removed the job's copies, to free their space
   MR_FIELDS(Failure, cause, type, message, function, input_path, record_offset, record_no, line_no,
             excerpt, record_bytes, stack, log_tail, failed_source, at_record, thrown_at,
-            group_values, lacks_lines, key_text, skips_used_up, row, failed_copy, also_lost,
-            evicted_copies)
+            group_values, lacks_lines, key_text, skips_used_up, row, failed_copy, also_lost)
 };
 
 // "std::invalid_argument: not a number: 'n/a'"; for an attempt's line in a table.
@@ -350,6 +351,15 @@ struct AttemptTimes {
   MR_FIELDS(AttemptTimes, started_unix_ms, ended_unix_ms, cpu_ms, peak_memory_bytes, stages)
 };
 
+// A worker that was slow to give a reduce its segments, or did not give them.
+struct SlowServer {
+  std::string endpoint;  // as in MapOutput
+  uint32_t waited_ms = 0;
+  // If there are any, the worker was not slow, but lacks these outputs, which have copies.
+  std::vector<AttemptId> missing = {};
+  MR_FIELDS(SlowServer, endpoint, waited_ms, missing)
+};
+
 // How an attempt ended. Exactly one of result and failure is set.
 struct AttemptOutcome {
   AttemptId attempt;
@@ -358,7 +368,8 @@ struct AttemptOutcome {
   Counters counters;  // counted only if the attempt completed
   AttemptTimes times;
   TimeUse time_use = {};
-  MR_FIELDS(AttemptOutcome, attempt, result, failure, counters, times, time_use)
+  std::vector<SlowServer> slow_servers = {};
+  MR_FIELDS(AttemptOutcome, attempt, result, failure, counters, times, time_use, slow_servers)
 };
 
 }  // namespace mr::wire

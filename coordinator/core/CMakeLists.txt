@@ -26,7 +26,8 @@ mr_room(mr_coordinator_scheduling
   SOURCES scheduling/finish_work.cc scheduling/lifecycle_attempts.cc scheduling/lifecycle_differences.cc
     scheduling/lifecycle_guesses.cc scheduling/lifecycle_jobs.cc scheduling/lifecycle_limits.cc
     scheduling/lifecycle_stale_reduces.cc scheduling/map_outputs.cc
-    scheduling/map_outputs_copies.cc scheduling/scheduler.cc scheduling/scheduler_queue.cc scheduling/scheduler_room.cc
+    scheduling/map_outputs_bad_copies.cc scheduling/map_outputs_copies.cc scheduling/map_outputs_restores.cc
+    scheduling/map_outputs_space.cc scheduling/scheduler.cc scheduling/scheduler_queue.cc scheduling/scheduler_room.cc
   DEPS mr_coordinator_views)
 mr_room(mr_coordinator_requests
   SOURCES requests/client_requests.cc requests/client_requests_changes.cc requests/permit.cc requests/trail.cc

@@ -56,6 +56,7 @@ Actions CoordinatorCore::Step(Now now, const Event& event) {
   AddTrail(event, core_.actions);
   CHECK_EQ(core_.runs.size(), core_.state().jobs.size()) << "each job has one run";
   lifecycle_.ExpireHistory();
+  outputs_.ReviewCopies();
   scheduler_.Schedule();
   DCHECK(core_.ask_again.empty()) << "a worker that has freed a slot was not offered a task";
   sessions_.TellSources();

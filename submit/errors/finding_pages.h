@@ -205,6 +205,16 @@ may lack or repeat records: run it again.
 - mrsubmit verify JOB --rerun 8 runs map tasks again, and shows what differs.
 - --audit fail makes such a job fail instead of publishing its output.
 )"},
+    {"MR2020", "Reduce tasks have waited for the map outputs of one worker.",
+     R"(Each reduce task fetches from every worker that has run a map, so one slow disk or network link
+delays all of them.
+
+  40 reduce tasks waited 95 s in all for the map outputs on w7
+
+- Check the disks and the network of that machine.
+- mrsubmit drain WORKER copies its outputs, and other workers then serve them.
+- With --copy-maps on, that happens without a command.
+)"},
 };
 static_assert(std::equal(std::begin(kFindingRows), std::end(kFindingRows),
                          std::begin(wire::kFindingCodes), std::end(wire::kFindingCodes),

@@ -122,6 +122,10 @@ void AppendRunTail(uint64_t index_offset, uint32_t partitions, std::span<const A
   EndTrailer(kRunVersion, begin, out);
 }
 
+uint64_t MergedIndexBytes(uint32_t partitions, size_t maps) {
+  return partitions * IndexEntryBytes(maps) + MapListBytes(maps) + kTrailerBytes;
+}
+
 std::string EncodeRunIndex(std::span<const PartitionExtent> extents, uint64_t index_offset,
                            uint32_t version) {
   const auto partitions = static_cast<uint32_t>(extents.size());
@@ -175,8 +179,7 @@ Result<RunIndex> RunIndex::Read(const ReadableFile& file, size_t expected_maps) 
   const uint64_t list_bytes = MapListBytes(maps);
   if (index.partitions_ == 0 || index.partitions_ > kMaxPartitions || maps > kMaxMapTasks ||
       index.index_offset_ > size ||
-      size - index.index_offset_ !=
-          index.partitions_ * IndexEntryBytes(maps) + list_bytes + kTrailerBytes) {
+      size - index.index_offset_ != MergedIndexBytes(index.partitions_, maps)) {
     return Damaged(file, "its trailer does not point to its index");
   }
   std::string list;

@@ -18,6 +18,9 @@ void AppendIndexEntry(uint32_t partition, std::span<const PartitionExtent> exten
 void AppendRunTail(uint64_t index_offset, uint32_t partitions, std::span<const AttemptId> maps,
                    std::string& out);
 
+// The bytes that follow the blocks of a merged run.
+uint64_t MergedIndexBytes(uint32_t partitions, size_t maps);
+
 // The whole index of a run that is not merged, for a file with `index_offset` bytes of blocks.
 // `version`: 1 or 2.
 std::string EncodeRunIndex(std::span<const PartitionExtent> extents, uint64_t index_offset,

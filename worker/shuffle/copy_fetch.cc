@@ -25,11 +25,12 @@ constexpr uint64_t kCopyBufferBytesMin = 256u << 10;
 constexpr uint64_t kCopyBufferBytesMax = 32u << 20;
 // A task with little memory has few threads, because their stacks count against its limit.
 constexpr uint64_t kCopyBufferBytesPerReader = 1u << 20;
+constexpr uint64_t kKeptIndexBytesMax = 1u << 20;  // of one copy
 
 struct OpenCopy {
   std::string name;
   std::map<AttemptId, FetchedSource*> sources;  // those that are read from it
-  std::unique_ptr<ReadableFile> file = nullptr;
+  std::shared_ptr<const ReadableFile> file = nullptr;
   std::vector<MergedSegment> segments = {};  // of `sources`, in the order of the file
   Status opened = {};
 };
@@ -81,16 +82,19 @@ tl::unexpected<wire::Failure> FailureOfCopy(const OpenCopy& copy, const AttemptI
 // Helper threads do the I/O, and only the caller's thread touches sources and segments.
 class CopyFetch {
  public:
-  CopyFetch(AttemptContext& context, uint32_t partition, SegmentStore& store)
+  CopyFetch(AttemptContext& context, uint32_t partition, SegmentStore& store, CopyFiles& files,
+            size_t copies)
       : context_(context),
         partition_(partition),
         store_(store),
+        files_(files),
         place_(CopyPlace::Of(context.assignment.attempt.task.job, context.assignment.config)),
         buffer_bytes_(
             std::clamp(BudgetWithinLimit(context.assignment.config.limits.task_memory_bytes) / 16,
                        kCopyBufferBytesMin, kCopyBufferBytesMax)),
         readers_(
-            std::clamp<uint64_t>(buffer_bytes_ / kCopyBufferBytesPerReader, 1, kCopyReadersMax)) {}
+            std::clamp<uint64_t>(buffer_bytes_ / kCopyBufferBytesPerReader, 1, kCopyReadersMax)),
+        index_bytes_max_(std::min(buffer_bytes_ / copies, kKeptIndexBytesMax)) {}
 
   Attempted<void> Fetch(std::span<OpenCopy> copies) {
     InParallel(copies.size(), [&](size_t i) { return copies[i].opened = Open(copies[i]); });
@@ -114,6 +118,27 @@ class CopyFetch {
     return {};
   }
 
+  // Lists the copies that are missing or cut like the failed one, so that each does not cost an attempt.
+  void AddOtherLosses(std::span<OpenCopy> copies, wire::Failure& failure) {
+    if (failure.type != ErrorCodeName(ErrorCode::kNotFound) &&
+        failure.type != ErrorCodeName(ErrorCode::kDataLoss))
+      return;
+    copies = copies.first(std::min(copies.size(), wire::kMaxAlsoLost));
+    const auto is_lost = [&failure](const OpenCopy& copy) {
+      return !copy.opened && ErrorCodeName(copy.opened.error().code) == failure.type;
+    };
+    InParallel(copies.size(), [&](size_t i) {
+      OpenCopy& copy = copies[i];
+      if (copy.file == nullptr && copy.opened) copy.opened = Open(copy);
+      copy.file.reset();
+      return is_lost(copy) ? Status() : copy.opened;
+    });
+    for (const OpenCopy& copy : copies) {
+      if (is_lost(copy) && copy.name != failure.failed_copy)
+        failure.also_lost.push_back(copy.sources.begin()->first);
+    }
+  }
+
  private:
   // `work` must record its own error.
   void InParallel(size_t count, const std::function<Status(size_t)>& work) {
@@ -125,13 +150,23 @@ class CopyFetch {
 
   Status Open(OpenCopy& copy) const {
     MR_ASSIGN_OR_RETURN(const std::string path, place_.PathOf(copy.name));
-    MR_ASSIGN_OR_RETURN(copy.file, context_.env.OpenForRead(path));
-    MR_ASSIGN_OR_RETURN(copy.segments, FindSegments(*copy.file, partition_));
-    std::erase_if(copy.segments,
-                  [&](const MergedSegment& each) { return !copy.sources.contains(each.map); });
-    if (copy.segments.size() == copy.sources.size()) return {};
-    return Fail(ErrorCode::kDataLoss,
-                StrCat(path, " does not hold the map outputs that were copied there"));
+    std::vector<AttemptId> maps;
+    maps.reserve(copy.sources.size());
+    for (const auto& [map, source] : copy.sources) maps.push_back(map);
+    // If the whole index is too large to keep, each reduce reads its own entry.
+    uint64_t tail_bytes =
+        MergedIndexBytes(context_.assignment.config.shuffle.reducers, maps.size());
+    if (tail_bytes > index_bytes_max_) tail_bytes = MergedIndexBytes(0, maps.size());
+    MR_ASSIGN_OR_RETURN(const OpenRun run,
+                        files_.Open(context_.env, path, maps, tail_bytes, buffer_bytes_));
+    std::vector<PartitionExtent> entry;
+    MR_RETURN_IF_ERROR(run.index.ReadEntry(*run.file, partition_, entry));
+    copy.file = run.file;
+    for (const AttemptId& map : maps) {
+      const PartitionExtent& extent = entry[run.index.PlaceOf(map.task.index).value_or(0)];
+      copy.segments.push_back({map, extent.offset, extent.bytes});
+    }
+    return {};
   }
 
   static Status Read(const CopyRead& read) {
@@ -189,16 +224,19 @@ class CopyFetch {
   AttemptContext& context_;
   const uint32_t partition_;
   SegmentStore& store_;
+  CopyFiles& files_;
   const CopyPlace place_;
   const uint64_t buffer_bytes_;
   const size_t readers_;
+  const uint64_t index_bytes_max_;
   Segment segment_;  // the one that is arriving
 };
 
 }  // namespace
 
 Attempted<void> FetchCopies(AttemptContext& context, uint32_t partition,
-                            const std::vector<FetchedSource*>& sources, SegmentStore& store) {
+                            const std::vector<FetchedSource*>& sources, SegmentStore& store,
+                            CopyFiles& files) {
   std::map<std::string, std::map<AttemptId, FetchedSource*>> by_copy;
   for (FetchedSource* source : sources) {
     DCHECK(!source->fetched) << ToString(source->attempt) << " would be read twice";
@@ -211,10 +249,14 @@ Attempted<void> FetchCopies(AttemptContext& context, uint32_t partition,
   // Each reduce begins with another copy, so that they do not all read the same file at once.
   std::ranges::rotate(copies,
                       copies.begin() + static_cast<std::ptrdiff_t>(partition % copies.size()));
-  CopyFetch fetch(context, partition, store);
+  CopyFetch fetch(context, partition, store, files, copies.size());
   for (std::span<OpenCopy> rest = copies; !rest.empty();) {
     const size_t count = std::min(rest.size(), kOpenCopiesMax);
-    if (auto fetched = fetch.Fetch(rest.first(count)); !fetched) return fetched;
+    if (auto fetched = fetch.Fetch(rest.first(count)); !fetched) {
+      files.Clear();
+      fetch.AddOtherLosses(rest, fetched.error());
+      return fetched;
+    }
     rest = rest.subspan(count);
   }
   return {};

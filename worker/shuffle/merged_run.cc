@@ -15,7 +15,7 @@ namespace mr::worker {
 namespace {
 
 constexpr size_t kMergedPieceBytes = 256u << 10;  // passed to `append` at once
-constexpr size_t kMapsInFirstRead = 1024;
+constexpr size_t kInputIndexBytes = 16u << 10;    // read at once
 
 // A hard disk seeks for each read of an input, so large inputs get large buffers. Small inputs get
 // small ones, because touching new memory costs more than a read from the page cache.
@@ -45,11 +45,22 @@ class MergedRunWriter {
       const auto same = std::ranges::find_if(inputs_, [&run](const Input& input) {
         return run.index.is_merged() && input.run.index.maps() == run.index.maps();
       });
-      Input& input =
-          same != inputs_.end() ? *same : inputs_.emplace_back(std::move(run), maps_.size());
+      const size_t block_bytes = InputBufferBytes(run.index.file_bytes(), maps_.size());
+      Input& input = same != inputs_.end()
+                         ? *same
+                         : inputs_.emplace_back(std::move(run), block_bytes, kInputIndexBytes);
       parts_.push_back({&input, place});
     }
     return {};
+  }
+
+  void Open(OpenRun source, size_t read_bytes) {
+    Input& input = inputs_.emplace_back(std::move(source), read_bytes, read_bytes);
+    for (const AttemptId& map : maps_) {
+      const std::optional<size_t> place = input.run.index.PlaceOf(map.task.index);
+      if (place) parts_.push_back({&input, *place});
+    }
+    CHECK_EQ(parts_.size(), maps_.size()) << input.run.file->path() << " lacks a map";
   }
 
   Status Write() {
@@ -84,10 +95,8 @@ class MergedRunWriter {
 
  private:
   struct Input {
-    Input(OpenRun opened, size_t maps)
-        : run(std::move(opened)),
-          blocks(*run.file, InputBufferBytes(run.index.file_bytes(), maps)),
-          index(*run.file, 16u << 10) {}
+    Input(OpenRun opened, size_t block_bytes, size_t index_bytes)
+        : run(std::move(opened)), blocks(*run.file, block_bytes), index(*run.file, index_bytes) {}
     OpenRun run;
     BufferedFile blocks;
     BufferedFile index;
@@ -152,17 +161,11 @@ Status WriteMergedRun(Env& env, const std::vector<std::string>& output_dirs,
   return writer.Write();
 }
 
-Result<std::vector<MergedSegment>> FindSegments(const ReadableFile& file, uint32_t partition) {
-  MR_ASSIGN_OR_RETURN(const RunIndex index, RunIndex::Read(file, kMapsInFirstRead));
-  if (!index.is_merged())
-    return Fail(ErrorCode::kDataLoss, StrCat(file.path(), " is not a merged run"));
-  std::vector<PartitionExtent> entry;
-  MR_RETURN_IF_ERROR(index.ReadEntry(file, partition, entry));
-  std::vector<MergedSegment> segments;
-  segments.reserve(entry.size());
-  for (size_t place = 0; place < entry.size(); ++place)
-    segments.push_back({index.maps()[place], entry[place].offset, entry[place].bytes});
-  return segments;
+Status WriteMergedRun(OpenRun source, size_t read_bytes, const std::vector<AttemptId>& maps,
+                      const std::function<Status(std::string_view)>& append) {
+  MergedRunWriter writer(maps, append);
+  writer.Open(std::move(source), read_bytes);
+  return writer.Write();
 }
 
 }  // namespace mr::worker

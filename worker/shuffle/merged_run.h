@@ -22,15 +22,16 @@ Status WriteMergedRun(Env& env, const std::vector<std::string>& output_dirs,
                       const std::vector<AttemptId>& maps,
                       const std::function<Status(std::string_view)>& append);
 
+struct OpenRun;
+// The same for outputs in one merged run, which is read in pieces of `read_bytes`. It must have the
+// task indexes of `maps`, which must ascend.
+Status WriteMergedRun(OpenRun source, size_t read_bytes, const std::vector<AttemptId>& maps,
+                      const std::function<Status(std::string_view)>& append);
+
 struct MergedSegment {
   AttemptId map;
   uint64_t offset = 0;  // in the file
   uint64_t bytes = 0;
 };
-
-// All segments of a partition, empty ones too, in the order of their maps. They are adjacent. The
-// file may be in a store, so this takes two small reads (three with more than 1,024 maps). Errors:
-// kDataLoss, and those of the file.
-Result<std::vector<MergedSegment>> FindSegments(const ReadableFile& file, uint32_t partition);
 
 }  // namespace mr::worker

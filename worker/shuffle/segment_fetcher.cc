@@ -21,6 +21,9 @@ namespace {
 
 // How often to check deadlines and silent servers.
 constexpr int kTickMs = 100;
+// A server is slow if it is below this rate, and also takes this many times as long as the others.
+constexpr uint64_t kSlowServerBytesPerMs = 4u << 10;
+constexpr int kSlowServerFactor = 8;
 
 // Whether the worker itself says that the output is lost. The coordinator believes that at once.
 bool IsDenial(const Error& problem) {
@@ -40,6 +43,7 @@ class Fetch {
         local_(context, options.own_output_dirs, work.partition) {
     for (const wire::MapOutput& output : work.sources) Learn(output);
     complete_ = work.complete;
+    restoring_ = work.restoring && context.next_sources;
   }
 
   Attempted<std::vector<Segment>> Run() {
@@ -65,6 +69,11 @@ class Fetch {
 
  private:
   using Sources = std::vector<FetchedSource*>;
+  struct ActiveRoute {
+    std::unique_ptr<FetchRoute> route;
+    Time began;
+    Time check_at;  // it cannot count as slow before
+  };
 
   void Learn(const wire::MapOutput& output) {
     // Lists are in the order of their maps, so the hint is mostly right.
@@ -111,6 +120,7 @@ class Fetch {
       }
       for (const wire::MapOutput& output : (*update)->sources) Learn(output);
       complete_ = (*update)->complete;
+      restoring_ = (*update)->restoring;
     }
   }
 
@@ -135,7 +145,8 @@ class Fetch {
       }
       if (local.empty() && remote.empty()) {
         if (copied.empty()) return {};
-        if (auto read = ReadCopies(copied); !read) return read;
+        if (auto read = restoring_ ? WaitForMaps() : ReadCopies(copied); !read) return read;
+        context_.black_box.Beat();  // the coordinator limits the wait for restores
       } else {
         // Take the local outputs before connecting anywhere, so that a missing one is noticed at
         // once.
@@ -145,7 +156,8 @@ class Fetch {
         if (!is_stuck_) {
           if (auto fetched = FetchRemote(std::move(remote)); !fetched) return fetched;
         }
-        if (!is_stuck_) continue;
+        // Before a copy is read, learn whether another worker serves it by now.
+        if (!is_stuck_ && copied.empty() && context_.slow_servers.empty()) continue;
         if (auto heard = Hear({}); !heard) return heard;
       }
       is_stuck_ = false;
@@ -165,7 +177,18 @@ class Fetch {
       source->begun = false;
       source->received = 0;
       is_stuck_ = is_stuck_ || (source->problem && source->copy.empty());
+      if (!source->problem || source->copy.empty()) continue;
+      std::vector<AttemptId>& missing = ReportOn(source->endpoint).missing;
+      if (IsDenial(*source->problem) && missing.size() < wire::kMaxAlsoLost)
+        missing.push_back(source->attempt);
     }
+  }
+
+  wire::SlowServer& ReportOn(std::string_view endpoint) {
+    std::vector<wire::SlowServer>& servers = context_.slow_servers;
+    const auto found = std::ranges::find(servers, endpoint, &wire::SlowServer::endpoint);
+    return found != servers.end() ? *found
+                                  : servers.emplace_back(wire::SlowServer{std::string(endpoint)});
   }
 
   // Names the first source that neither its worker nor a copy can give, if there is one.
@@ -202,10 +225,11 @@ class Fetch {
     return store.Finish();
   }
 
-  // Succeeds too if a copy has failed that is no longer the place of its map.
+  // Succeeds too if a copy has failed that is not the only place of its map.
   Attempted<void> ReadCopies(const Sources& sources) {
     SegmentStore store = NewStore();
-    Attempted<void> read = FetchCopies(context_, partition_, sources, store);
+    Attempted<void> read = FetchCopies(context_, partition_, sources, store,
+                                       options_.copies != nullptr ? *options_.copies : copies_);
     if (const Status finished = store.Finish(); !finished)
       return tl::unexpected(FailureOf(finished.error()));
     if (read) return read;
@@ -214,7 +238,14 @@ class Fetch {
     const AttemptId failed = *failure.failed_source;
     if (auto heard = Hear({}); !heard) return heard;
     const FetchedSource* const source = Unfetched(failed);
-    if (source != nullptr && source->copy == failure.failed_copy) return read;
+    if (source == nullptr || source->copy != failure.failed_copy) return {};
+    if (source->problem ? IsDenial(*source->problem) : source->endpoint.empty()) return read;
+    // The workers were only bypassed, so wait for them after all.
+    for (auto& [map, each] : sources_) {
+      if (each.copy.empty() || !each.problem || IsDenial(*each.problem)) continue;
+      each.copy.clear();
+      each.problem.reset();
+    }
     return {};
   }
 
@@ -225,36 +256,74 @@ class Fetch {
     // Each reduce begins with a different server, so that they do not all start with the same one.
     auto next =
         std::next(waiting.begin(), static_cast<std::ptrdiff_t>(partition_ % waiting.size()));
-    std::vector<std::unique_ptr<FetchRoute>> active;
+    std::vector<ActiveRoute> active;
     while (!is_stuck_ && !(active.empty() && waiting.empty())) {
       while (!waiting.empty() && active.size() < std::max(1u, options_.parallel)) {
         if (next == waiting.end()) next = waiting.begin();
-        active.push_back(std::make_unique<FetchRoute>(context_, options_, pool, partition_,
-                                                      std::move(next->second), NewStore()));
+        const Time now = SystemClock().Read().mono;
+        active.push_back({std::make_unique<FetchRoute>(context_, options_, pool, partition_,
+                                                       std::move(next->second), NewStore()),
+                          now, now + options_.slow_after});
         next = waiting.erase(next);
       }
-      if (auto stepped = StepAll(active); !stepped) return stepped;
+      if (auto stepped = StepAll(active, waiting.empty()); !stepped) return stepped;
       const bool may_start_another = active.size() < options_.parallel && !waiting.empty();
       if (!active.empty() && !may_start_another && !is_stuck_) Wait(active);
     }
-    for (const auto& route : active) Settle(route->sources());
+    for (const ActiveRoute& each : active) Settle(each.route->sources());
     return {};
   }
 
-  Attempted<void> StepAll(std::vector<std::unique_ptr<FetchRoute>>& active) {
-    for (auto route = active.begin(); route != active.end();) {
-      auto ended = (*route)->Step(SystemClock().Read().mono);
-      if (!ended) return tl::unexpected(std::move(ended.error()));
-      if (*ended) Settle((*route)->sources());
-      route = *ended ? active.erase(route) : route + 1;
+  Attempted<void> StepAll(std::vector<ActiveRoute>& active, bool are_last) {
+    for (auto each = active.begin(); each != active.end();) {
+      const Time now = SystemClock().Read().mono;
+      MR_ASSIGN_OR_RETURN(const bool ended, each->route->Step(now));
+      const Sources& sources = each->route->sources();
+      // Until a route has ended, there is nothing to compare with.
+      const bool is_slow = (are_last || normal_routes_ > 0) && IsSlow(*each, now);
+      if (!ended && !(is_slow && BypassServer(sources))) {
+        ++each;
+        continue;
+      }
+      if (is_slow) {
+        ReportOn(sources.front()->endpoint).waited_ms +=
+            static_cast<uint32_t>(ToMs(now - each->began));
+      } else {
+        ++normal_routes_;
+        normal_time_ += now - each->began;
+      }
+      Settle(sources);
+      each = active.erase(each);
     }
     return {};
   }
 
+  bool IsSlow(ActiveRoute& active, Time now) const {
+    if (now < active.check_at) return false;
+    uint64_t bytes = 0;
+    for (const FetchedSource* source : active.route->sources()) bytes += source->received;
+    active.check_at =
+        active.began + options_.slow_after +
+        std::max<Duration>(std::chrono::milliseconds(bytes / kSlowServerBytesPerMs),
+                           kSlowServerFactor * normal_time_ / std::max(normal_routes_, 1));
+    return now >= active.check_at;
+  }
+
+  // Turns to the copies, unless most of the route's sources have none: those are requested anew.
+  static bool BypassServer(const Sources& sources) {
+    const auto has_copy = [](const FetchedSource* source) { return !source->copy.empty(); };
+    if (2 * std::ranges::count_if(sources, has_copy) < std::ssize(sources)) return false;
+    for (FetchedSource* source : sources) {
+      if (has_copy(source) && !source->problem)
+        source->problem = Error{ErrorCode::kTimeout, "its worker is slow"};
+    }
+    return true;
+  }
+
   // Until a route can move on, or it is time to look at the deadlines.
-  static void Wait(const std::vector<std::unique_ptr<FetchRoute>>& active) {
+  static void Wait(const std::vector<ActiveRoute>& active) {
     std::vector<pollfd> polls;
-    for (const auto& route : active) {
+    for (const auto& [route, began, check_at] : active) {
       if (route->is_busy()) return;
       polls.push_back({route->descriptor(), route->events(), 0});
     }
@@ -269,12 +338,16 @@ class Fetch {
   MemoryBudget budget_;
   LocalSegments local_;
   ConnectionPool connections_;  // unless the options have a pool
+  CopyFiles copies_;            // likewise
   std::set<std::string> endpoints_;
   std::pmr::monotonic_buffer_resource source_memory_;  // saves an allocation for each map
   std::pmr::map<uint32_t, FetchedSource> sources_{&source_memory_};  // by map
   bool complete_ = false;                                            // all maps are done
-  bool is_stuck_ = false;  // in this round, a source without a copy has got a problem
+  bool is_stuck_ = false;   // in this round, a source without a copy has got a problem
+  bool restoring_ = false;  // as in wire::ReduceWork
   int next_file_ = 0;
+  int normal_routes_ = 0;   // that have ended, and were not slow
+  Duration normal_time_{};  // of all of them
 };
 
 }  // namespace

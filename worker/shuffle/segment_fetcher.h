@@ -15,6 +15,7 @@ namespace mr::worker {
 inline constexpr uint64_t kConnectionBytes = 640u << 10;
 
 class ConnectionPool;
+class CopyFiles;
 
 struct FetchOptions {
   std::string own_endpoint;                  // sources with this endpoint are read as files
@@ -27,11 +28,14 @@ struct FetchOptions {
   // After this time without any data, a connected server counts as dead.
   Duration stall_timeout = std::chrono::seconds(10);
   ConnectionPool* connections = nullptr;  // keeps them for the next fetch; null: they are closed
+  CopyFiles* copies = nullptr;            // likewise, for the indexes of copies
+  // A server that takes this much longer than expected counts as slow.
+  Duration slow_after = std::chrono::seconds(1);
 };
 
 // Returns the non-empty segments of `work.partition`, in the order of the maps. Connections are
 // encrypted if the context's assignment has a job key. If some maps are not done yet, waits for
-// their outputs (context.next_sources). If a worker cannot give an output, reads its copy. If an
+// their outputs (context.next_sources). If a worker is slow or cannot give an output, reads its copy, and adds the worker to context.slow_servers. If an
 // output is lost before it is fetched, waits for a new one. Checks that each segment is complete.
 // Reports progress in the black box (shuffle_bytes_done, beat). Failures: kFetch with failed_source
 // if a map output cannot be fetched after retries; kDiskFull, kIo.

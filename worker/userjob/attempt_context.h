@@ -86,6 +86,7 @@ struct AttemptContext {
   // The directory that the job's task processes on this worker share. Empty: there is none.
   std::string job_scratch_dir = {};
   uint32_t run_version = kRunVersion;  // of the map's run file: one that its worker can serve
+  std::vector<wire::SlowServer> slow_servers = {};  // filled by a reduce's fetch
 
   Env& outputs() const { return output_env != nullptr ? *output_env : env; }
   void Count(const char* name, uint64_t count) { counters[name] += static_cast<int64_t>(count); }

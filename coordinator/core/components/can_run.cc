@@ -45,6 +45,8 @@ Obstacle ObstacleFor(const CoreContext& core, const JobEntry& job, Phase phase,
     return Obstacle::kAbi;
   if (!OffersGpusFor(job, phase, worker)) return Obstacle::kGpus;
   if (worker.info.slots < job.SlotsOf(phase)) return Obstacle::kSlots;
+  if (phase != Phase::kFinish && job.maps_copied > 0 && core.RunOf(job.id).copies.Pauses(worker.id))
+    return Obstacle::kCopies;
   return core.health.Excludes(job.id, worker.id) ? Obstacle::kExcluded : Obstacle::kNone;
 }
 

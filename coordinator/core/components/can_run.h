@@ -20,6 +20,7 @@ enum class Obstacle : uint8_t {
   kAbi,      // it cannot load the plugin, is too old for the job, or lacks the Parquet module
   kGpus,     // a task needs more GPUs than it has
   kSlots,    // a task needs more slots than it has
+  kCopies,   // it has just failed to read the job's copies
   // too many of the job's attempts have failed there; ignored if no other worker can run the job
   kExcluded,
 };

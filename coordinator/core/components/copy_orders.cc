@@ -108,10 +108,18 @@ std::vector<std::vector<AttemptId>> CopyOrders::Plan(WorkerId id, std::vector<Ou
   return planned;
 }
 
+// S3 scales by splitting ranges of keys. With reversed digits, files that are written or read at the
+// same time have different prefixes.
+std::string CopyOrders::NewName(uint64_t epoch) {
+  std::string number = std::to_string(++ordered_);
+  std::ranges::reverse(number);
+  return StrCat(epoch, "-", number);
+}
+
 void CopyOrders::Open(WorkerId worker, uint64_t epoch, wire::CopyOrder order) {
   std::vector<wire::CopyOrder>& open = workers_[worker].open;
   CHECK(!order.maps.empty() && open.size() < kMaxOpen) << "this order was not planned";
-  order.name = StrCat(epoch, "-", ++ordered_);
+  order.name = NewName(epoch);
   open.push_back(std::move(order));
 }
 

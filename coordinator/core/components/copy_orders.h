@@ -20,6 +20,8 @@ namespace mr::coordinator {
 
 // Whether a program, or a group of coordinators, of protocol 1.`minor` knows of copies.
 constexpr bool KnowsCopies(uint32_t minor) { return minor >= 2; }
+// Whether a worker knows of orders to restore and evict them.
+constexpr bool KnowsCopyKinds(uint32_t minor) { return minor >= 3; }
 
 inline constexpr size_t kMaxCopyErrorBytes = 300;
 
@@ -46,7 +48,9 @@ class CopyOrders {
   // Unless the worker is leaving, it gets a second order for a job only if that order is full.
   std::vector<std::vector<AttemptId>> Plan(WorkerId worker, std::vector<Output> outputs,
                                            bool is_leaving);
-  // Gives the order a name that no coordinator has used before.
+  // A name that no coordinator has used before.
+  std::string NewName(uint64_t epoch);
+  // Gives the order a new name.
   void Open(WorkerId worker, uint64_t epoch, wire::CopyOrder order);
   // The maps of the order that this outcome answers; nothing if there is no such order.
   std::optional<std::vector<AttemptId>> Close(WorkerId worker, const wire::CopyOutcome& outcome,

@@ -86,6 +86,7 @@ wire::ReduceWork SourceFeed::WorkFor(const JobEntry& job, const JobRun& run,
          listed.sources == wire::MapOutputs(AllSources(job, run, workers)))
       << "the outputs of " << ToString(job.id) << " have changed without news";
   wire::ReduceWork work{partition, listed.sources, listed.position, run.pool.maps_done()};
+  work.restoring = run.copies.restoring;
   CHECK(!work.complete ||
         work.sources.size() + run.pool.given_up_count(Phase::kMap) == job.maps.size())
       << "a reduce of " << ToString(job.id) << " lacks sources: " << work.sources.size() << " of "
@@ -105,6 +106,7 @@ wire::SourceUpdate SourceFeed::MakeUpdate(const AttemptId& reduce, uint64_t posi
   update.attempt = reduce;
   update.position = upto;
   update.complete = upto == end && run.pool.maps_done();
+  update.restoring = run.copies.restoring;
   // The update contains the present state, so a repeated or late update does no harm.
   for (const uint32_t map :
        std::set<uint32_t>(changes.begin() + static_cast<std::ptrdiff_t>(begin),

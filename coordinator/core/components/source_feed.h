@@ -30,6 +30,7 @@ class SourceFeed {
  public:
   // The output of this map is now ready, copied, elsewhere or lost; or the map was given up.
   void Changed(JobId job, uint32_t map);
+  const std::vector<uint32_t>& ChangesOf(JobId job) const;
   // The worker's held request contains reduces that still fetch.
   void Listens(WorkerId worker);
 
@@ -55,7 +56,6 @@ class SourceFeed {
   }
 
  private:
-  const std::vector<uint32_t>& ChangesOf(JobId job) const;
   bool HasNews(const Worker& worker, const State& state, const AttemptId& reduce,
                uint64_t position) const;
   wire::SourceUpdate MakeUpdate(const AttemptId& reduce, uint64_t position, size_t max_changes,

@@ -15,6 +15,7 @@
 #include "common/base/ids.h"
 #include "common/wire/control.h"
 #include "common/wire/finding.h"
+#include "coordinator/core/live/copy_state.h"
 #include "coordinator/core/live/event_log.h"
 #include "coordinator/core/live/failure_groups.h"
 #include "coordinator/core/live/hot_groups.h"
@@ -62,10 +63,9 @@ struct JobRun {
   FailureGroups failure_groups;
   RowStarts row_starts;
   LostWork lost_work;
-  Time last_loss_at{};          // of a map output
-  uint32_t bad_copies = 0;      // that reduces could not read, since one was last completed
-  bool copies_evicted = false;  // the output needs their space, so no more are made
-  Time copies_end_by{};         // the finish task waits no longer for copies that are being written
+  Time last_loss_at{};  // of a map output
+  CopyState copies;
+  Time copies_end_by{};  // the finish task waits no longer for copies that are being written
   std::optional<Time> tied_until;  // kill the job then, unless its submitter polls before
   std::optional<Time> finish_by;   // abandon the cleanup then
   uint64_t last_turn = 0;          // the number of its latest assignment among those of all jobs

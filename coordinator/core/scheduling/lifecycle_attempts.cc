@@ -25,6 +25,7 @@ constexpr uint32_t kMaxFetchTrouble = 50;
 // Lower, because the job can only wait for a worker that has been lost.
 constexpr uint32_t kMaxDirectoryTrouble = 5;
 constexpr Duration kFirstBackoff = std::chrono::milliseconds(100);
+constexpr Duration kExcusedBackoff = std::chrono::milliseconds(500);
 constexpr Duration kMaxBackoff = std::chrono::seconds(5);
 
 bool IsUsersFault(wire::FailureCause cause) { return cause < wire::FailureCause::kFetch; }
@@ -79,12 +80,8 @@ uint32_t CountTrouble(const CoreContext& core, const TaskPool& pool, const wire:
   if (IsInterruption(failure)) return ++task.interruptions;
   if (failure.cause != wire::FailureCause::kFetch)
     return task.trouble - task.fetch_trouble - task.interruptions;
-  if (const Attempt* map = failure.failed_source ? pool.Find(*failure.failed_source) : nullptr) {
-    // A bad copy must not fail the job. It is dropped, so such failures come to an end.
-    const bool only_copy =
-        !failure.failed_copy.empty() && pool.At(map->id.task).output_at == WorkerId{};
-    task.unfetched_from.push_back(only_copy ? WorkerRef{} : HolderOf(core, pool, *map));
-  }
+  if (const Attempt* map = failure.failed_source ? pool.Find(*failure.failed_source) : nullptr)
+    task.unfetched_from.push_back(HolderOf(core, pool, *map));
   // A fetch often fails before the death of the holder is known, so it is excused afterwards.
   const auto excused = std::ranges::count_if(task.unfetched_from, [&](const WorkerRef& ref) {
     const Worker* holder = core.workers.Find(ref.worker);
@@ -178,6 +175,7 @@ void Lifecycle::OnOutcome(Worker& worker, const wire::AttemptOutcome& outcome) {
     attempt.cpu_ms = std::max<int64_t>(outcome.times.cpu_ms, 0);
     attempt.peak_memory_bytes = outcome.times.peak_memory_bytes;
     attempt.stages = outcome.times.stages;
+    if (id.task.phase == Phase::kReduce) outputs_.OnReduceEnded(worker, outcome);
     if (attempt.cancelling) {
       Abort(id, "its job has ended");
     } else if (outcome.result) {
@@ -189,12 +187,12 @@ void Lifecycle::OnOutcome(Worker& worker, const wire::AttemptOutcome& outcome) {
   }
   // A map output that did not win: its report is stale, late or a duplicate.
   const JobEntry* job = core_.state().Find(id.task.job);
-  const bool made_output = outcome.result &&
-                           std::holds_alternative<wire::MapResult>(*outcome.result) &&
-                           (job == nullptr || !job->map_only());
+  const auto* map = outcome.result ? std::get_if<wire::MapResult>(&*outcome.result) : nullptr;
+  const bool made_output =
+      map != nullptr && map->copy.empty() && (job == nullptr || !job->map_only());
   if (made_output && !worker.map_outputs.contains(id) &&
       !core_.takeovers.KeptBy(worker.id).contains(id))
-    OnUselessOutput(worker, id, std::get<wire::MapResult>(*outcome.result));
+    OnUselessOutput(worker, id, *map);
 }
 
 // ---- completed ----------------------------------------------------------------------------------
@@ -268,7 +266,6 @@ void Lifecycle::Win(Worker& worker, const wire::AttemptOutcome& outcome) {
                                        {},
                                        worker.info.name});
     run.CountReduce(*job.At(task).completion);
-    run.bad_copies = 0;
   }
   run.pool.Complete(id, core_.now.unix_ms);
   DCHECK_EQ(run.pool.completed_count(Phase::kMap), job.maps_completed)
@@ -285,7 +282,13 @@ void Lifecycle::Win(Worker& worker, const wire::AttemptOutcome& outcome) {
   if (core_.health.Succeeded(run.pool.At(id), core_.now.mono)) ++core_.supply;
   if (task.phase == Phase::kReduce) core_.health.Reached(worker.id, task.job, core_.workers);
 
-  if (task.phase == Phase::kMap && job.needs_map_outputs()) outputs_.Hold(worker, id);
+  if (task.phase == Phase::kMap && job.needs_map_outputs()) {
+    const std::string& copy = std::get<wire::MapResult>(*outcome.result).copy;
+    if (copy.empty())
+      outputs_.Hold(worker, id);
+    else
+      outputs_.HoldInCopy(id, copy);
+  }
 
   if (difference) ReportDifference(*difference, std::nullopt);  // the earlier output is gone
   OnSettled(task);
@@ -342,11 +345,11 @@ void Lifecycle::OnTrouble(Worker& worker, const AttemptId& id, const wire::Failu
   if (failure.cause == wire::FailureCause::kOtherDirectory && RunsElsewhere(worker, id))
     return Abort(id, text);
   Task& task = run.pool.At(id.task);
-  const bool fetch = failure.cause == wire::FailureCause::kFetch;
-  const uint32_t times = CountTrouble(core_, run.pool, failure, task);
-  task.troubled_on.push_back(worker.id);
-  Abort(id, text, core_.now.mono + Backoff(task.trouble));
-  if (failure.evicted_copies) outputs_.OnCopiesEvicted(run.id);
+  const bool fetch = failure.cause == wire::FailureCause::kFetch && failure.failed_copy.empty();
+  const bool excused = outputs_.ExcuseByCopies(worker, id, failure);
+  const uint32_t times = excused ? 0 : CountTrouble(core_, run.pool, failure, task);
+  if (!excused) task.troubled_on.push_back(worker.id);
+  Abort(id, text, core_.now.mono + (excused ? kExcusedBackoff : Backoff(task.trouble)));
   if (fetch) outputs_.OnFetchFailure(worker, id, failure);
   if (fetch && !failure.also_lost.empty()) {
     // The maps of a merged run are lost together, and must not cost a failed reduce each.

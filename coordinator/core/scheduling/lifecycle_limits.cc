@@ -59,7 +59,8 @@ wire::Failure ScratchFailure(const CoreContext& core, const ScratchHolder& holde
       StrCat("the job needs more scratch space: its map outputs (", FormatSize(holder.bytes),
              ") fill that of ", Join(names, ", "),
              ", and no other worker can run it. Add workers or --scratch directories, or make the "
-             "map output smaller with a combiner or --shuffle-codec zstd");
+             "map output smaller with a combiner or --shuffle-codec zstd. With --copy-maps on "
+             "and a --copy-dir on another disk, outputs that do not fit stay only there");
   return failure;
 }
 
@@ -75,11 +76,18 @@ void Lifecycle::EnforceScratchSpace() {
 
   // Other jobs wait for the job that holds the most space, and Explain tells their users so.
   const std::optional<ScratchHolder> holder = FindScratchHolder(core_);
-  if (!holder || !is_held_up(holder->job)) return;
+  const bool is_to_blame = holder && is_held_up(holder->job);
+  const auto has_copies = [this](JobId id) { return core_.JobOf(id).maps_copied > 0; };
+  if (!is_to_blame && std::ranges::none_of(core_.active, has_copies)) return;
   const ScratchUsers users = FindScratchUsers(core_);
   if (users.has_others) return;
   for (const AttemptId& reduce : users.early_reduces) Abort(reduce, "maps need its scratch space");
   if (!users.early_reduces.empty()) return;
+  bool is_freeing = false;
+  for (Worker& worker : core_.workers.workers()) {
+    if (worker.alive && worker.scratch_is_full()) is_freeing |= outputs_.FreeScratchSpace(worker);
+  }
+  if (is_freeing || !holder || !is_to_blame) return;
 
   // A failure must name an attempt, so start one for the next task, but never send it.
   TaskPool& pool = core_.RunOf(holder->job).pool;

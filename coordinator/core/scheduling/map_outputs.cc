@@ -127,27 +127,20 @@ void MapOutputs::OnFetchFailure(const Worker& reader, const AttemptId& reduce,
   if (run.pool.unplaced().contains(source.task.index)) return;
   Task& task = run.pool.At(source.task);
   const Worker* holder = core_.workers.Find(task.output_at);
-  const bool read_copy = !failure.failed_copy.empty();
-  // The report is stale: the copy was dropped before, or the reduce has not heard of it.
-  if (read_copy ? failure.failed_copy != entry->copy : holder == nullptr) return;
+  if (holder == nullptr) return;  // the reduce has not heard of the copy
   // The output is not there, or its bytes are damaged. A retry would not help.
   const bool denied = failure.type == ErrorCodeName(ErrorCode::kNotFound) ||
                       failure.type == ErrorCodeName(ErrorCode::kDataLoss);
-  if (!denied && MayHaveBeenAway(core_, *holder, reduce)) return;
+  if (!denied && MayHaveBeenAway(core_, *holder, core_.AttemptOf(reduce))) return;
   if (std::ranges::find(task.fetch_reports, reduce) == task.fetch_reports.end())
     task.fetch_reports.push_back(reduce);
   const size_t reports = task.fetch_reports.size();
-  if (read_copy && (denied || reports >= kFetchReports)) DropCopy(run.id, failure);
-  if (holder == nullptr) return;
-  if (read_copy && MayHaveBeenAway(core_, *holder, core_.AttemptOf(reduce))) return;
-  // A reduce reads a copy only if the holder has failed it, so such a report counts against both.
-  if ((denied && !read_copy) || !holder->alive) {
+  if (denied || !holder->alive) {
     Lose(source, "its worker does not have it");
   } else if (reports >= kFetchReports) {
     Lose(source, StrCat(reports, " reduces could not fetch it"));
   }
-  if (!denied && !read_copy && holder->alive && holder->id != reader.id)
-    NoteUnreached(*holder, reader, run.id);
+  if (!denied && holder->alive && holder->id != reader.id) NoteUnreached(*holder, reader, run.id);
 }
 
 // If other workers cannot fetch from `source`, it is quarantined, and the job's maps run again

@@ -2,7 +2,7 @@
 // dropped. Pure; one thread.
 #pragma once
 
-#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,14 +31,23 @@ class MapOutputs {
   void OnFetchFailure(const Worker& reader, const AttemptId& reduce, const wire::Failure& failure);
 
   // ---- copies, which outlive the worker (map_outputs_copies.cc)
-  // Answers a report with the copies that the worker should be writing.
-  void OrderCopies(const Worker& worker, wire::ReportResponse& response);
+  // Answers a report with the worker's orders. Releases copied outputs if its disks are full.
+  void OrderCopies(Worker& worker, wire::ReportResponse& response);
   // From now on, each output is copied if --copy-maps is auto. `why` begins the warning.
   void BeginCopying(const JobEntry& job, std::string_view why);
   // Returns whether the outcome answers an open order.
   bool OnCopied(Worker& worker, const wire::CopyOutcome& outcome);
-  // An attempt has removed the job's copies, because the output directory was full.
-  void OnCopiesEvicted(JobId job);
+  // A map has completed, and its output is only in a copy that an earlier job has written.
+  void HoldInCopy(const AttemptId& map, const std::string& copy);
+  // Call it in each step, before tasks are assigned.
+  void ReviewCopies();
+  // A reduce has ended on `reader`, with or without success.
+  void OnReduceEnded(const Worker& reader, const wire::AttemptOutcome& outcome);
+  // Handles what a failure means for copies. Returns true if copies have caused it or will remedy
+  // it: then it counts against no limit.
+  bool ExcuseByCopies(Worker& worker, const AttemptId& attempt, const wire::Failure& failure);
+  // Returns whether space is about to become free (map_outputs_space.cc).
+  bool FreeScratchSpace(Worker& worker);
 
   // ---- outputs of failed and killed jobs, which workers keep for a while for --resume
   void Keep(const JobEntry& job);
@@ -59,8 +68,27 @@ class MapOutputs {
   void Release(const std::vector<TaskId>& maps);
 
   bool WantsCopies(const JobEntry& job, const Worker& worker) const;
-  void DropCopy(JobId job, const wire::Failure& failure);
-  void DropCopies(JobId job, std::optional<std::string_view> only, std::string_view why);
+  wire::CopyOrder MakeCopyOrder(std::vector<AttemptId> maps) const;
+  void OpenOrder(Worker& worker, wire::CopyOrder order, Duration timeout);
+  bool CloseOrder(Worker& worker, const wire::CopyOutcome& outcome);
+  // map_outputs_restores.cc
+  bool NeedsRestore(const JobEntry& job, uint32_t map) const;
+  void QueueRestore(const JobEntry& job, uint32_t map);
+  void OnSlowServers(const Worker& reader, const wire::AttemptOutcome& outcome);
+  void ReviewHosts(const JobEntry& job);
+  bool OrderRestores(const JobEntry& job);
+  void OnRestored(Worker& worker, const wire::CopyOrder& order, const wire::CopyOutcome& outcome);
+  // map_outputs_bad_copies.cc
+  void OnCopyUnread(const Worker& reader, const JobEntry& job, const wire::Failure& failure);
+  void ReviewReaders(JobRun& run);
+  void OnCopiesRead(JobRun& run, WorkerId reader);
+  void DropCopies(JobId job, const std::set<std::string>& only, std::string_view why);
+  // map_outputs_space.cc
+  void ReleaseCopied(Worker& worker);
+  bool IsFreeingScratch(const Worker& worker) const;
+  bool OnDiskFull(Worker& worker, const JobEntry& job, const wire::Failure& failure);
+  void OrderEviction(Worker& worker, const JobEntry& job, const std::string& full_dir);
+  void OnEvicted(const Worker& worker, const wire::CopyOrder& order);
 
   CoreContext& core_;
 };

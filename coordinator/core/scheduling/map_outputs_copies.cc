@@ -1,4 +1,4 @@
-// Copies of map outputs: when they are ordered, recorded and dropped (docs/design/copies.md).
+// Copies of map outputs: when they are ordered, recorded and reviewed (docs/design/copies.md).
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -14,8 +14,7 @@
 namespace mr::coordinator {
 namespace {
 
-// Finding a bad copy costs a reduce attempt. After this many, all of the job's copies are dropped.
-constexpr uint32_t kMaxBadCopies = 8;
+constexpr Duration kCopyReviewInterval = std::chrono::milliseconds(100);
 
 bool IsLeaving(const Worker& worker) { return worker.draining || worker.taken_out; }
 
@@ -27,9 +26,11 @@ CopyOrders::Output OutputToCopy(const JobEntry& job, const AttemptId& map) {
               static_cast<double>(won->times.started_unix_ms)};
 }
 
+}  // namespace
+
 // An order is repeated in every response to the worker, so it omits fields that may be large.
-wire::CopyOrder MakeCopyOrder(const State& state, std::vector<AttemptId> maps) {
-  const JobEntry& job = state.At(maps.front().task.job);
+wire::CopyOrder MapOutputs::MakeCopyOrder(std::vector<AttemptId> maps) const {
+  const JobEntry& job = core_.JobOf(maps.front().task.job);
   wire::CopyOrder order{"", std::move(maps), job.spec.config, job.owner};
   order.config.code.params.clear();
   order.config.plan.range_bounds.clear();
@@ -39,18 +40,17 @@ wire::CopyOrder MakeCopyOrder(const State& state, std::vector<AttemptId> maps) {
   return order;
 }
 
-}  // namespace
-
 bool MapOutputs::WantsCopies(const JobEntry& job, const Worker& worker) const {
   const wire::CopyPolicy policy = job.spec.config.shuffle.copy_maps;
-  if (policy == wire::CopyPolicy::kOff || core_.RunOf(job.id).copies_evicted) return false;
+  if (policy == wire::CopyPolicy::kOff || core_.RunOf(job.id).copies.evicted) return false;
   const bool is_time = policy == wire::CopyPolicy::kOn || job.copying_began || IsLeaving(worker);
   return is_time && job.needs_map_outputs() && core_.CanCopy(job) &&
          KnowsCopies(worker.info.minor) &&
          core_.copies.MayOrder(worker.id, job.id, worker.draining, core_.now.mono);
 }
 
-void MapOutputs::OrderCopies(const Worker& worker, wire::ReportResponse& response) {
+void MapOutputs::OrderCopies(Worker& worker, wire::ReportResponse& response) {
+  if (worker.scratch_is_full() && !worker.draining) ReleaseCopied(worker);
   std::vector<CopyOrders::Output> outputs;
   for (auto next = worker.uncopied.begin(); next != worker.uncopied.end();) {
     const JobEntry& job = core_.JobOf(next->task.job);
@@ -62,18 +62,24 @@ void MapOutputs::OrderCopies(const Worker& worker, wire::ReportResponse& respons
   }
   if (!outputs.empty()) {
     for (auto& maps : core_.copies.Plan(worker.id, std::move(outputs), IsLeaving(worker))) {
-      core_.copies.Open(worker.id, core_.options.epoch,
-                        MakeCopyOrder(core_.state(), std::move(maps)));
+      core_.copies.Open(worker.id, core_.options.epoch, MakeCopyOrder(std::move(maps)));
     }
   }
   response.copies = core_.copies.OpenFor(worker.id);
+  ReviewCopies();  // the next restore must not wait for another heartbeat
+  for (const JobId job : worker.jobs) {
+    if (!core_.active.contains(job)) continue;
+    for (const CopyState::Order& open : core_.RunOf(job).copies.orders) {
+      if (open.worker == worker.ref()) response.copies.push_back(open.order);
+    }
+  }
   response.all_copied = worker.draining && !worker.map_outputs.empty() && worker.uncopied.empty();
 }
 
 bool MapOutputs::OnCopied(Worker& worker, const wire::CopyOutcome& outcome) {
   std::optional<std::vector<AttemptId>> maps =
       core_.copies.Close(worker.id, outcome, core_.now.mono);
-  if (!maps) return false;
+  if (!maps) return CloseOrder(worker, outcome);
   JobRun& run = core_.RunOf(outcome.job);
   if (!outcome.error.empty()) {
     ++core_.totals.copies_failed;
@@ -87,7 +93,7 @@ bool MapOutputs::OnCopied(Worker& worker, const wire::CopyOutcome& outcome) {
   core_.totals.copied_bytes += outcome.size_bytes;
   // Since the order, outputs may have been lost or discarded, and the job may have finished.
   std::erase_if(*maps, [&](const AttemptId& map) { return !worker.uncopied.contains(map); });
-  if (maps->empty() || run.copies_evicted) return true;
+  if (maps->empty() || run.copies.evicted) return true;
   if (core_.JobOf(run.id).maps_copied == 0) ++core_.supply;  // old workers cannot run the job
   core_.Commit(wire::MapsCopied{*maps, outcome.name});
   for (const AttemptId& map : *maps) {
@@ -104,45 +110,103 @@ bool MapOutputs::OnCopied(Worker& worker, const wire::CopyOutcome& outcome) {
 
 void MapOutputs::BeginCopying(const JobEntry& job, std::string_view why) {
   if (job.copying_began || job.spec.config.shuffle.copy_maps != wire::CopyPolicy::kAuto ||
-      !core_.CanCopy(job) || core_.RunOf(job.id).copies_evicted)
+      !core_.CanCopy(job) || core_.RunOf(job.id).copies.evicted)
     return;
   core_.Commit(wire::CopyingBegan{job.id});
   core_.RunOf(job.id).Warn(StrCat(why, ", so workers copy each output when it is complete"));
 }
 
-void MapOutputs::OnCopiesEvicted(JobId id) {
-  core_.RunOf(id).copies_evicted = true;
-  if (core_.JobOf(id).maps_copied == 0) return;
-  DropCopies(id, std::nullopt,
-             "the output needs its space, so the job makes no more copies; --copy-dir keeps them "
-             "elsewhere");
+void MapOutputs::HoldInCopy(const AttemptId& map, const std::string& copy) {
+  if (!KnowsCopies(core_.state().minor))
+    return Lose(map, "a member of the coordinator is too old for its copy");
+  if (core_.JobOf(map.task.job).maps_copied == 0) ++core_.supply;
+  core_.Commit(wire::MapsCopied{{map}, copy});
+  core_.sources.Changed(map.task.job, map.task.index);
 }
 
-void MapOutputs::DropCopy(JobId id, const wire::Failure& failure) {
-  std::optional<std::string_view> only = failure.failed_copy;
-  if (++core_.RunOf(id).bad_copies >= kMaxBadCopies) only.reset();
-  DropCopies(id, only, Printable(failure.message, kMaxCopyErrorBytes));
+// ---- orders to restore and evict ----------------------------------------------------------------
+
+void MapOutputs::OpenOrder(Worker& worker, wire::CopyOrder order, Duration timeout) {
+  const JobId job = order.maps.front().task.job;
+  order.name = core_.copies.NewName(core_.options.epoch);
+  worker.jobs.insert(job);
+  core_.RunOf(job).copies.orders.push_back(
+      {worker.ref(), std::move(order), core_.now.mono + timeout});
 }
 
-// Drops the copy named `only`, or else all. A map runs again only if no worker has its output.
-void MapOutputs::DropCopies(JobId id, std::optional<std::string_view> only, std::string_view why) {
-  std::vector<AttemptId> maps;
-  for (const TaskEntry& map : core_.JobOf(id).maps) {
-    if (map.completion && !map.copy.empty() && (!only || map.copy == *only))
-      maps.push_back(map.completion->attempt);
-  }
-  core_.Commit(wire::CopiesDropped{maps});
-  ++core_.supply;
-  core_.RunOf(id).Warn(
-      StrCat("the copy of ", Counted(maps.size(), "map output"), " is given up: ", why));
-  for (const AttemptId& map : maps) {
-    if (Worker* holder = core_.workers.Find(core_.TaskOf(map.task).output_at)) {
-      holder->uncopied.insert(map);
-      core_.sources.Changed(id, map.task.index);
-    } else {
-      Lose(map, "its worker has gone, and its copy cannot be read");
+bool MapOutputs::CloseOrder(Worker& worker, const wire::CopyOutcome& outcome) {
+  if (!core_.active.contains(outcome.job)) return false;
+  CopyState& copies = core_.RunOf(outcome.job).copies;
+  const auto open = std::ranges::find_if(copies.orders, [&](const CopyState::Order& each) {
+    return each.worker == worker.ref() && each.order.name == outcome.name;
+  });
+  if (open == copies.orders.end()) return false;
+  const wire::CopyOrder order = std::move(open->order);
+  copies.orders.erase(open);
+  copies.review_at = {};
+  if (order.kind == wire::CopyKind::kRestore)
+    OnRestored(worker, order, outcome);
+  else if (outcome.evicted)
+    OnEvicted(worker, order);
+  return true;
+}
+
+// The source feed lists every output that loses its worker, for whatever reason.
+void MapOutputs::ReviewCopies() {
+  for (const JobId id : core_.active) {
+    const JobEntry& job = core_.JobOf(id);
+    JobRun& run = core_.RunOf(id);
+    CopyState& copies = run.copies;
+    if (!job.needs_map_outputs() || (job.maps_copied == 0 && copies.feed_position == 0)) continue;
+    const std::vector<uint32_t>& changes = core_.sources.ChangesOf(id);
+    while (copies.feed_position < changes.size())
+      QueueRestore(job, changes[copies.feed_position++]);
+    if (core_.now.mono < copies.review_at && copies.supply == core_.supply) continue;
+    ReviewReaders(run);
+    ReviewHosts(job);
+    const bool restoring = OrderRestores(job);
+    // Any change carries the flag to the reduces.
+    if (std::exchange(copies.restoring, restoring) != restoring) {
+      core_.sources.Changed(id, 0);
+      ++copies.feed_position;
     }
+    copies.review_at = core_.now.mono + kCopyReviewInterval;
+    copies.supply = core_.supply;
   }
+}
+
+// ---- outcomes of attempts -----------------------------------------------------------------------
+
+void MapOutputs::OnReduceEnded(const Worker& reader, const wire::AttemptOutcome& outcome) {
+  const JobEntry& job = core_.JobOf(outcome.attempt.task.job);
+  if (!job.needs_map_outputs()) return;
+  OnSlowServers(reader, outcome);
+  if (!outcome.result) return;
+  JobRun& run = core_.RunOf(job.id);
+  OnCopiesRead(run, reader.id);
+  run.copies.bad_files = 0;
+  run.copies.tries.clear();
+  for (auto& [copy, maps] : std::exchange(run.copies.postponed, {}))
+    run.copies.unserved[copy].merge(maps);
+}
+
+bool MapOutputs::ExcuseByCopies(Worker& worker, const AttemptId& attempt,
+                                const wire::Failure& failure) {
+  const JobEntry& job = core_.JobOf(attempt.task.job);
+  if (failure.cause == wire::FailureCause::kDiskFull) return OnDiskFull(worker, job, failure);
+  const TaskEntry* map = failure.failed_source ? job.Find(failure.failed_source->task) : nullptr;
+  if (failure.cause != wire::FailureCause::kFetch || attempt.task.phase != Phase::kReduce ||
+      map == nullptr || !job.needs_map_outputs())
+    return false;
+  if (!failure.failed_copy.empty()) {
+    if (failure.failed_copy == map->copy) OnCopyUnread(worker, job, failure);
+    return true;
+  }
+  CopyState& copies = core_.RunOf(job.id).copies;
+  if (failure.type != ErrorCodeName(ErrorCode::kDataLoss) || !copies.restored.contains(map->copy))
+    return false;
+  copies.suspect.insert(map->copy);
+  return true;
 }
 
 }  // namespace mr::coordinator

@@ -36,7 +36,7 @@ std::string Names(const std::vector<std::string>& names) {
 
 // Workers that take no tasks, by reason.
 struct Idle {
-  std::vector<std::string> stopping, taken_out, quarantined, troubled;
+  std::vector<std::string> stopping, taken_out, quarantined, troubled, without_copies;
   std::string trouble;  // as reported by the first one
 
   std::vector<std::string>* ListOf(Obstacle obstacle) {
@@ -49,6 +49,8 @@ struct Idle {
         return &quarantined;
       case Obstacle::kTrouble:
         return &troubled;
+      case Obstacle::kCopies:
+        return &without_copies;
       default:
         return nullptr;
     }
@@ -140,6 +142,8 @@ Why DescribeIdle(const Idle& idle) {
   add(idle.quarantined, "quarantined, as everything failed there",
       StrCat("mrsubmit workers; ", undo(idle.quarantined)));
   add(idle.troubled, StrCat("in trouble: ", idle.trouble), "mrsubmit workers");
+  add(idle.without_copies, "unable to read the copies of map outputs",
+      "make the job's --copy-dir, or else its output directory, readable there");
   add(idle.stopping, "being stopped", "start another mrworker");
   return why;
 }

@@ -328,6 +328,22 @@ Found SlowMachine(const JobFacts& facts) {
   return found;
 }
 
+Found SlowShuffle(const JobFacts& facts) {
+  constexpr int64_t kLeastWaitMs = 3000;
+  const SlowServerFacts& server = facts.slow_server;
+  const int64_t slot_time_ms = facts.reduce_phase_ms * std::min(facts.slots, facts.reducers);
+  if (server.waited_ms < std::max(kLeastWaitMs, slot_time_ms / 50)) return {};
+  Finding found;
+  found.text = StrCat(FormatCounted(server.reduces, "reduce task"), " waited ",
+                      Seconds(server.waited_ms), " in all for the map outputs on ", server.name);
+  found.fix =
+      StrCat("check its disks and network, or mrsubmit drain ", server.name,
+             server.has_copies ? "" : "; with --copy-maps on, reduces bypass a slow worker");
+  found.workers = {server.name};
+  found.saves_ms = server.waited_ms / std::max(std::min(facts.slots, server.reduces), 1u);
+  return found;
+}
+
 Found LostMaps(const JobFacts& facts) {
   if (!facts.losses.copying_began) return {};
   Finding found;
@@ -530,6 +546,7 @@ constexpr FindingRule kRules[] = {
     {"MR2017", Severity::kNote, true, "finished maps are lost", LostMaps},
     {"MR2018", Severity::kWarning, true, "no headway", NoHeadway},
     {"MR2019", Severity::kWarning, true, "maps that are not deterministic", DifferingMaps},
+    {"MR2020", Severity::kWarning, true, "a worker serves map outputs slowly", SlowShuffle},
 };
 static_assert(std::equal(std::begin(kRules), std::end(kRules), std::begin(wire::kFindingCodes),
                          std::end(wire::kFindingCodes),

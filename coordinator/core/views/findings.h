@@ -41,6 +41,14 @@ struct SlowWorker {
   std::string note;  // what is known about its state; may be empty
 };
 
+// The worker for whose map outputs the reduces have waited longest.
+struct SlowServerFacts {
+  std::string name;
+  uint32_t reduces = 0;
+  int64_t waited_ms = 0;  // all of them together
+  bool has_copies = false;
+};
+
 struct PartitionFacts {
   uint32_t largest = 0;
   uint64_t largest_bytes = 0;
@@ -119,6 +127,7 @@ struct JobFacts {
   uint64_t shuffled_records = 0;  // map output after combining; this and the next: for hot_keys
   uint64_t shuffled_bytes = 0;
   std::optional<SlowWorker> slow_worker;
+  SlowServerFacts slow_server;
   FailureFacts failures;
   LossFacts losses;
   WaitFacts wait;

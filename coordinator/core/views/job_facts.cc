@@ -165,6 +165,18 @@ void FillSlowWorker(const CoreContext& core, const Look& maps, JobFacts& facts) 
   facts.slow_worker = std::move(slowest);
 }
 
+// A worker must stand out: in a busy cluster, each one is slow now and then.
+SlowServerFacts SlowServerOf(const JobEntry& job, const JobRun& run) {
+  SlowServerFacts slowest;
+  int64_t all_ms = 0;
+  for (const auto& [name, server] : run.copies.slow_servers) {
+    all_ms += server.waited_ms;
+    if (server.waited_ms > slowest.waited_ms)
+      slowest = {name, server.reduces, server.waited_ms, job.maps_copied > 0};
+  }
+  return 3 * slowest.waited_ms > all_ms ? slowest : SlowServerFacts();
+}
+
 uint32_t SlotsFor(const CoreContext& core, const JobEntry& job) {
   const wire::GpuNeed gpus = wire::GpuNeedOf(Phase::kMap, job.spec.config.limits);
   uint32_t slots = 0;
@@ -389,6 +401,7 @@ JobFacts MakeJobFacts(const CoreContext& core, const JobEntry& job) {
   facts.reduce = PhaseOf(reduces, run, Phase::kReduce, now);
   FillFailures(failures, maps.attempts + reduces.attempts, facts);
   FillSlowWorker(core, maps, facts);
+  facts.slow_server = SlowServerOf(job, run);
   FillReducePhase(core, job, maps, reduces, facts);
   FillPartitions(job, facts);
   FillSizes(job, run, facts);

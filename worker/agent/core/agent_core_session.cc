@@ -328,7 +328,14 @@ void AgentCore::On(const OutputsCopied& event) {
   if (!outcome.error.empty())
     Do(Note{true,
             StrCat("cannot copy map outputs of ", ToString(outcome.job), ": ", outcome.error)});
-  copies_.Add(outcome);
+  const bool is_awaited = copies_.Add(outcome);
+  for (const AttemptId& map : outcome.restored) {
+    if (results_.Contains(map)) continue;
+    if (is_awaited)
+      results_.AddRestored(map);
+    else
+      Do(DropAttempt{map});
+  }
   // The copy counts only when it is recorded, and the answer has the next order.
   report_now_ = true;
 }

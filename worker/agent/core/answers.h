@@ -42,9 +42,11 @@ class Answers {
     return fresh;
   }
 
-  void Add(Answer answer) {
+  // Returns whether the question is still open.
+  bool Add(Answer answer) {
     const auto open = answers_.find(KeyOf(answer));
     if (open != answers_.end()) open->second = std::move(answer);
+    return open != answers_.end();
   }
 
   bool empty() const { return answers_.empty(); }  // no question is open

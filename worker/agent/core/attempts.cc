@@ -182,8 +182,9 @@ void Attempts::Conclude(uint32_t index, wire::AttemptOutcome outcome) {
         StrCat("the worker is stopping, so this does not count: ", outcome.failure->message));
   }
   const uint64_t bytes = Bound(outcome);
-  const bool holds_output = outcome.attempt.task.phase == Phase::kMap &&
-                            outcome.result.has_value() && slot.config->shuffle.reducers > 0;
+  const auto* map = outcome.result ? std::get_if<wire::MapResult>(&*outcome.result) : nullptr;
+  const bool holds_output = outcome.attempt.task.phase == Phase::kMap && map != nullptr &&
+                            map->copy.empty() && slot.config->shuffle.reducers > 0;
   if (slot.silent || !holds_output) Do(DropAttempt{outcome.attempt});
   if (slot.silent) {
     logs_.Drop(outcome.attempt);

@@ -27,6 +27,7 @@ class Results {
   // kMaxOutcomeBytes.
   void Owe(wire::AttemptOutcome outcome, bool holds_output, uint64_t bytes);
   void Record(const AttemptId& attempt);
+  void AddRestored(const AttemptId& map) { outputs_.insert(map); }  // from a copy
   void AddFound(FoundOutput found);
   // Returns each map output of this process once.
   std::vector<SaveOutput> TakeUnsaved();

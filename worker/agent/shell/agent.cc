@@ -167,7 +167,8 @@ void Agent::Perform(SaveOutput action) {
 
 // Without the check, the copy of a missing output would be ordered again and again.
 void Agent::Perform(CopyOutputs action) {
-  CheckOutputsExist(loop_, env_, scratch_.output_dirs(), action.order.maps);
+  if (action.order.kind == wire::CopyKind::kWrite)
+    CheckOutputsExist(loop_, env_, scratch_.output_dirs(), action.order.maps);
   copiers_.Add(std::move(action.order));
 }
 

@@ -47,6 +47,8 @@ Copiers::Copiers(const AgentLoop& loop, const AgentSettings& settings, Spawner& 
 
 void Copiers::Add(wire::CopyOrder order) {
   if (order.maps.empty()) return;  // such an order names no job, so it cannot be answered
+  if (order.kind == wire::CopyKind::kRestore)
+    settings_.job_keys->Add(JobOfOrder(order), std::exchange(order.job_key, {}));
   waiting_.push_back(std::move(order));
   StartWaiting();
 }
@@ -56,15 +58,19 @@ void Copiers::Abandon(JobId job) {
   for (auto& [id, copier] : copiers_) {
     if (!copier.is_awaited || JobOfOrder(copier.order) != job) continue;
     Dismiss(copier);
+    if (copier.order.kind == wire::CopyKind::kRestore) copier.kill_at = {};
     // A signal would keep the copier from removing its unfinished copy.
     if (copier.process) SendToCopier(*copier.process, wire::TaskGoodbye{});
   }
   StartWaiting();
 }
 
-bool Copiers::HasRoomFor(JobId job) const {
+// Each kind has its own limits, so that restores do not delay the copies of a stopping worker.
+bool Copiers::HasRoomFor(const wire::CopyOrder& order) const {
+  const JobId job = JobOfOrder(order);
   size_t all = 0, of_job = 0;
   for (const auto& [id, copier] : copiers_) {
+    if (copier.order.kind != order.kind) continue;
     all += copier.is_awaited ? 1 : 0;
     of_job += copier.is_awaited && JobOfOrder(copier.order) == job ? 1 : 0;
   }
@@ -75,7 +81,7 @@ bool Copiers::HasRoomFor(JobId job) const {
 void Copiers::StartWaiting() {
   for (;;) {
     const auto next = std::ranges::find_if(
-        waiting_, [this](const wire::CopyOrder& order) { return HasRoomFor(JobOfOrder(order)); });
+        waiting_, [this](const wire::CopyOrder& order) { return HasRoomFor(order); });
     if (next == waiting_.end()) return;
     const uint64_t id = tasks_.TakeProcessId();
     const wire::CopyOrder& order =
@@ -140,8 +146,7 @@ void Copiers::ReadLink(uint64_t id, Copier& copier) {
   const auto message = wire::Decode<wire::FromTaskMessage>(*text);
   const auto* outcome = message ? std::get_if<wire::CopyOutcome>(&message->body) : nullptr;
   if (outcome == nullptr) return spawner_.Signal(id, SIGKILL);
-  if (outcome->error.empty()) return Answer(copier, outcome->size_bytes);
-  Answer(copier, Fail(ErrorCode::kIo, outcome->error));
+  Answer(copier, *outcome);
 }
 
 void Copiers::CloseLink(uint64_t id, Copier& copier) {
@@ -167,11 +172,14 @@ void Copiers::Dismiss(Copier& copier) {
   copier.kill_at = loop_.clock.Read().mono + kCopierCleanupTimeout;
 }
 
-void Copiers::Answer(Copier& copier, Result<uint64_t> size_bytes) {
+void Copiers::Answer(Copier& copier, wire::CopyOutcome outcome) {
   if (!copier.is_awaited) return;
   Dismiss(copier);
-  loop_.feed(OutputsCopied{{JobOfOrder(copier.order), copier.order.name, size_bytes.value_or(0),
-                            size_bytes ? "" : std::move(size_bytes.error().text)}});
+  outcome.job = JobOfOrder(copier.order);
+  outcome.name = copier.order.name;
+  const bool has_restored = copier.order.kind == wire::CopyKind::kRestore && outcome.error.empty();
+  outcome.restored = has_restored ? copier.order.maps : std::vector<AttemptId>();
+  loop_.feed(OutputsCopied{std::move(outcome)});
 }
 
 // Drops a copier that has exited or failed to start. Reports `why` if its outcome is still awaited.
@@ -179,7 +187,7 @@ void Copiers::Forget(uint64_t id, const std::string& why) {
   auto ended = copiers_.extract(id);
   DCHECK(!ended.mapped().is_link_open) << "the poller would watch a closed descriptor";
   groups_.End(id);
-  Answer(ended.mapped(), Fail(ErrorCode::kIo, why));
+  Answer(ended.mapped(), {{}, "", 0, why});
 }
 
 void Copiers::Tick(Time now) {

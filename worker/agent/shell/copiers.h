@@ -1,5 +1,5 @@
-// Makes the copies of map outputs that the core asks for. This process may be root, so it never
-// touches a job's copy directory itself. It starts a copier for each copy
+// Carries out the core's orders about copies of map outputs. This process may be root, so it never
+// touches a job's copy directory itself. It starts a copier for each order
 // (worker/task/attempt/copier.h), which needs no slot.
 #pragma once
 
@@ -45,13 +45,13 @@ class Copiers {
     Time kill_at = Time::max();
   };
 
-  bool HasRoomFor(JobId job) const;
+  bool HasRoomFor(const wire::CopyOrder& order) const;
   void StartWaiting();
   void SendOrder(uint64_t id, const wire::S3KeyRing& ring);
   void ReadLink(uint64_t id, Copier& copier);
   void CloseLink(uint64_t id, Copier& copier);
   void Dismiss(Copier& copier);
-  void Answer(Copier& copier, Result<uint64_t> size_bytes);
+  void Answer(Copier& copier, wire::CopyOutcome outcome);
   void Forget(uint64_t id, const std::string& why);
 
   const AgentLoop& loop_;

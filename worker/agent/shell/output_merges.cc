@@ -19,7 +19,7 @@ void OutputMerges::Notice(const AgentEvent& event) {
   const auto* reported = std::get_if<TaskReported>(&event);
   if (reported == nullptr || !reported->outcome.result) return;
   const auto* map = std::get_if<wire::MapResult>(&*reported->outcome.result);
-  if (map == nullptr) return;
+  if (map == nullptr || !map->copy.empty()) return;
   planner_.AddOutput(reported->outcome.attempt, map->output_bytes,
                      static_cast<uint32_t>(wire::PartitionCount(*map)));
   Advance();

@@ -143,19 +143,6 @@ std::optional<wire::Failure> MisuseOf(const BlackBox& black_box, const AttemptId
   return failure;
 }
 
-// Copies of map outputs must not fail a job whose output fits without them. An error names its
-// file, which distinguishes a full output directory from full scratch space.
-void MakeRoomForOutput(const AttemptContext& context, wire::Failure& failure) {
-  const wire::JobConfig& config = context.assignment.config;
-  if (failure.cause != wire::FailureCause::kDiskFull || config.writing.output_dir.empty() ||
-      failure.message.find(JoinPath(config.writing.output_dir, "")) == std::string::npos)
-    return;
-  const Result<bool> evicted =
-      EvictCopies(context.outputs(), context.assignment.attempt.task.job, config);
-  if (!evicted) context.log(MR_LOG_WARNING, evicted.error().text);
-  failure.evicted_copies = evicted.value_or(true);  // after an error, some may be gone
-}
-
 }  // namespace
 
 std::string EnvironmentName(std::string_view prefix, std::string_view name) {
@@ -432,6 +419,7 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
   fetch.own_endpoint = hello_.own_endpoint;
   fetch.own_output_dirs = OutputFoldersOf(hello_);
   fetch.connections = &connections_;
+  fetch.copies = &copies_;
   auto result =
       RunReduceAttempt(context, **job, std::get<wire::ReduceWork>(assignment.work), fetch);
   if (!result) return tl::unexpected(std::move(result).error());
@@ -565,7 +553,6 @@ wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size
     outcome.result = std::move(*result);
   } else {
     wire::Failure& failure = result.error();
-    MakeRoomForOutput(context, failure);
     AddExplanation(*data_env_, context, hello_.memory_limit_bytes, failure);
     const std::string function =
         wire::ShownFunction(failure.function, wire::JobStyleOf(assignment.config.code));
@@ -579,6 +566,7 @@ wire::AttemptOutcome AttemptRunner::Run(const wire::Assignment& assignment, size
     log(MR_LOG_WARNING, removed.error().text);
   }
   outcome.counters = std::move(context.counters);
+  outcome.slow_servers = std::move(context.slow_servers);
   CountStoreRequests(outcome.counters);
   for (table::InputWarning* warning : table::kInputWarnings) {
     if (warning->is_found.exchange(false)) outcome.counters[warning->counter] = 1;

@@ -17,6 +17,7 @@
 #include "worker/plugin/app_library.h"
 #include "worker/run/arena.h"
 #include "worker/shuffle/connection_pool.h"
+#include "worker/shuffle/copy_file.h"
 #include "worker/userjob/attempt_context.h"
 
 namespace mr::worker {
@@ -95,6 +96,7 @@ class AttemptRunner {
   std::map<std::string, int64_t> scratch_folders_;
   Arena kept_memory_{0};  // of the last map attempt; a reduce uses or frees it
   Arena fold_memory_{0};
+  CopyFiles copies_;
   ConnectionPool connections_;  // to segment servers, for the next reduce
 };
 

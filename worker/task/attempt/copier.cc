@@ -2,16 +2,20 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <csignal>
 #include <string>
 #include <vector>
 
 #include "common/base/location.h"
+#include "common/base/strings.h"
+#include "common/io/paths.h"
 #include "common/io/private_files.h"
 #include "common/store/store_env.h"
 #include "common/wire/codec.h"
 #include "worker/process/key_board.h"
 #include "worker/sandbox/sandbox.h"
+#include "worker/shuffle/copy_file.h"
 #include "worker/shuffle/merged_run.h"
 #include "worker/task/attempt/copy_writer.h"
 #include "worker/task/attempt/job_user.h"
@@ -28,6 +32,59 @@ Status EnterCopierSandbox(const wire::TaskHello& hello, const wire::JobConfig& c
     if (!directory.empty() && IsLocalPath(directory)) own.push_back(directory);
   }
   return EnterSandbox(hello.sandbox, own);
+}
+
+// Tasks must not fail for lack of the space that a restored file takes.
+Result<std::string> FolderWithRoom(Env& env, const wire::TaskHello& hello, uint64_t bytes) {
+  const auto free_bytes = [&env](const std::string& folder) {
+    return env.Space(folder).value_or(SpaceInfo()).free_bytes;
+  };
+  const auto best = std::ranges::max_element(hello.map_output_dirs, {}, free_bytes);
+  if (best != hello.map_output_dirs.end() && free_bytes(*best) >= 2 * bytes) return *best;
+  return Fail(ErrorCode::kNoSpace, StrCat("no scratch directory has room for ", FormatSize(bytes)));
+}
+
+// Leaves a merged run with a hard link for each map, like those of worker/shuffle/merged_files.h.
+Result<uint64_t> RestoreCopy(Env& env, Env& stores, const wire::TaskHello& hello,
+                             const wire::CopyOrder& order) {
+  const CopyPlace place = CopyPlace::Of(order.maps.front().task.job, order.config);
+  MR_ASSIGN_OR_RETURN(const std::string path, place.PathOf(order.copy));
+  MR_ASSIGN_OR_RETURN(OpenRun copy,
+                      CopyFiles().Open(stores, path, order.maps, wire::kRestoreReadBytes, 0));
+  MR_ASSIGN_OR_RETURN(const std::string folder,
+                      FolderWithRoom(env, hello, copy.index.file_bytes()));
+  const std::string unfinished = StrCat(RunFilePath(folder, order.maps.front()), ".", order.name);
+  MR_ASSIGN_OR_RETURN(const auto file, env.CreateNew(unfinished));
+  Status done = WriteMergedRun(std::move(copy), wire::kRestoreReadBytes, order.maps,
+                               [&file](std::string_view bytes) { return file->Append(bytes); });
+  if (done) done = file->Close();
+  for (auto map = order.maps.begin(); done && map != order.maps.end(); ++map) {
+    const std::string name = RunFilePath(folder, *map);
+    if (!env.Exists(name)) done = MakeHardLink(unfinished, name);
+  }
+  [[maybe_unused]] const Status removed = env.RemoveFile(unfinished);  // else deleted with its job
+  MR_RETURN_IF_ERROR(done);
+  return file->size_bytes();
+}
+
+// Whether the paths are in one file system, bucket or HDFS cluster.
+bool ShareSpace(const std::string& copies, std::string full) {
+  if (!IsLocalPath(copies) || !IsLocalPath(full)) {
+    const Result<Location> a = ParseLocation(copies), b = ParseLocation(full);
+    return a && b && a->scheme == b->scheme && a->authority == b->authority;
+  }
+  struct stat a {
+  }, b{};
+  // There may have been no room to create the directory.
+  while (::stat(full.c_str(), &b) != 0 && full.size() > 1) full = ParentPath(full);
+  return ::stat(copies.c_str(), &a) == 0 && a.st_dev == b.st_dev;
+}
+
+bool WouldEvictionHelp(const wire::TaskHello& hello, const wire::CopyOrder& order) {
+  const CopyPlace place = CopyPlace::Of(order.maps.front().task.job, order.config);
+  const auto shares = [&place](const std::string& full) { return ShareSpace(place.folder, full); };
+  return order.full_dir.empty() ? std::ranges::any_of(hello.scratch_dirs, shares)
+                                : shares(order.full_dir);
 }
 
 }  // namespace
@@ -51,15 +108,25 @@ Status ServeCopy(Env& env, FrameSocket& link, const wire::TaskHello& hello,
     const auto message = link.Next();
     return !message || message->has_value();
   });
+  wire::CopyOutcome outcome{job, order.name, 0, ""};
   const auto copy = [&]() -> Result<uint64_t> {
     MR_RETURN_IF_ERROR(ready);
+    // The sandbox may hide the full directory.
+    if (order.kind == wire::CopyKind::kEvict && !WouldEvictionHelp(hello, order)) return 0;
     MR_RETURN_IF_ERROR(EnterCopierSandbox(hello, config));
+    if (order.kind == wire::CopyKind::kRestore) return RestoreCopy(env, *stores, hello, order);
+    if (order.kind == wire::CopyKind::kEvict) {
+      const Result<bool> evicted = EvictCopies(*stores, job, config);
+      outcome.evicted = evicted.value_or(true);  // after an error, some may be gone
+      return evicted.map([](bool) { return uint64_t{0}; });
+    }
     return writer.Write(order.name, [&](const CopyWriter::Append& append) {
       return WriteMergedRun(env, OutputFoldersOf(hello), order.maps, append);
     });
   };
   const Result<uint64_t> size = copy();
-  const wire::CopyOutcome outcome{job, order.name, size.value_or(0), size ? "" : size.error().text};
+  outcome.size_bytes = size.value_or(0);
+  if (!size) outcome.error = size.error().text;
   Status sent = link.Send(wire::Encode(wire::FromTaskMessage{outcome}));
   writer.Tidy();
   return sent;

@@ -1,4 +1,4 @@
-// A copier: a process of mrtask that makes one copy of map outputs. It is set up like a task of the
+// A copier: a process of mrtask that writes, restores or evicts copies of map outputs. It is set up like a task of the
 // job, with the same user, sandbox and credentials, but it loads no plugin.
 #pragma once
 

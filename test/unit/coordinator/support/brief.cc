@@ -233,7 +233,11 @@ struct ResponsePrinter {
                  "@", pair.before.endpoint, " in partition ", pair.partition);
     }
     for (const wire::CopyOrder& order : response.copies)
-      text += StrCat(" copy ", AttemptList(order.maps), " to ", order.name);
+      text += order.kind == wire::CopyKind::kWrite
+                  ? StrCat(" copy ", AttemptList(order.maps), " to ", order.name)
+              : order.kind == wire::CopyKind::kRestore
+                  ? StrCat(" restore ", order.copy, " as ", order.name)
+                  : StrCat(" evict as ", order.name);
     if (response.all_copied) text += " all copied";
     if (response.log_bytes_granted > 0)
       text += StrCat(" send ", response.log_bytes_granted, " bytes of logs");

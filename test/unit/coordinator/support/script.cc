@@ -107,7 +107,7 @@ Script::Arguments Script::Parse(const std::string& line) {
       arguments.named[word.substr(0, equals)] = word.substr(equals + 1);
     } else if (word == "same" || word == "late" || word == "draining" || word == "leaving" ||
                word == "again" || word == "dry" || word == "back" || word == "ended" ||
-               word == "parquet" || word == "per_file") {
+               word == "parquet" || word == "per_file" || word == "evicted" || word == "damaged") {
       arguments.flags.insert(word);
     } else {
       arguments.subject = word;
@@ -527,7 +527,8 @@ wire::RequestBody Script::MakeReport(const Arguments& arguments, WorkerRef ref) 
     request.outcomes.push_back(MakeFailure(Attempt(std::string(words[0])),
                                            known.value_or(wire::FailureCause::kInternal), cause));
     request.outcomes.back().failure->type = Get(arguments.named, "type", "");
-    request.outcomes.back().failure->evicted_copies = arguments.named.contains("evicted");
+    if (arguments.named.contains("text"))
+      request.outcomes.back().failure->message = arguments.named.at("text");
     if (words.size() > 2) SetPosition(*request.outcomes.back().failure, std::string(words[2]));
   }
   if (arguments.named.contains("compared")) {
@@ -544,13 +545,18 @@ wire::RequestBody Script::MakeReport(const Arguments& arguments, WorkerRef ref) 
     outcome.failure->failed_source = Attempt(std::string(words.at(1)));
     outcome.failure->failed_copy = Get(arguments.named, "copy", "");
     if (words.size() > 2) outcome.failure->type = std::string(ErrorCodeName(ErrorCode::kNotFound));
+    if (arguments.flags.contains("damaged"))
+      outcome.failure->type = std::string(ErrorCodeName(ErrorCode::kDataLoss));
     request.outcomes.push_back(outcome);
   }
   if (arguments.named.contains("copied")) {
     const auto words = parts("copied");
     request.copied.push_back({JobNamed(Get(arguments.named, "job", "j1")), std::string(words[0]),
                               100, std::string(words.size() > 1 ? words[1] : "")});
+    request.copied.back().evicted = arguments.flags.contains("evicted");
   }
+  if (arguments.named.contains("slow"))
+    request.outcomes.back().slow_servers.push_back({arguments.named.at("slow"), 2000});
   if (arguments.named.contains("log")) {
     const auto words = parts("log");
     const AttemptId attempt = Attempt(std::string(words[0]));

@@ -21,6 +21,7 @@ class FetchCopiesTest : public testing::Test {
   FetchCopiesTest() {
     assignment_.attempt = {{MapAttempt(0).task.job, Phase::kReduce, 1}, 0, 1};
     assignment_.config.shuffle.copy_dir = place_.path;
+    assignment_.config.shuffle.reducers = 3;
   }
 
   std::string PathOf(const std::string& name) const {
@@ -49,7 +50,7 @@ class FetchCopiesTest : public testing::Test {
     }
     MemoryBudget budget(memory_bytes);
     SegmentStore store(env_, budget, JoinPath(scratch_.path, StrCat("fetch-", ++fetches_)));
-    return FetchCopies(context_, 1, missing, store);
+    return FetchCopies(context_, 1, missing, store, files_);
   }
 
   void ExpectAllSegments() {
@@ -88,6 +89,7 @@ class FetchCopiesTest : public testing::Test {
   wire::Assignment assignment_;
   AttemptContext context_{assignment_, env_, black_box_, "w1", scratch_.path, "", {}, {}, {}};
   std::deque<FetchedSource> sources_;
+  CopyFiles files_;
   int fetches_ = 0;
 };
 
@@ -108,6 +110,33 @@ TEST_F(FetchCopiesTest, SmallSegments_ShareARead) {
   ASSERT_TRUE(FetchMissing());
   ExpectAllSegments();
   EXPECT_LE(CountReads(), 3u);
+}
+
+TEST_F(FetchCopiesTest, LaterReduce_TakesOneReadForEachCopy) {
+  AddCopy("a", {1000, 1000});
+  AddCopy("b", {1000});
+  ASSERT_TRUE(FetchMissing());
+  EXPECT_EQ(CountReads(), 4u);
+  for (FetchedSource& source : sources_) source.fetched = false;
+  black_box_.shuffle_bytes_done = 0;
+  ASSERT_TRUE(FetchMissing());
+  ExpectAllSegments();
+  EXPECT_EQ(CountReads(), 6u);
+}
+
+TEST_F(FetchCopiesTest, CopyOfAnEarlierJob_IsMatchedByTaskIndex) {
+  AddCopy("a", {1000, 2000});
+  sources_.pop_front();
+  ++sources_[0].attempt.task.job.value;
+  ASSERT_TRUE(FetchMissing());
+  EXPECT_TRUE(BytesOf(sources_[0].segment) == BytesInRun(outputs_.path, MapAttempt(1), 1));
+}
+
+TEST_F(FetchCopiesTest, MissingCopies_AreNamedTogether) {
+  for (const char* name : {"a", "b", "c"}) AddCopy(name, {1000});
+  for (const char* name : {"a", "b"}) ASSERT_TRUE(PosixEnv().RemoveFile(PathOf(name)));
+  ExpectFailureOf("b", ErrorCode::kNotFound);
+  EXPECT_EQ(FetchMissing().error().also_lost, std::vector{MapAttempt(0)});
 }
 
 TEST_F(FetchCopiesTest, MoreCopiesThanOpenFiles_AllArrive) {
@@ -169,7 +198,7 @@ TEST_F(FetchCopiesTest, FailureAtAnyRead_LeavesSourcesFetchedOrUntouched) {
     for (const FetchedSource& source : sources_)
       EXPECT_TRUE(source.fetched || source.segment.bytes == 0);
   }
-  EXPECT_GE(failures, 4);
+  EXPECT_GE(failures, 3);
   ExpectAllSegments();
 }
 

@@ -4,7 +4,10 @@
 
 #include <algorithm>
 
+#include <thread>
+
 #include "common/output/copy_place.h"
+#include "test/support/fault_env.h"
 #include "test/support/watched_env.h"
 #include "test/unit/worker/shuffle/shuffle_testing.h"
 
@@ -64,7 +67,9 @@ class MergedFetchTest : public testing::TestWithParam<bool> {
     AttemptContext context{
         reducer_.assignment, env_, reducer_.black_box, "w1", scratch, "", {}, {}, {}};
     context.next_sources = reducer_.context.next_sources;
-    return FetchSegments(context, reducer_.work, reducer_.options);
+    auto segments = FetchSegments(context, reducer_.work, reducer_.options);
+    slow_servers_ = context.slow_servers;
+    return segments;
   }
 
   void ExpectAll(const Attempted<std::vector<Segment>>& segments) const {
@@ -87,6 +92,7 @@ class MergedFetchTest : public testing::TestWithParam<bool> {
       *SegmentServer::Start(env_, kAnyPort, "", {outputs_.path});
   Reducer reducer_{kPartition};
   std::vector<std::string> expected_;  // by map
+  std::vector<wire::SlowServer> slow_servers_;
 };
 
 TEST_P(MergedFetchTest, SegmentAmongTenThousand_CostsFewBytes) {
@@ -162,6 +168,28 @@ TEST_P(MergedFetchTest, Copy_IsReadOnlyForWhatTheWorkerLacks) {
   EXPECT_EQ(segments->at(0).copy, "");
   EXPECT_EQ(segments->at(1).copy, "c");
   EXPECT_EQ(segments->at(2).copy, "c");
+  EXPECT_EQ(slow_servers_.at(0).missing, Maps({1}));
+}
+
+TEST_P(MergedFetchTest, SlowWorker_IsNamed_AndBypassedWhileItsCopyCanBeRead) {
+  AddOutputs({1000});
+  reducer_.options.own_endpoint = "";
+  reducer_.options.slow_after = -std::chrono::hours(1);  // any server is slow
+  mr::test::FaultEnv disk(PosixEnv());
+  disk.SetPlan([](const mr::test::FaultCall&) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    return mr::test::Fault::kNone;
+  });
+  const auto slow = *SegmentServer::Start(disk, kAnyPort, "", {outputs_.path});
+  reducer_.work.sources.Edit()[0].endpoint = slow->address();
+  Copy({0});
+  for (const std::string copy : {"c", "gone", ""}) {
+    reducer_.work.sources.Edit()[0].copy = copy;
+    const auto segments = Fetch();
+    ExpectAll(segments);
+    EXPECT_EQ(segments.value().at(0).copy, copy == "c" ? "c" : "");
+    EXPECT_EQ(slow_servers_.at(0).endpoint, slow->address());
+  }
 }
 
 // With this time-out, a fetch that waits for the worker never ends.

@@ -28,7 +28,9 @@ class MergedRunTest : public testing::Test {
   static Result<std::vector<MergedSegment>> Find(const std::string& run, uint32_t partition) {
     mr::test::MemoryEnv env;
     env.Write("/run", run);
-    return FindSegments(**env.OpenForRead("/run"), partition);
+    const std::shared_ptr<const ReadableFile> file = *env.OpenForRead("/run");
+    MR_ASSIGN_OR_RETURN(const RunIndex index, RunIndex::Read(*file));
+    return LocateSegments({index.maps().at(0), file, index}, partition);
   }
 
   // Writes maps 0 to count - 1.
@@ -108,16 +110,25 @@ TEST_F(MergedRunTest, Write_RefusesWhatIsNoMergedRun) {
   EXPECT_EQ(Merged({MapAttempt(0), MapAttempt(2)}).error().code, ErrorCode::kDataLoss);
 }
 
-TEST_F(MergedRunTest, FindSegments_TakesTwoReads) {
-  const std::vector<AttemptId> maps = WriteOutputs(100, {1, 1});
+TEST_F(MergedRunTest, PartOfAnEarlierJobsRun_NamesTheNewAttempts) {
+  const std::vector<AttemptId> maps = WriteOutputs(3, {3000, 1000});
+  const std::string expected = BytesInRun(outputs_.path, maps[2], 1);
   MergeOutputs(outputs_.path, maps);
-  mr::test::WatchedEnv env;
-  EXPECT_EQ(FindSegments(**env.OpenForRead(RunFilePath(folder_, maps[0])), 1)->size(), 100u);
-  EXPECT_EQ(env.reads.load(), 2u);
-  EXPECT_LT(env.read_bytes.load(), 20'000u);
+  std::vector<AttemptId> later = {maps[0], maps[2]};
+  for (AttemptId& map : later) ++map.task.job.value;
+  std::string run;
+  ASSERT_TRUE(WriteMergedRun(OpenRunFile(PosixEnv(), {outputs_.path}, maps[0]).value(), 500, later,
+                             [&](std::string_view piece) {
+                               run += piece;
+                               return Status();
+                             }));
+  const std::vector<MergedSegment> segments = Find(run, 1).value();
+  ASSERT_EQ(segments.size(), 2u);
+  EXPECT_EQ(segments[1].map, later[1]);
+  EXPECT_TRUE(run.substr(segments[1].offset, segments[1].bytes) == expected);
 }
 
-TEST_F(MergedRunTest, FindSegments_NoticesAnyDamageOfTheIndex) {
+TEST_F(MergedRunTest, Reader_NoticesAnyDamageOfTheIndex) {
   const std::string good = Merged(WriteOutputs(3, {1, 1})).value();
   const MergedSegment last = Find(good, 1)->back();
   for (size_t at = last.offset + last.bytes; at < good.size(); ++at) {

@@ -27,7 +27,7 @@ class MapCopiesTest : public testing::Test {
   void Begin(const std::string& options) {
     Say("plugin");
     Say("submit backup=off " + options);
-    for (const char* name : {"a", "b", "c"}) Say(StrCat("register ", name, " minor=2"));
+    for (const char* name : {"a", "b", "c"}) Say(StrCat("register ", name, " minor=3 host=", name));
   }
   // Returns the answer to the report of the result.
   std::string RunMap(const std::string& worker, const std::string& attempt) {
@@ -36,10 +36,37 @@ class MapCopiesTest : public testing::Test {
   }
   // The job's only map has run on `a`, and is in the copy 1-1.
   void BeginWithCopy() {
-    Begin("maps=1 reducers=1 copy_maps=on");
+    Begin("maps=1 reducers=1 copy_maps=on out=/out");
     ASSERT_THAT(RunMap("a", "j1-m0.0"), HasSubstr("copy [j1-m0.0] to 1-1"));
     ASSERT_THAT(Say("report a copied=1-1"), HasSubstr("+ MapsCopied j1-m0.0 to 1-1"));
   }
+  // Each map has run on `a`, and has a copy of its own: 1-1, 1-2, …
+  void BeginWithCopies(int maps, int reducers) {
+    Begin(StrCat("maps=", maps, " reducers=", reducers, " copy_maps=on max_attempts=1"));
+    for (int map = 0; map < maps; ++map) {
+      RunMap("a", StrCat("j1-m", map, ".0"));
+      Say(StrCat("report a copied=1-", map + 1));
+    }
+  }
+  // Returns the reduce attempt that the worker gets, or "".
+  std::string TakeReduce(const std::string& worker) {
+    const std::string answer = Say(StrCat("work ", worker, " hold=0s"));
+    const size_t at = answer.find("j1-r");
+    return at == std::string::npos ? "" : answer.substr(at, answer.find(' ', at) - at);
+  }
+  // For some seconds, each reduce on `b` misses the copy 1-1, and `c` sends this report.
+  std::string MissCopyOnB(int seconds, const std::string& report_of_c) {
+    std::string said;
+    for (int i = 0; i < seconds && View().copied_maps > 0; ++i) {
+      const std::string reduce = TakeReduce("b");
+      said += Say(reduce.empty() ? "report b"
+                                 : StrCat("report b fetch=", reduce, ":j1-m0.0:denied copy=1-1"));
+      Say(report_of_c);
+      Say("advance 1s");
+    }
+    return said;
+  }
+  bool ReducesWait() { return script_.core().runs().at(kJob).copies.restoring; }
   // Asks as a client of this protocol version. The requests change nothing.
   template <class Answer>
   Answer Ask(const wire::RequestBody& body, uint32_t minor = wire::OwnMinor()) {
@@ -71,7 +98,8 @@ TEST_F(MapCopiesTest, UndisturbedJob_CopiesNothing) {
 TEST_F(MapCopiesTest, EvictedCopies_AreDroppedAndNotMadeAgain) {
   BeginWithCopy();
   ASSERT_THAT(Say("work b"), HasSubstr("assigned j1-r0.0"));
-  EXPECT_THAT(Say("report b failed=j1-r0.0:disk_full evicted=1"),
+  EXPECT_THAT(Say("report b failed=j1-r0.0:disk_full text=/out/part"), HasSubstr("evict as 1-2"));
+  EXPECT_THAT(Say("report b copied=1-2 evicted"),
               AllOf(HasSubstr("+ CopiesDropped"), Not(HasSubstr("MapOutputLost"))));
   EXPECT_EQ(Say("report a"), "a< ok\n");
 }
@@ -136,7 +164,7 @@ TEST_F(MapCopiesTest, DamagedOutput_IsReplacedByItsCopy) {
 TEST_F(MapCopiesTest, BadCopy_WithALivingWorker_IsMadeAgain) {
   BeginWithCopy();
   Say("work b");
-  EXPECT_THAT(Say("report b fetch=j1-r0.0:j1-m0.0:denied copy=1-1"),
+  EXPECT_THAT(Say("report b fetch=j1-r0.0:j1-m0.0 copy=1-1 damaged"),
               AllOf(HasSubstr("CopiesDropped of j1-m0.0"), Not(HasSubstr("MapOutputLost"))));
   EXPECT_EQ(Say("report a"), "a< ok copy [j1-m0.0] to 1-2\n");
 }
@@ -145,38 +173,125 @@ TEST_F(MapCopiesTest, BadCopy_WithoutAWorker_RunsItsMapAgain) {
   BeginWithCopy();
   Say("report a leaving");
   Say("work b");
-  EXPECT_THAT(Say("report b fetch=j1-r0.0:j1-m0.0:denied copy=1-1"),
+  EXPECT_THAT(Say("report b fetch=j1-r0.0:j1-m0.0 copy=1-1 damaged"),
               AllOf(HasSubstr("CopiesDropped"), HasSubstr("MapOutputLost j1-m0.0")));
   RunMap("b", "j1-m0.1");
 }
 
-TEST_F(MapCopiesTest, CopyThatDoesNotAnswer_IsDroppedAtTheThirdReport) {
+TEST_F(MapCopiesTest, CopyThatNoWorkerFinds_IsDroppedAfterTheOutageLimit) {
   BeginWithCopy();
   Say("report a leaving");
-  for (int attempt = 0; attempt < 3; ++attempt) {
-    Say("work b");
-    const std::string answer = Say(StrCat("report b fetch=j1-r0.", attempt, ":j1-m0.0 copy=1-1"));
-    EXPECT_EQ(answer.find("CopiesDropped") != std::string::npos, attempt == 2) << answer;
-    Say("advance 1s");
-  }
+  Say("report c draining");
+  EXPECT_THAT(MissCopyOnB(30, "report c draining"), Not(HasSubstr("CopiesDropped")));
+  EXPECT_THAT(MissCopyOnB(5, "report c draining"), HasSubstr("MapOutputLost j1-m0.0"));
+  RunMap("b", "j1-m0.1");
 }
 
-TEST_F(MapCopiesTest, ManyBadCopies_AreDroppedTogether) {
-  Begin("maps=20 reducers=8 copy_maps=on");
-  for (int map = 0; map < 20; ++map) {
-    RunMap("a", StrCat("j1-m", map, ".0"));
-    Say(StrCat("report a copied=1-", map + 1));
-  }
+TEST_F(MapCopiesTest, WorkerWithoutTheMount_CostsNeitherMapsNorTheJob) {
+  BeginWithCopies(1, 2);
+  Say("register c back minor=3 slots=1");
   Say("report a leaving");
-  Say("register d minor=2 slots=8");
-  for (int reduce = 0; reduce < 8; ++reduce)
-    Say(reduce == 0 ? "work d" : StrCat("work d accepted=j1-r", reduce - 1, ".0"));
-  for (int i = 0; i < 8; ++i) {
-    EXPECT_EQ(View().copied_maps, 20u - i);
-    Say(StrCat("report d fetch=j1-r", i, ".0:j1-m", i, ".0:denied copy=1-", i + 1));
-  }
-  EXPECT_EQ(View().copied_maps, 0u);
+  EXPECT_THAT(MissCopyOnB(1500, "report c running=" + TakeReduce("c")),
+              AllOf(Not(HasSubstr("CopiesDropped")), Not(HasSubstr("AttemptFailed"))));
   EXPECT_EQ(View().state, wire::JobState::kRunning);
+  EXPECT_THAT(Say("explain j1"), HasSubstr("unable to read the copies of map outputs (b)"));
+}
+
+TEST_F(MapCopiesTest, ManyDamagedCopies_DoNotCostTheSoundOne) {
+  BeginWithCopies(9, 1);
+  for (int i = 0; i < 8; ++i) {
+    Say(StrCat("report b fetch=", TakeReduce("b"), ":j1-m", i, ".0 copy=1-", i + 1, " damaged"));
+    Say("advance 600ms");
+  }
+  EXPECT_EQ(View().copied_maps, 1u);
+}
+
+TEST_F(MapCopiesTest, CopiesWithoutAWorker_AreRestoredEvenly_ButNotToOldWorkers) {
+  BeginWithCopies(4, 8);
+  Say("register old minor=2");
+  Say("report a leaving");
+  EXPECT_EQ(Say("report old"), "old< ok\n");
+  EXPECT_EQ(Say("report b"), "b< ok restore 1-1 as 1-5 restore 1-3 as 1-7\n");
+  for (const char* done : {"b copied=1-5", "c copied=1-6", "b copied=1-7", "c copied=1-8"}) {
+    EXPECT_TRUE(ReducesWait());
+    EXPECT_THAT(Say(StrCat("report ", done)), Not(HasSubstr("+ "))) << "a restore needs no record";
+  }
+  EXPECT_FALSE(ReducesWait());
+  EXPECT_THAT(Say("work old"),
+              HasSubstr("j1-m0.0@b+1-1 j1-m1.0@c+1-2 j1-m2.0@b+1-3 j1-m3.0@c+1-4"));
+}
+
+TEST_F(MapCopiesTest, RestoreThatFailsOrHangs_LeavesTheCopyToTheReduces) {
+  BeginWithCopies(1, 8);
+  Say("report a leaving");
+  Say("report b copied=1-2:unmounted");
+  for (int second = 0; second < 11; ++second) {
+    EXPECT_THAT(Say("report c"), HasSubstr("restore 1-1 as 1-3"));
+    EXPECT_EQ(ReducesWait(), second < 10);
+    Say("advance 1s");
+  }
+  EXPECT_EQ(View().copied_maps, 1u);
+}
+
+TEST_F(MapCopiesTest, DamagedRestoredFile_IsNotRestoredAgain) {
+  BeginWithCopies(1, 8);
+  Say("report a leaving");
+  Say("report b copied=1-2");
+  EXPECT_THAT(Say(StrCat("report c fetch=", TakeReduce("c"), ":j1-m0.0 damaged")),
+              Not(HasSubstr("restore")));
+  EXPECT_FALSE(ReducesWait());
+  EXPECT_THAT(Say("work c"), HasSubstr("j1-m0.0@+1-1"));
+}
+
+TEST_F(MapCopiesTest, SlowWorker_IsNamed_AndAnotherServesItsOutputs) {
+  BeginWithCopies(1, 8);
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_FALSE(ReducesWait());
+    const std::string reduce = TakeReduce("b");
+    Say("report b commit=" + reduce);
+    Say("report b slow=a done=" + reduce);
+    Say("advance 100ms");
+  }
+  EXPECT_THAT(Findings(), testing::ContainsRegex("MR2020 3 reduce tasks waited 6.* on a "));
+  EXPECT_THAT(Say("report b"), HasSubstr("restore 1-1 as 1-2"));
+  Say("report b copied=1-2");
+  EXPECT_THAT(Say("work c"), HasSubstr("j1-m0.0@b+1-1"));
+}
+
+TEST_F(MapCopiesTest, FullScratch_ReleasesOwnAndRestoredFiles_AndGetsNoneBack) {
+  BeginWithCopies(1, 8);
+  Say("report c leaving");
+  Say("report a scratch=0 trouble=full");
+  EXPECT_THAT(Say("report a"), HasSubstr("drop [j1-m0.0]"));
+  Say("report b copied=1-2");
+  EXPECT_THAT(Say(StrCat("report b failed=", TakeReduce("b"), ":disk_full")),
+              AllOf(HasSubstr("drop [j1-m0.0]"), Not(HasSubstr("evict"))));
+  EXPECT_FALSE(ReducesWait());
+  EXPECT_THAT(Say("work b"), HasSubstr("j1-m0.0@+1-1"));
+}
+
+TEST_F(MapCopiesTest, ScratchThatStaysFull_EvictsCopiesOnItsDisk) {
+  BeginWithCopy();
+  for (const char* worker : {"b", "c"}) Say(StrCat("report ", worker, " leaving"));
+  for (int second = 0; second < 7; ++second) {
+    Say("report a scratch=0 trouble=full");
+    Say("advance 1s");
+  }
+  EXPECT_THAT(Say("report a scratch=0 trouble=full"), HasSubstr("evict as 1-2"));
+}
+
+TEST_F(MapCopiesTest, FinishTaskOfANewLeader_EvictsCopies) {
+  BeginWithCopy();
+  Say("work b");
+  Say("report b commit=j1-r0.0");
+  Say("report b done=j1-r0.0");
+  Say("restart");
+  Say("advance 11s");
+  Say("register b minor=3");
+  ASSERT_THAT(Say("work b"), HasSubstr("j1-c0.0"));
+  EXPECT_THAT(Say("report b failed=j1-c0.0:disk_full text=/out/_SUCCESS"),
+              HasSubstr("evict as 2-1"));
+  EXPECT_EQ(Say("report b copied=2-1 evicted"), "b< ok\n");
 }
 
 TEST_F(MapCopiesTest, Restart_DoesNotWaitForTheWorkerOfACopy_ButPrefersIt) {
