@@ -1,2 +1,2 @@
-install(DIRECTORY base single ha gpu DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/kubernetes COMPONENT runtime)
+install(DIRECTORY base single ha gpu autoscale DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/kubernetes COMPONENT runtime)
 install(FILES wordcount.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/kubernetes COMPONENT runtime)

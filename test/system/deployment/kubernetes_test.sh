@@ -242,4 +242,50 @@ case_three_coordinators() {
   count_words job-2 11
 }
 
+# has_metric LINE: scrapes the coordinator at its pod's address, as Prometheus does.
+has_metric() {
+  nsenter -t "${spaces[millrace-coordinator-1]}" -n curl -fsS -o metrics.txt \
+    -H "Authorization: Bearer $(cat secrets/millrace-http/token)" http://10.99.0.1:4611/metrics &&
+    grep -qxF "$1" metrics.txt
+}
+# await_demand SLOTS: waits for this value of the gauge, which the autoscaler's query must return too.
+await_demand() {
+  wait_for 30 "jobs want $1 slots" has_metric "mr_slots_wanted $1"
+  expect 0 python3 "$source_dir/test/system/deployment/autoscale_query.py" manifests.yaml metrics.txt "$1"
+}
+
+# The test adds and removes workers in place of KEDA.
+case_autoscale() {
+  local job
+  cp -r "$manifests" copy
+  echo 'components: [../autoscale]' >>copy/single/kustomization.yaml
+  manifests=$work/copy
+  make_node single
+  command -v promtool >/dev/null || skip 'there is no promtool; scripts/setup --tests gets it'
+  mkdir secrets/millrace-http claims/millrace-data/in
+  openssl rand -hex 32 >secrets/millrace-http/token
+  seq 3 | split -l 1 - claims/millrace-data/in/
+  echo '10.99.0.1 millrace-coordinator-1.millrace-coordinator.default.svc.cluster.local millrace' >hosts
+  start_pod millrace-coordinator millrace-coordinator-1 1
+  wait_for 30 'the coordinator is ready' is_ready millrace-coordinator-1
+  # shellcheck disable=SC2016  # the task's shell expands
+  start_pod wordcount job 10 mrsubmit stream /data/in -o /data/out --task-per-split -r 5 --reduce cat \
+    --map 'read n; until [ $n != 3 ] || [ -e /data/go ]; do sleep 0.05; done; echo $n'
+  job=$spawned
+  await_demand 3
+  start_pod millrace-worker millrace-worker-8 8
+  wait_for 30 'a reduce waits for the last map' has_metric 'mr_tasks{phase="reduce",state="running"} 1'
+  await_demand 1
+
+  kill -TERM "${pods[millrace-worker-8]}"
+  wait_for 30 'the worker drains' grep -q 'stopping: .* at most 600 s' millrace-worker-8.log
+  touch claims/millrace-data/go
+  wait_gone "${pods[millrace-worker-8]}" 30
+  start_pod millrace-worker millrace-worker-9 9
+  wait_gone "$job" 60
+  same <(sorted_parts claims/millrace-data/out | cut -f1) <(seq 3)
+  await_demand 0
+  has_metric 'mr_attempts_total{phase="map",result="completed"} 3' || fail 'a map has run again'
+}
+
 run_cases
