@@ -168,6 +168,13 @@ JobConfig OnlyWhatMapsSee(JobConfig config) {
   return config;
 }
 
+JobConfig OnlyWhatShapesOutput(JobConfig config) {
+  for (const JobOption& row : JobOptions()) {
+    if (row.job.shapes == ShapesOutput::kNo) ResetField(row, config);
+  }
+  return config;
+}
+
 JobConfig WithoutFirstStageOptions(JobConfig config) {
   for (const JobOption& row : JobOptions()) {
     if (row.first_stage_only()) ResetField(row, config);

@@ -441,7 +441,8 @@ constexpr JobOption kJobOptions[] = {
     {{"like", 0, kValue, "JOB", "copy the options of an earlier job"},
      {kByContent, kNaming, kJobOnly},
      {.commands = kNotMake, .chain = kNotRepeated}},
-    {{"resume", 0, kFlag, "", "with --like: reuse that job's finished map tasks"},
+    {{"resume", 0, kFlag, "",
+      "reuse the finished tasks of a failed job with this output, or of the job of --like"},
      {kNoEffect, kNaming, kJobOnly},
      {.chain = kFirstStage,
       .make_help =

@@ -153,6 +153,8 @@ Status CheckJobOptions(const wire::JobConfig& config);
 ProtocolNeed ProtocolOfOptions(const wire::JobConfig& config);
 // `config` with defaults for all options that cannot change the output of a map task.
 wire::JobConfig OnlyWhatMapsSee(wire::JobConfig config);
+// Resets the options that cannot change the job's output.
+wire::JobConfig OnlyWhatShapesOutput(wire::JobConfig config);
 // `config` with defaults for all options that apply only to the first stage of a chain.
 wire::JobConfig WithoutFirstStageOptions(wire::JobConfig config);
 

@@ -2,38 +2,106 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/output/claim.h"
+#include "common/output/copy_place.h"
 #include "common/output/names.h"
 #include "common/output/store_output.h"
+#include "common/wire/codec.h"
+#include "common/wire/join_params.h"
 #include "common/wire/output_name.h"
 
 namespace mr {
 namespace {
 
 constexpr std::string_view kKeptAuthorPrefix = "kept-";
-constexpr std::string_view kKeptResultSuffix = ".result";
 
 std::string KeptRootOf(const std::string& out) {
   return JoinPath(JoinPath(out, kHiddenDirectory), kKeptDirectory);
 }
 
+std::vector<std::string> ListKeptEntries(Env& env, const std::string& out, std::string_view name) {
+  return env.ListDirectory(KeptDirectory(out, name)).value_or(std::vector<std::string>());
+}
+
 }  // namespace
+
+const std::string& KeptNameOf(const wire::JobConfig& config) {
+  return config.plan.keep.name.empty() ? config.plan.kept_name : config.plan.keep.name;
+}
 
 std::string KeptDirectory(const std::string& out, std::string_view name) {
   return JoinPath(KeptRootOf(out), name);
 }
 
-std::string KeptResultPath(const std::string& out, std::string_view name, uint32_t map) {
-  return JoinPath(KeptDirectory(out, name), StrCat("m", map, kKeptResultSuffix));
+std::string NoteName(const TaskId& task, std::string_view suffix) {
+  return StrCat(task.phase == Phase::kMap ? "m" : "r", task.index, suffix);
+}
+
+Result<std::string> ReadNote(Env& env, const std::string& path) {
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
+  return store != nullptr ? ReadObject(*store, KeyOf(path)) : ReadWholeFile(env, path);
+}
+
+Status WriteNote(Env& env, const std::string& path, std::string_view text) {
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
+  if (store == nullptr) return ReplaceFile(env, path, text);
+  return store->Put(KeyOf(path), text, IfExists::kReplace, {}).map([](const auto&) {});
+}
+
+Status RemoveNote(Env& env, const std::string& path) {
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
+  if (store != nullptr) return DeleteObjects(*store, std::vector<std::string>{KeyOf(path)});
+  const Status removed = env.RemoveFile(path);
+  return removed || removed.error().code == ErrorCode::kNotFound ? Status() : removed;
+}
+
+Status WriteNoteOfJob(Env& env, const std::string& out, JobId job, std::string_view name,
+                      std::string_view text) {
+  const std::string path =
+      JoinPath(out, StrCat(kHiddenDirectory, "/", JobFileName(job), "/", name));
+  MR_RETURN_IF_ERROR(WriteNote(env, path, text));
+  if (env.StoreOf(out) == nullptr) return {};  // the write fails once the directory is gone
+  MR_ASSIGN_OR_RETURN(const std::optional<Claimant> holder, HolderOf(env, out));
+  return holder && holder->nonce == job.nonce ? Status() : RemoveNote(env, path);
+}
+
+wire::JobConfig WithoutSecrets(wire::JobConfig config) {
+  for (auto& [name, value] : config.code.environment) value = Sha256Hex(value);
+  for (auto& [name, value] : config.code.params) {
+    if (name != wire::kHotKeysParam && name != wire::kFindHotParam) value = Sha256Hex(value);
+  }
+  config.stores = {};
+  return config;
+}
+
+std::string FormatJobNote(const wire::JobConfig& config) {
+  const std::string encoded = wire::Encode(WithoutSecrets(config));
+  return StrCat(Sha256Hex(encoded), "\n", encoded);
+}
+
+std::optional<wire::JobConfig> ReadJobNote(Env& env, const std::string& directory) {
+  const std::string text = ReadNote(env, JoinPath(directory, kJobNote)).value_or("");
+  const std::string_view encoded = std::string_view(text).substr(text.find('\n') + 1);
+  if (!text.starts_with(Sha256Hex(encoded))) return std::nullopt;
+  Result<wire::JobConfig> config = wire::Decode<wire::JobConfig>(encoded);
+  // The name becomes a path.
+  if (!config || config->plan.keep.name.empty() ||
+      config->plan.keep.name.find_first_of("./") != std::string::npos)
+    return std::nullopt;
+  return std::move(*config);
+}
+
+std::string KeptAuthor(const AttemptId& attempt) {
+  return KeptAuthor(attempt.task.job, StrCat(ToString(attempt), "@", attempt.epoch));
 }
 
 // The '@' marks the directory of an attempt: see ReadAnnouncements().
-std::string KeptAuthor(const AttemptId& attempt) {
-  const std::string name = StrCat(ToString(attempt), "@", attempt.epoch);
-  return StrCat(kKeptAuthorPrefix, ToHex64(Hash64(name, attempt.task.job.nonce)), "@0");
+std::string KeptAuthor(JobId job, std::string_view attempt) {
+  return StrCat(kKeptAuthorPrefix, ToHex64(Hash64(attempt, job.nonce)), "@0");
 }
 
 bool IsKeptAuthor(std::string_view author) { return author.starts_with(kKeptAuthorPrefix); }
@@ -46,17 +114,59 @@ std::vector<std::string> ListKeptWork(Env& env, const std::string& out) {
   return env.ListDirectory(KeptRootOf(out)).value_or(std::vector<std::string>());
 }
 
-uint64_t CountKeptTasks(Env& env, const std::string& out, std::string_view name) {
-  const auto entries = env.ListDirectory(KeptDirectory(out, name));
-  if (!entries || std::ranges::find(*entries, kTakenMarker) != entries->end()) return 0;
-  return static_cast<uint64_t>(std::ranges::count_if(
-      *entries, [](const std::string& entry) { return entry.ends_with(kKeptResultSuffix); }));
+KeptTasks CountKeptTasks(Env& env, const std::string& out, std::string_view name) {
+  KeptTasks tasks;
+  for (const std::string& entry : ListKeptEntries(env, out, name)) {
+    if (entry == kTakenMarker) return {};
+    if (entry.ends_with(kResultSuffix)) ++tasks.with_parts;
+    if (entry.ends_with(kCopiedSuffix)) ++tasks.in_copies;
+  }
+  return tasks;
+}
+
+uint64_t KeptBytes(Env& env, const std::string& out, std::string_view name) {
+  const std::string directory = KeptDirectory(out, name);
+  ObjectStore* const store = env.StoreOf(out).value_or(nullptr);
+  const std::string elsewhere = ReadNote(env, JoinPath(directory, kBytesNote)).value_or("");
+  return (store != nullptr ? BytesBelowPrefix(*store, directory) : BytesBelow(env, directory)) +
+         ParseAs<uint64_t>(elsewhere).value_or(0);
+}
+
+bool HasVisibleKeptParts(Env& env, const std::string& out) {
+  const auto is_marked = [&](const std::string& name) {
+    return env.Exists(JoinPath(KeptDirectory(out, name), kVisibleMarker));
+  };
+  if (std::ranges::none_of(ListKeptWork(env, out), is_marked)) return false;
+  const Result<FileStat> receipt = env.Stat(JoinPath(out, kSuccessFile));
+  return !receipt && receipt.error().code == ErrorCode::kNotFound;
+}
+
+Result<bool> RemoveKeptCopies(Env& env, const std::string& out, const std::string& name) {
+  bool any = false;
+  for (const std::string& entry : ListKeptEntries(env, out, name)) {
+    const std::optional<JobId> job = ParseJobFileName(entry.substr(0, entry.find('.')));
+    if (!job || !entry.ends_with(kCopyDirSuffix)) continue;
+    const std::string note = JoinPath(KeptDirectory(out, name), entry);
+    wire::JobConfig config;
+    config.writing.output_dir = out;
+    config.plan.keep.name = name;
+    MR_ASSIGN_OR_RETURN(config.shuffle.copy_dir, ReadNote(env, note));
+    MR_RETURN_IF_ERROR(RemoveCopiesEvenIfKept(env, CopyPlace::Of(*job, config).Kept(*job)));
+    MR_RETURN_IF_ERROR(RemoveNote(env, note));
+    any = true;
+  }
+  return any;
 }
 
 Status RemoveKeptWork(Env& env, const std::string& out, const std::string& name) {
+  // A --copy-dir that is out of reach must not fail a commit. `mrsubmit gc DIR` cleans it.
+  [[maybe_unused]] const Result<bool> copies = RemoveKeptCopies(env, out, name);
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(out));
-  if (store != nullptr)
-    return StoreOutput(env, *store, out, JobId()).Kept(name).RemoveTemporaries();
+  if (store != nullptr) {
+    StoreOutput kept = StoreOutput(env, *store, out, JobId()).Kept(name);
+    MR_ASSIGN_OR_RETURN(const std::optional<PublishedObject> receipt, kept.Look(kSuccessFile));
+    return kept.RemoveTemporaries(/*remove_published=*/!receipt);
+  }
   MR_RETURN_IF_ERROR(env.RemoveTree(KeptDirectory(out, name)));
   // Each of these fails unless the directory is empty.
   [[maybe_unused]] Status ignored = env.RemoveDirectory(KeptRootOf(out));

@@ -1,38 +1,86 @@
-// The finished tasks of a map-only job with a recipe. They lie outside the job's own directory, so
-// no cleanup after the job touches them, and the next job with that recipe can adopt them.
+// The finished tasks of jobs that did not succeed, which a later job can adopt.
 //
-//   OUT/.millrace/kept/<name>/            <name> is wire::PlanResults::kept_name
-//       m3.result                         what an attempt of map 3 has reported, with a checksum
+//   OUT/.millrace/kept/<name>/            <name> is wire::Keeping::name
+//       job                               the configuration of the latest job, without secrets
+//       m3.result, r3.result              what an attempt has reported: common/wire/kept_result.h
 //       kept-<digest>@0/                  that attempt's directory, or its notes of uploads
 //           part-m-00003.kept             no pattern for the parts of an output matches this name
+//       m3.copied                         the name of a copy with map 3's output, and its result
+//       <job>.copy-dir                    the job has left copies: its --copy-dir, or nothing
+//       <job>/                            these copies, if OUT held them and is a file system
+//       bytes                             the size of the uploads and copies that lie elsewhere
 //       taken                             stores only: a job has begun to commit these uploads
+//       visible                           stores only: a killed job has completed some of them
+//
+// A running job writes such notes into its own directory, and salvage.h moves them here. Only the
+// tasks of a job with a PlanResults::kept_name write here directly.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/base/ids.h"
 #include "common/io/env.h"
+#include "common/wire/job_spec.h"
 
 namespace mr {
 
+inline constexpr char kJobNote[] = "job";
+inline constexpr char kBytesNote[] = "bytes";
+inline constexpr char kVisibleMarker[] = "visible";
+inline constexpr std::string_view kResultSuffix = ".result";
+inline constexpr std::string_view kCopiedSuffix = ".copied";
+inline constexpr std::string_view kCopyDirSuffix = ".copy-dir";
+// In a job's directory, after the name of a copy: its CopyOrder::results.
+inline constexpr std::string_view kCopyResultsSuffix = ".maps";
+
+// The name of the job's kept work, also if a client of release 0.2.0 has submitted it; or empty.
+const std::string& KeptNameOf(const wire::JobConfig& config);
 std::string KeptDirectory(const std::string& out, std::string_view name);
-std::string KeptResultPath(const std::string& out, std::string_view name, uint32_t map);
+// "m3" or "r3", followed by `suffix`.
+std::string NoteName(const TaskId& task, std::string_view suffix);
+
+// A note is a small file or object. It is not synced: if a power loss damages it, tasks run again.
+Result<std::string> ReadNote(Env& env, const std::string& path);
+Status WriteNote(Env& env, const std::string& path, std::string_view text);
+Status RemoveNote(Env& env, const std::string& path);  // succeeds if it is missing
+// Writes a note into the directory of `job`, and leaves nothing there if the job is over.
+Status WriteNoteOfJob(Env& env, const std::string& out, JobId job, std::string_view name,
+                      std::string_view text);
+
+// Replaces the values of parameters and variables by digests, and drops the settings of stores.
+wire::JobConfig WithoutSecrets(wire::JobConfig config);
+std::string FormatJobNote(const wire::JobConfig& config);
+// None if the note in `directory` is missing or damaged.
+std::optional<wire::JobConfig> ReadJobNote(Env& env, const std::string& directory);
 
 // The attempt's name in wire::OutputFile::attempt. Unlike AttemptName(), it is unique among the
 // jobs of all clusters.
 std::string KeptAuthor(const AttemptId& attempt);
+// The same for the attempt whose AttemptName() is `attempt`.
+std::string KeptAuthor(JobId job, std::string_view attempt);
 bool IsKeptAuthor(std::string_view author);
 // The name that the output file `name` has in the directory of `author` until it is published.
 std::string WaitingName(std::string_view author, std::string_view name);
 
 // The names of the kept work in `out`; none if they cannot be listed.
 std::vector<std::string> ListKeptWork(Env& env, const std::string& out);
-// How many tasks have a result that a job may try to adopt.
-uint64_t CountKeptTasks(Env& env, const std::string& out, std::string_view name);
+// The results that a job may try to adopt.
+struct KeptTasks {
+  uint64_t with_parts = 0;
+  uint64_t in_copies = 0;
+  uint64_t total() const { return with_parts + in_copies; }
+};
+KeptTasks CountKeptTasks(Env& env, const std::string& out, std::string_view name);
+uint64_t KeptBytes(Env& env, const std::string& out, std::string_view name);
+// Whether `out` has no receipt, but kept parts that a killed commit has made visible.
+bool HasVisibleKeptParts(Env& env, const std::string& out);
 
+// Removes the kept copies, wherever they are. Returns whether there were any.
+Result<bool> RemoveKeptCopies(Env& env, const std::string& out, const std::string& name);
 // In a store, it also aborts the uploads. No job that uses this name may be running.
 Status RemoveKeptWork(Env& env, const std::string& out, const std::string& name);
 // Removes all kept work except `spared`, if the job with this nonce holds the claim on `out`.

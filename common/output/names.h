@@ -18,6 +18,11 @@ inline constexpr char kAnnouncedFile[] = "announced";  // in kHiddenDirectory/<j
 inline constexpr char kOldDirectory[] = "old";
 inline constexpr char kKeptDirectory[] = "kept";  // in kHiddenDirectory: see kept_work.h
 inline constexpr char kTakenMarker[] = "taken";
+// in kHiddenDirectory/<job>: the job's parts before and while they are swapped in
+inline constexpr char kNewDirectory[] = "new";
+inline constexpr char kIncomingDirectory[] = "incoming";
+inline constexpr char kCopiesDirectory[] = "copies";  // in kHiddenDirectory/<job>
+inline constexpr char kKeptCopiesMarker[] = ".kept";  // among copies: cleanups spare them
 // in the output directory or above it: see place_mark.h
 inline constexpr char kPlaceMarkPrefix[] = ".millrace-place-";
 

@@ -8,6 +8,7 @@
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/output/claim.h"
+#include "common/output/kept_work.h"
 #include "common/output/names.h"
 #include "common/output/request_threads.h"
 #include "common/wire/output_name.h"
@@ -139,6 +140,20 @@ Status StoreOutput::Take(std::string_view name) {
                                     TemporaryKey(StrCat(kTakenMarker, "/", name), "")})
     MR_RETURN_IF_ERROR(store_.Put(marker, job_name_, IfExists::kReplace, {}).map([](auto&&) {}));
   return {};
+}
+
+Status StoreOutput::GiveBack(std::string_view name) {
+  return DeleteObjects(store_, std::vector{TemporaryKey(StrCat(kTakenMarker, "/", name), ""),
+                                           Kept(name).TemporaryKey(kTakenMarker, "")});
+}
+
+Status StoreOutput::HandOver(std::string_view author, std::string_view name, StoreOutput& kept) {
+  MR_ASSIGN_OR_RETURN(const AnnouncedUpload upload, FindAnnounced(author, name));
+  const std::string heir = KeptAuthor(job_, author);
+  MR_RETURN_IF_ERROR(store_.Put(kept.TemporaryKey(StrCat(heir, "/", name), kNoteSuffix),
+                                upload.upload.id, IfExists::kReplace, {}));
+  MR_RETURN_IF_ERROR(kept.Announce(heir, name, upload));
+  return DeleteObjects(store_, std::vector{TemporaryKey(StrCat(author, "/", name), kNoteSuffix)});
 }
 
 std::string StoreOutput::Key(std::string_view name) const { return StrCat(prefix_, name); }
@@ -285,6 +300,14 @@ bool StoreOutput::IsOwn(const PublishedObject& object) const {
   return object.token.starts_with(StrCat(job_name_, "/"));
 }
 
+bool StoreOutput::IsFrom(const PublishedObject& object, std::string_view author,
+                         std::string_view name) const {
+  if (object.token == Token(author, name)) return true;
+  const std::vector<std::string_view> words = Split(object.token, '/');
+  const std::optional<JobId> writer = words.size() == 3 ? ParseJobFileName(words[0]) : std::nullopt;
+  return writer && KeptAuthor(*writer, words[1]) == author;
+}
+
 // A store cannot compare and remove in one step. This relies on no process sleeping between the two
 // while another job publishes its whole output.
 Status StoreOutput::Remove(std::string_view name, std::string_view token) {
@@ -295,16 +318,21 @@ Status StoreOutput::Remove(std::string_view name, std::string_view token) {
 
 // ---- the end ------------------------------------------------------------------------------------
 
-Status StoreOutput::End(const std::vector<wire::OutputFile>& files) {
+Status StoreOutput::End(const std::vector<wire::OutputFile>& files,
+                        const std::function<void()>& salvage) {
   // A finisher that still runs notes its upload of _SUCCESS first, and then looks at the claim. So
   // either it finds no claim, or its upload is found and aborted here.
   MR_RETURN_IF_ERROR(ReleaseOutput(env_, out_, job_.nonce));
   MR_RETURN_IF_ERROR(AbortNoted(StrCat(kFinishAuthor, "/", kSuccessFile)));
   MR_ASSIGN_OR_RETURN(const std::optional<PublishedObject> success, Look(kSuccessFile));
-  return Clear(files, !success || !IsOwn(*success));
+  const bool has_failed = !success || !IsOwn(*success);
+  if (!has_failed || !salvage) return Clear(files, has_failed);
+  salvage();
+  // A later job may publish the salvaged files, so only those that are still noted may be removed.
+  return Clear({}, true);
 }
 
-Status StoreOutput::RemoveTemporaries() { return Clear({}, false); }
+Status StoreOutput::RemoveTemporaries(bool remove_published) { return Clear({}, remove_published); }
 
 Status StoreOutput::Clear(const std::vector<wire::OutputFile>& files, bool remove_published) {
   const std::string directory = TemporaryKey("", "");
@@ -312,8 +340,12 @@ Status StoreOutput::Clear(const std::vector<wire::OutputFile>& files, bool remov
   std::vector<std::string> keys, note_keys;
   std::vector<ObjectInfo> intents;
   MR_ASSIGN_OR_RETURN(const std::vector<ObjectInfo> all, ListAllObjects(store_, directory));
+  const std::string copies = TemporaryKey(kCopiesDirectory, "/");
+  const bool keeps_copies =
+      std::ranges::count(all, copies + kKeptCopiesMarker, &ObjectInfo::key) > 0;
   for (const ObjectInfo& object : all) {
     const std::string& key = object.key;
+    if (keeps_copies && key.starts_with(copies)) continue;
     if (key.ends_with(kIntentSuffix)) intents.push_back(object);
     const std::string_view note = std::string_view(key).substr(directory.size());
     if (note.starts_with(StrCat(kTakenMarker, "/")))
@@ -329,10 +361,16 @@ Status StoreOutput::Clear(const std::vector<wire::OutputFile>& files, bool remov
   }
   const std::vector<std::string> open(noted.begin(), noted.end());
   const size_t threads = RequestThreads(store_, open.size());
-  MR_RETURN_IF_ERROR(RunInParallel(open.size(), threads, [&](size_t i, size_t) {
-    const Status aborted = AbortNoted(open[i]);
-    if (!aborted || !remove_published) return aborted;
-    return Remove(std::string_view(open[i]).substr(open[i].find('/') + 1), StrCat(job_name_, "/"));
+  MR_RETURN_IF_ERROR(RunInParallel(open.size(), threads, [&](size_t i, size_t) -> Status {
+    MR_RETURN_IF_ERROR(AbortNoted(open[i]));
+    if (!remove_published) return {};
+    const std::string author = open[i].substr(0, open[i].find('/'));
+    const std::string name = open[i].substr(open[i].find('/') + 1);
+    // A copy's upload is still noted if its writer was killed.
+    if (keeps_copies && Key(name).starts_with(copies)) return {};
+    MR_ASSIGN_OR_RETURN(const std::optional<PublishedObject> object, Look(name));
+    if (!object || !(IsOwn(*object) || IsFrom(*object, author, name))) return {};
+    return DeleteObjects(store_, std::vector{Key(name)});
   }));
   AbortStrays(intents);
   // The notes come last: they tell the next process what is left to do.

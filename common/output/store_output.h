@@ -19,6 +19,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -58,6 +59,10 @@ class StoreOutput {
   // Makes them this job's: End() then treats them like its own, and no later job adopts them. Check
   // the claim after it, and only then complete one.
   Status Take(std::string_view name);
+  // Undoes Take().
+  Status GiveBack(std::string_view name);
+  // Passes an announced upload to `kept`, under its KeptAuthor(). End() then leaves it alone.
+  Status HandOver(std::string_view author, std::string_view name, StoreOutput& kept);
 
   ObjectStore& store() const { return store_; }
   std::string Key(std::string_view name) const;
@@ -82,16 +87,20 @@ class StoreOutput {
   // What is visible under OUT/name.
   Result<std::optional<PublishedObject>> Look(std::string_view name);
   bool IsOwn(const PublishedObject& object) const;
+  // Whether the object comes from this author's upload, which may have been handed over.
+  bool IsFrom(const PublishedObject& object, std::string_view author, std::string_view name) const;
   // Removes OUT/name if its token begins with `token`.
   Status Remove(std::string_view name, std::string_view token);
 
   // Ends the job in OUT: releases its claim, aborts its uploads and removes its temporary objects.
   // The output stays if its _SUCCESS is there; otherwise everything that the job published is
   // removed. Safe at any time, in several processes at once, and after later jobs have begun.
-  // `files`: those that tasks have committed.
-  Status End(const std::vector<wire::OutputFile>& files = {});
-  // Only aborts uploads and removes temporary objects.
-  Status RemoveTemporaries();
+  // `files`: those that tasks have committed. `salvage` is called once the job can no longer
+  // succeed, before anything is removed.
+  Status End(const std::vector<wire::OutputFile>& files = {},
+             const std::function<void()>& salvage = {});
+  // Aborts uploads and removes temporary objects, but no kept copies.
+  Status RemoveTemporaries(bool remove_published = false);
 
  private:
   // `note`: "<author>/<name>"

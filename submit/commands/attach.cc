@@ -39,6 +39,7 @@ int AttachCommand(Invocation& invocation) {
   watch.outage_timeout = *outage;
   if (settings.Has("wait-timeout")) watch.wait_timeout = std::chrono::milliseconds(*timeout);
   watch.report = ReportContextOf(invocation.console, *fetched);
+  watch.report.env = &invocation.env;
   return JobWatch(**cluster, invocation.console, events, std::move(watch)).Run(*job).exit_code;
 }
 

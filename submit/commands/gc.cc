@@ -6,6 +6,8 @@
 #include "common/base/location.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
+#include "common/output/kept_work.h"
+#include "common/output/labels.h"
 #include "common/output/names.h"
 #include "common/output/place_mark.h"
 #include "submit/commands/commands.h"
@@ -140,6 +142,19 @@ Status AddMarksOfEndedJobs(Env& env, Cluster& cluster, Sweep& sweep) {
   return {};
 }
 
+// The user may have to free the directory of a lost cluster's job only to continue that job.
+Status KeepWorkOfRecipe(const Invocation& invocation, const Leftover& leftover) {
+  if (leftover.is_running.has_value() || !OwnerOfLeftover(BaseName(leftover.path))) return {};
+  const std::optional<wire::JobConfig> job = ReadJobNote(invocation.env, leftover.path);
+  if (!job || !job->labels.contains(kRecipeLabel)) return {};
+  MR_RETURN_IF_ERROR(SalvageLeftover(invocation.env, leftover));
+  if (CountKeptTasks(invocation.env, leftover.output_dir, job->plan.keep.name).total() > 0) {
+    invocation.console.Note(StrCat("the finished tasks of ", ToString(leftover.job),
+                                   " are kept; to remove them too, run this again"));
+  }
+  return {};
+}
+
 Status RemoveSwept(Env& env, const Leftover& leftover) {
   // Only marks belong to no output directory.
   if (!leftover.output_dir.empty()) return RemoveLeftover(env, leftover);
@@ -236,6 +251,7 @@ Result<int> GcCommand(Invocation& invocation) {
   for (size_t i = 0; i < sweep.leftovers.size(); ++i) {
     sweep.kept.push_back(WhyKept(sweep.leftovers[i], answer.claims[i], settings.Flag("unknown")));
     if (dry || !sweep.kept.back().empty()) continue;
+    MR_RETURN_IF_ERROR(KeepWorkOfRecipe(invocation, sweep.leftovers[i]));
     MR_RETURN_IF_ERROR(RemoveSwept(invocation.env, sweep.leftovers[i]));
   }
   Print(invocation, sweep, answer, dry);

@@ -76,11 +76,6 @@ Result<Pipeline> ReadPipelineOfCommand(Invocation& in) {
   MR_RETURN_IF_ERROR(OutageTimeout(settings));
   MR_ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
   MR_ASSIGN_OR_RETURN(Pipeline pipeline, ReadPipeline(in.env, settings, in.arguments, programs));
-  if (resumes && pipeline.whole.local_slots) {
-    return Fail(kUsage,
-                "--resume and --local cannot be combined: the map outputs to reuse are on the "
-                "cluster's workers. Finished stages are reused without it");
-  }
   pipeline.whole.resume = resumes;
   return pipeline;
 }

@@ -3,6 +3,7 @@
 #include "common/base/strings.h"
 #include "common/io/given_file.h"
 #include "common/options/job_options.h"
+#include "common/output/kept_work.h"
 #include "common/output/labels.h"
 #include "submit/commands/commands.h"
 #include "submit/request/chain.h"
@@ -74,19 +75,6 @@ Status AddLayers(RunSite& site) {
   return AddWeakerLayers(in.env, in.places, in.variables, true, in.settings);
 }
 
-// Why these options cannot be combined, although each of them is valid; empty if they can.
-std::string WhyNotTogether(const RunOptions& options, const std::optional<EarlierJob>& like) {
-  if (options.resume && !like)
-    return "--resume needs --like JOB: the job whose finished map tasks to reuse";
-  if (options.resume && options.local_slots)
-    return "--resume and --local cannot be combined: the map outputs to reuse are on the cluster's "
-           "workers";
-  if (options.resume && like->id.local())
-    return StrCat("--resume cannot reuse ", ToString(like->id),
-                  ": it was a local run, whose worker has ended; omit --resume");
-  return "";
-}
-
 Step<RunOptions> ReadOptions(RunSite& site) {
   Invocation& in = site.in;
   if (const Status layers = AddLayers(site); !layers) {
@@ -98,12 +86,10 @@ Step<RunOptions> ReadOptions(RunSite& site) {
   if (!options) return StopBefore(in, options.error());
   if (const Result<Duration> outage = OutageTimeout(in.settings); !outage)
     return tl::unexpected(UsageStop(in, outage.error()));
-  if (const std::string why = WhyNotTogether(*options, site.like); !why.empty())
-    return tl::unexpected(UsageStop(in, why));
   if (const std::string why = in.settings.Flag("reuse") ? WhyNotReusable(*options) : "";
       !why.empty())
     return tl::unexpected(UsageStop(in, why));
-  if (options->resume) options->config.resume_from = site.like->id;
+  if (options->resume && site.like) options->config.resume_from = site.like->id;
   return std::move(*options);
 }
 
@@ -116,28 +102,44 @@ bool IsOver(RunSite& site, JobId job) {
   return view && wire::IsEnded(view->state) && view->left_behind.empty();
 }
 
-// Whether this cluster does not know the job. Like `make`, --reuse takes its cluster for lost.
+// Whether the job has ended, or is unknown to this cluster. Like `make`, --reuse and --resume then
+// take its cluster for lost.
 bool IsLost(RunSite& site, JobId job) {
   if (job.value == 0 || !ConnectSite(site)) return false;
   const Result<wire::JobView> view = site.cluster->Watch(job, 0, 0, site.events.descriptor());
-  return !view && view.error().code == ErrorCode::kNotFound;
+  return view ? wire::IsEnded(view->state) : view.error().code == ErrorCode::kNotFound;
+}
+
+// Cleans up after earlier jobs. Keeps their finished work if this command may continue it.
+Status CleanUpDirectory(RunSite& site, const RunOptions& options, const std::string& directory) {
+  Env& env = site.in.env;
+  if (options.resume || options.config.labels.contains(kRecipeLabel)) {
+    const auto is_over = [&](JobId job) { return !options.local_slots && IsLost(site, job); };
+    for (uint32_t stage = 1; stage <= options.then.size(); ++stage)
+      MR_RETURN_IF_ERROR(RecoverOutput(env, StageDirectory(directory, stage), is_over));
+    MR_RETURN_IF_ERROR(RecoverOutput(env, directory, is_over));
+  }
+  return CleanUpAfterKilledRun(env, directory, options.resume && !options.then.empty());
 }
 
 // Errors name the obstacle.
-Status CheckDirectoryIsFree(RunSite& site, const RunOptions& options,
-                            const std::string& directory) {
+Status CheckDirectoryIsFree(RunSite& site, RunOptions& options, const std::string& directory) {
   Env& env = site.in.env;
-  if (!options.dry_run) MR_RETURN_IF_ERROR(CleanUpAfterKilledRun(env, directory));
-  if (!options.dry_run && !options.local_slots && options.config.labels.contains(kRecipeLabel))
-    MR_RETURN_IF_ERROR(RecoverOutput(env, directory, [&](JobId job) { return IsLost(site, job); }));
-  MR_RETURN_IF_ERROR(CheckOutput(env, directory, options.config.writing.overwrite));
+  if (!options.dry_run) MR_RETURN_IF_ERROR(CleanUpDirectory(site, options, directory));
+  const auto stages = static_cast<uint32_t>(options.resume ? options.then.size() : 0);
+  bool& overwrite = options.config.writing.overwrite;
+  if (const Status free = CheckOutput(env, directory, overwrite, stages); !free) {
+    if (overwrite || !HasVisibleKeptParts(env, directory)) return Fail(free.error());
+    overwrite = true;
+    MR_RETURN_IF_ERROR(CheckOutput(env, directory, overwrite, stages));
+  }
   if (!options.local_slots)
     return CheckNotHeld(env, directory, [&](JobId job) { return IsOver(site, job); });
   // A local run finds out when it claims the directory.
   return options.dry_run ? CheckCanHold(env, directory) : Status();
 }
 
-Status CheckOutputIsFree(RunSite& site, const RunOptions& options) {
+Status CheckOutputIsFree(RunSite& site, RunOptions& options) {
   if (site.prints_output) return {};
   const std::string& output = options.config.writing.output_dir;
   MR_RETURN_IF_ERROR(CheckDirectoryIsFree(site, options, output));

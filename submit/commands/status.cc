@@ -143,6 +143,7 @@ Result<std::string> JobStatus(Cluster& cluster, const Console& console, wire::Jo
   context.local = job.id.local();
   context.slots = job.slots_total;
   context.is_python = wire::IsPythonPlugin(job.plugin_name);
+  context.kept_work = FindKeptReport(PosixEnv(), job, /*asks_stores=*/false);
   if (wire::IsEnded(job.state)) return text + EndReport(job, context);
   if (job.state == wire::JobState::kPaused) return text + PausedReport(job, context);
   FrameOptions frame;

@@ -106,7 +106,8 @@ Result<int> WaitCommand(Invocation& invocation) {
                                                      : WaitForOne(waiter, jobs[i]));
     const int one = ExitCodeOf(job.state);
     if (invocation.console.json()) {
-      invocation.console.Out(ResultJson(job, one, SystemClock().Read().unix_ms) + "\n");
+      const KeptReport kept = FindKeptReport(invocation.env, job, /*asks_stores=*/false);
+      invocation.console.Out(ResultJson(job, one, SystemClock().Read().unix_ms, kept) + "\n");
     } else if (one != kExitDone || settings.Flag("any")) {
       const std::string reason = job.reason.empty() ? "" : StrCat(": ", job.reason);
       invocation.console.Note(StrCat(ToString(job.id), " ", StateName(job.state), reason));

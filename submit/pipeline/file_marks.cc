@@ -109,10 +109,4 @@ bool MatchSeal(const std::vector<RecipeFile>& files, std::string_view seal) {
          (!digests[1].empty() && digests[1] == DigestOfContent(files));
 }
 
-bool AreSealsOfSameFiles(std::string_view seal, std::string_view other) {
-  const std::vector<std::string_view> first = Split(seal, '/'), second = Split(other, '/');
-  return first.size() == 2 && second.size() == 2 &&
-         (first[0] == second[0] || (!first[1].empty() && first[1] == second[1]));
-}
-
 }  // namespace mr::submit

@@ -22,6 +22,5 @@ std::string SealOfFiles(const std::vector<RecipeFile>& files);
 
 // Whether `seal` was computed from `files`. Reads their content only if the marks differ.
 bool MatchSeal(const std::vector<RecipeFile>& files, std::string_view seal);
-bool AreSealsOfSameFiles(std::string_view seal, std::string_view other);
 
 }  // namespace mr::submit

@@ -193,13 +193,9 @@ int64_t SettlingMs(const Recipe& recipe, int64_t now_unix_ms) {
 }
 
 bool HaveSameFiles(std::string_view label, std::string_view other, bool ignores_named_files) {
-  const std::vector<std::string_view> words = Split(label, ' '), others = Split(other, ' ');
-  if (words.size() != others.size() || words.front() != others.front()) return false;
-  // The first word is the version, and the last one the seal of the named files.
-  for (size_t i = 1; i + (ignores_named_files ? 1 : 0) < words.size(); ++i) {
-    if (!AreSealsOfSameFiles(words[i], others[i])) return false;
-  }
-  return true;
+  if (!ignores_named_files) return label == other;
+  // The last word is the seal of the named files.
+  return label.substr(0, label.rfind(' ')) == other.substr(0, other.rfind(' '));
 }
 
 void AttachRecipe(const Recipe& recipe, wire::JobConfig& config, std::string files_label) {

@@ -54,7 +54,7 @@ std::string_view OptionThatNeedsShuffle(const RunOptions& options, const wire::J
   if (config.code.params.at(wire::kFindHotParam) != "auto") return "-P find_hot";
   if (config.labels.contains(kPartSizeLabel)) return "--part-size";
   if (!config.writing.partition_by.empty()) return "--partition-by";
-  if (config.resume_from.value != 0 || options.resume) return "--resume";
+  if (config.resume_from.value != 0) return "--resume";
   if (config.faults.on_failure != wire::OnFailure::kFail) return "--on-failure";
   if (config.faults.max_failed_permille > 0) return "--max-failed-tasks";
   if (!config.code.job_dir.empty()) return "--job-dir";

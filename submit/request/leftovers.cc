@@ -11,6 +11,7 @@
 #include "common/output/names.h"
 #include "common/output/partition_tree.h"
 #include "common/output/receipt.h"
+#include "common/output/salvage.h"
 #include "common/output/store_output.h"
 
 namespace mr::submit {
@@ -52,6 +53,12 @@ Status RemovePublished(Env& env, const Leftover& leftover) {
 uint64_t BytesOfLeftover(Env& env, const std::string& path) {
   ObjectStore* const store = env.StoreOf(path).value_or(nullptr);
   return store != nullptr ? BytesBelowPrefix(*store, path) : BytesBelow(env, path);
+}
+
+// In a store, kept copies stay in the directory of their job.
+bool HoldsOnlyKeptCopies(Env& env, const std::string& job_directory) {
+  return env.Exists(JoinPath(JoinPath(job_directory, kCopiesDirectory), kKeptCopiesMarker)) &&
+         env.ListDirectory(job_directory) == std::vector<std::string>{kCopiesDirectory};
 }
 
 Leftover LeftoverOfClaim(Env& env, const std::string& output_dir, const Claimant& holder) {
@@ -131,6 +138,7 @@ Result<std::vector<Leftover>> FindLeftovers(Env& env, const std::string& output_
     if (!job) continue;
     Leftover leftover;
     leftover.path = JoinPath(hidden, name);
+    if (HoldsOnlyKeptCopies(env, leftover.path)) continue;
     leftover.output_dir = output_dir;
     leftover.job = *job;
     leftover.bytes = BytesOfLeftover(env, leftover.path);
@@ -173,8 +181,8 @@ Result<std::vector<Leftover>> FindKeptLeftovers(Env& env, const std::string& out
     leftover.is_claim = false;
     leftover.path = KeptDirectory(output_dir, name);
     leftover.output_dir = output_dir;
-    leftover.bytes = BytesOfLeftover(env, leftover.path);
-    leftover.kept_tasks = CountKeptTasks(env, output_dir, name);
+    leftover.bytes = KeptBytes(env, output_dir, name);
+    leftover.kept_tasks = CountKeptTasks(env, output_dir, name).total();
     // Some stores go on listing a directory that has become empty.
     if (store == nullptr || leftover.bytes > 0) found.push_back(std::move(leftover));
   }
@@ -183,7 +191,7 @@ Result<std::vector<Leftover>> FindKeptLeftovers(Env& env, const std::string& out
 
 Status RemoveLeftover(Env& env, const Leftover& leftover) {
   if (leftover.kept_tasks) return RemoveKeptWork(env, leftover.output_dir, BaseName(leftover.path));
-  if (leftover.copies) return RemoveCopies(env, *leftover.copies);
+  if (leftover.copies) return RemoveCopiesEvenIfKept(env, *leftover.copies);
   const std::string hidden = JoinPath(leftover.output_dir, kHiddenDirectory);
   MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(leftover.output_dir));
   for (const UploadId& upload : leftover.uploads) MR_RETURN_IF_ERROR(store->Abort(upload));
@@ -208,7 +216,19 @@ Status RemoveLeftover(Env& env, const Leftover& leftover) {
   return {};
 }
 
-Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir) {
+Status SalvageLeftover(Env& env, const Leftover& leftover) {
+  const auto salvage = [&] {
+    SalvageFinishedWork(env,
+                        {leftover.output_dir, leftover.job, leftover.path, /*keeps_visible=*/true});
+  };
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(leftover.output_dir));
+  if (store != nullptr)
+    return StoreOutput(env, *store, leftover.output_dir, leftover.job).End({}, salvage);
+  salvage();
+  return {};
+}
+
+Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir, bool resumes_chain) {
   // A chain's stages are output directories of their own. Only locks prove that a run was killed.
   const bool has_locks = env.StoreOf(output_dir) == nullptr;
   const auto names = has_locks ? env.ListDirectory(output_dir) : std::vector<std::string>();
@@ -218,6 +238,12 @@ Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir) {
         !env.Exists(JoinPath(stage, kHiddenDirectory)))
       continue;
     MR_RETURN_IF_ERROR(CleanUpAfterKilledRun(env, stage));
+    MR_ASSIGN_OR_RETURN(const std::vector<Leftover> kept, FindKeptLeftovers(env, stage));
+    for (const Leftover& work : kept) {
+      // After a later stage has failed, the run is refused, or --overwrite replaces all stages.
+      if (!resumes_chain && name == "_stage1" && !work.is_running.value_or(true))
+        MR_RETURN_IF_ERROR(RemoveLeftover(env, work));
+    }
     [[maybe_unused]] const Status removed = env.RemoveDirectory(stage);  // only if it is empty
   }
   const auto leftovers = FindLeftovers(env, output_dir);
@@ -255,9 +281,16 @@ Status RecoverOutput(Env& env, const std::string& output_dir,
     const bool has_claim = claimant && claimant->nonce == leftover.job.nonce;
     // A local run claims the directory before its job exists.
     if (!has_claim && !leftover.job.local() && !is_over(leftover.job)) continue;
+    MR_RETURN_IF_ERROR(SalvageLeftover(env, leftover));
     if (leftover.holds_old_content && HoldsOldContent(env, leftover.path))
       MR_RETURN_IF_ERROR(RestoreOldOutput(env, leftover));
     MR_RETURN_IF_ERROR(RemoveLeftover(env, leftover));
+    // The job may have been killed between its receipt and the removal of the kept work.
+    const auto receipt =
+        ReadReceipt(env, JoinPath(output_dir, kSuccessFile)).value_or(std::nullopt);
+    if (!has_claim || !receipt || receipt->job != leftover.job) continue;
+    for (const std::string& name : ListKeptWork(env, output_dir))
+      MR_RETURN_IF_ERROR(RemoveKeptWork(env, output_dir, name));
   }
   return claimant ? RemoveLeftover(env, LeftoverOfClaim(env, output_dir, *claimant)) : Status();
 }

@@ -13,7 +13,6 @@
 #include "common/output/place_mark.h"
 #include "common/wire/python_jobs.h"
 #include "submit/local/child_process.h"
-#include "submit/request/kept_plan.h"
 #include "submit/views/output_reader.h"
 
 namespace mr::submit {
@@ -132,7 +131,6 @@ ReportContext ReportContextOf(const Console& console, const wire::JobConfig& con
   report.build = config.code.plugin_build;
   // If records are skipped, failures and attempts differ in number. The job's reason states both.
   report.max_attempts = config.faults.skip_bad_records > 0 ? 0 : config.faults.max_attempts;
-  report.keeps_work = !config.plan.kept_name.empty();
   report.skip_limit = config.faults.skip_bad_records;
   report.job_style = wire::JobStyleOf(config.code);
   report.is_python = wire::IsPythonJob(config.code);
@@ -143,6 +141,7 @@ ReportContext ReportContextOf(const Console& console, const wire::JobConfig& con
 
 ReportContext ReportContextOf(const RunSite& site, const WatchedJob& job) {
   ReportContext report = ReportContextOf(site.in.console, job.config);
+  report.env = &site.in.env;
   report.local = site.local != nullptr;
   report.kept = !site.local || site.keeper->keeps();
   report.keeps_stages = job.config.stage > 1 && !site.prints_output;
@@ -171,10 +170,8 @@ std::string TidyUpAfter(const RunSite& site, const WatchedJob& job, const WatchE
   const wire::JobView& view = *end.job;
   if (!wire::IsEnded(view.state)) return "";
   RemovePlaceMark(site.in.env, job.config.plan);
-  if (view.state != wire::JobState::kSucceeded) {
-    if (const std::string kept = DescribeKeptWork(site.in.env, job.config); !kept.empty())
-      site.in.console.Note(site.context + kept);
-  } else if (!job.config.plan.kept_name.empty()) {
+  if (view.state == wire::JobState::kSucceeded &&
+      (job.config.plan.keep.continues || !job.config.plan.kept_name.empty())) {
     RemoveLostPlaceMarks(site.in.env, job.config.writing.output_dir);
   }
   if (!site.local) return "";

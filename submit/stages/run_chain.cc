@@ -2,22 +2,28 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/hash.h"
+#include "common/base/random.h"
 #include "common/base/strings.h"
 #include "common/io/marked_directory.h"
 #include "common/io/paths.h"
 #include "common/output/contents.h"
 #include "common/output/names.h"
+#include "common/output/receipt.h"
 #include "submit/errors/error_codes.h"
 #include "submit/pipeline/pipeline_check.h"
+#include "submit/pipeline/recipe.h"
 #include "submit/request/chain.h"
 #include "submit/request/output_hold.h"
 #include "submit/request/shell_text.h"
 #include "submit/request/table_job.h"
+#include "submit/stages/kept_plan.h"
 #include "submit/stages/run_check.h"
 #include "submit/stages/run_stages.h"
 #include "submit/views/json_views.h"
@@ -39,8 +45,26 @@ void TellStage(const RunSite& site, const RunOptions& options) {
     console.Out(line);
 }
 
-// The outputs of a chain have no recipes: each stage runs, and reads the parts that the previous
-// one has published.
+// In the receipt of an earlier stage: a digest of the stage's code, options and inputs.
+constexpr char kChainStageLabel[] = "mr.recipe-chain";
+
+// The job that wrote the output in `directory`, if that is whole and has the label `digest`.
+std::optional<JobId> FindFinishedStage(Env& env, const std::string& directory,
+                                       const std::string& digest) {
+  const auto receipt = ReadReceipt(env, JoinPath(directory, kSuccessFile)).value_or(std::nullopt);
+  if (!receipt || receipt->changed || receipt->failed_tasks > 0 ||
+      LabelOf(receipt->labels, kChainStageLabel) != digest)
+    return std::nullopt;
+  const Result<OutputContents> contents = InspectOutput(env, directory);
+  if (!contents || !contents->foreign.empty()) return std::nullopt;
+  const std::set<std::string> present(contents->own.begin(), contents->own.end());
+  const bool is_whole = std::ranges::all_of(
+      receipt->files, [&](const wire::OutputFile& file) { return present.contains(file.name); });
+  return is_whole ? std::optional(receipt->job) : std::nullopt;
+}
+
+// Each stage of a chain reads the parts that the previous one has published. All stages run, unless
+// --resume finds them finished.
 class ChainOutputs final : public StageOutputs {
  public:
   ChainOutputs(const RunSite& site, const RunOptions& whole, std::vector<Stage> stages,
@@ -57,8 +81,20 @@ class ChainOutputs final : public StageOutputs {
     return damaged;
   }
 
-  Status Examine(size_t, StageProgress& progress) override {
+  Status Examine(size_t stage, StageProgress& progress) override {
     progress.units[0] = {};
+    if (!whole_.resume || stage + 1 == stages_.size()) return {};
+    RunOptions options = stages_[stage].job.options;
+    const std::string directory = options.config.writing.output_dir;
+    if (!site_.in.env.Exists(directory)) return {};
+    stages_[stage].job.options.config.writing.overwrite = true;
+    if (!site_.in.env.Exists(JoinPath(directory, kSuccessFile))) return {};
+    MR_RETURN_IF_ERROR(AddPreviousParts(stage, options));
+    MR_ASSIGN_OR_RETURN(const JobInputs inputs, InputsOf(stage, options));
+    if (const auto job = FindFinishedStage(site_.in.env, directory, DigestOf(stage, inputs))) {
+      site_.in.console.Note(StrCat("stage ", stage + 1, " was finished by ", ToString(*job)));
+      return Accept(stage, 0, *job, false, progress);
+    }
     return {};
   }
 
@@ -72,11 +108,10 @@ class ChainOutputs final : public StageOutputs {
       options.wait_timeout_ms = std::max<int64_t>(*whole_.wait_timeout_ms - gone, 0);
     }
     TellStage(site_, options);
-    if (stage > 0) {
-      MR_ASSIGN_OR_RETURN(auto parts, OutputParts(site_.in.env, input, std::nullopt));
-      for (std::string& path : parts) options.inputs.push_back({std::move(path), ""});
-    }
+    MR_RETURN_IF_ERROR(AddPreviousParts(stage, options));
     MR_ASSIGN_OR_RETURN(JobInputs inputs, InputsOf(stage, options));
+    if (stage + 1 < stages_.size())
+      options.config.labels[kChainStageLabel] = DigestOf(stage, inputs);
     inputs.sized_like = input;
     return PlannedJob{std::move(options), std::move(inputs)};
   }
@@ -88,6 +123,31 @@ class ChainOutputs final : public StageOutputs {
   }
 
  private:
+  Status AddPreviousParts(size_t stage, RunOptions& options) const {
+    if (stage == 0) return {};
+    const std::string& input = stages_[stage - 1].job.options.config.writing.output_dir;
+    MR_ASSIGN_OR_RETURN(auto parts, OutputParts(site_.in.env, input, std::nullopt));
+    for (std::string& path : parts) options.inputs.push_back({std::move(path), ""});
+    return {};
+  }
+
+  // Unlike a recipe, it needs no further look at the inputs. Random if the stage must always run.
+  std::string DigestOf(size_t stage, const JobInputs& inputs) const {
+    const RunOptions& options = stages_[stage].job.options;
+    const PluginJob& job = graph_[stage].job;
+    const wire::Keeping code = IdentifyCode(site_.in.env, options, *graph_[stage].plugin, job);
+    const Result<Recipe> recipe = MakeRecipe(site_.in.env, options, code.watched_plugin, job, {});
+    if (!recipe || recipe->always_runs) return ToHex64(RandomSeed());
+    StreamHash64 hash;
+    hash.Update(StrCat(recipe->sha256, code.named_files, code.side_files));
+    for (const wire::InputFile& file : inputs.files) {
+      hash.Update(StrCat(Hash64(file.path), " ", file.tag, " ", file.partition, " ",
+                         file.table_schema_hash, " ", file.size_bytes, " ", file.mtime_ns, " ",
+                         file.etag, "\n"));
+    }
+    return ToHex64(hash.Digest());
+  }
+
   Result<JobInputs> InputsOf(size_t stage, const RunOptions& options) const {
     if (stage == 0 && sound_inputs_) return *sound_inputs_;
     MR_ASSIGN_OR_RETURN(JobInputs inputs, CollectInputs(site_, options, graph_[stage].job));
@@ -194,6 +254,7 @@ void RemoveStages(const RunSite& site, const RunOptions& whole) {
 // Whether the directory has nothing but the claim of this run, which ends with it.
 bool IsBare(Env& env, const std::string& directory) {
   const auto names = env.ListDirectory(directory);
+  if (!ListKeptWork(env, directory).empty()) return false;
   return names && (names->empty() || *names == std::vector{std::string(kHiddenDirectory)});
 }
 
@@ -216,7 +277,8 @@ void ExplainEnd(const RunSite& site, const RunOptions& whole, const StagesEnd& e
     const std::string other = StrCat(whole.output.substr(0, whole.output.find_last_not_of('/') + 1),
                                      "-from-stage", stage);
     text += StrCat(" Kept: ", Join(kept, ", "), ". Continue from there:\n  ",
-                   RestOfChain(site.in.settings, whole, stage, kept.back(), other));
+                   RestOfChain(site.in.settings, whole, stage, kept.back(), other),
+                   "\nOr repeat the whole command with --resume, which skips all finished work.");
   } else if (!runs_on) {
     // An earlier output, or the stages of an earlier chain, may still be there.
     std::vector<std::string> names = site.in.env.ListDirectory(whole.config.writing.output_dir)

@@ -35,12 +35,12 @@
 #include "submit/request/inputs/input_marks.h"
 #include "submit/request/inputs/input_receipts.h"
 #include "submit/request/join_plan.h"
-#include "submit/request/kept_plan.h"
 #include "submit/request/lake_side_tables.h"
 #include "submit/request/output_factor.h"
 #include "submit/request/sampling.h"
 #include "submit/request/slow_records.h"
 #include "submit/request/table_job.h"
+#include "submit/stages/kept_plan.h"
 #include "submit/views/hot_key_text.h"
 #include "submit/views/json_views.h"
 #include "submit/views/planning_progress.h"
@@ -99,13 +99,14 @@ void FindInputHosts(wire::JobSpec& spec) {
 }
 
 void TellReuse(const Console& console, const wire::JobConfig& config,
-               const wire::SubmitJobResponse& submitted) {
+               const wire::SubmitJobResponse& submitted, bool is_asked) {
   if (config.resume_from.value == 0) return;
+  if (submitted.reusable_maps == 0 && (!is_asked || config.plan.keep.continues)) return;
   const std::string job = ToString(config.resume_from);
   console.Note(submitted.reusable_maps > 0
                    ? StrCat(FormatCount(submitted.reusable_maps), " of ",
                             FormatCount(submitted.map_count), " map tasks were finished by ", job,
-                            " and are reused")
+                            " and are reused, if their workers still have them")
                    : StrCat("nothing from ", job, " can be reused: ", submitted.resume_note,
                             ". Every task runs"));
   if (submitted.reusable_maps > 0 && !submitted.resume_note.empty())
@@ -402,10 +403,9 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   if (config.labels.contains(kRecipeLabel) &&
       config.code.plugin_sha256 != plugin.copy.watched_sha256())
     config.labels[kSubmittedPluginLabel] = config.code.plugin_sha256;
-  // Kept tasks fit only the splits of their own job, so the kept plan is applied again after each
-  // step that may change the splits.
-  const KeptPlan kept = inputs.is_forced ? KeptPlan() : FindKeptPlan(env, config);
-  FollowKeptPlan(kept, config);
+  config.plan.keep = IdentifyCode(env, options, plugin, job);
+  const KeptPlan kept(site, options, inputs, config);
+  kept.Follow(config);
   RefusedInput refused;
   std::vector<std::string> warnings;
   const auto judge = [&](const InputProgress& progress) {
@@ -431,13 +431,13 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   Sizing sizing =
       SizeJob(options, job, *target, FindOutputFactor(site, options, config, inputs.sized_like),
               *spec, tables->parquet_bytes, inputs.expected_seconds, RowsForSizing(options, *spec));
-  FollowKeptPlan(kept, config);
+  const bool follows = kept.Follow(config);
+  if (std::exchange(sizing.reducers, config.shuffle.reducers) != config.shuffle.reducers)
+    sizing.reduces_reason = "as in the job whose work is kept";
   if (const Status cut = FindRowCuts(*spec); !cut) return refuse(cut.error());
-  if (kept.tasks > 0) {
+  if (follows) {
     sizing.splits_small_tables = config.plan.split_csv;
     sizing.maps_reason = "as in the job whose work is kept";
-    site.in.console.Note(StrCat(site.context, "reusing ",
-                                FormatCounted(kept.tasks, "finished task"), " of an earlier job"));
   }
   const auto mark = [&](const InputProgress& progress) { return MarkInputs(env, *spec, progress); };
   const Status marked = WithProgress(site.in.console, "reading the first bytes", files, mark);
@@ -472,18 +472,17 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
     if (!warning) return refuse(warning.error());
     if (!warning->empty()) site.in.console.Warn(*warning);
   }
-  ChooseJoinPlan(env, options, plugin.copy, job, *target, *spec, sizing);
-  const bool resumes = site.like && config.resume_from.value != 0;
+  const bool continues_shuffle = follows && config.resume_from.value == 0;
+  if (!continues_shuffle) ChooseJoinPlan(env, options, plugin.copy, job, *target, *spec, sizing);
   std::optional<PlanningProgress> search;  // most jobs have none, and need no thread for it
   const auto show_search = [&](double done) {
     if (!search) search.emplace(site.in.console, "searching for hot keys");
     search->SetShare(done);
   };
-  SetHotKeys(env, plugin.copy, job, resumes ? &site.like->spec.config : nullptr, show_search,
-             *spec);
+  SetHotKeys(env, plugin.copy, job, kept.earlier(), show_search, *spec);
   search.reset();
   config.plan.divided_group_bytes = sizing.divided_group_bytes;
-  FollowKeptPlan(kept, config);
+  kept.Conclude(config);
   if (!target->local) {
     ProtectWorkDirectory(env, config);
     FindInputHosts(*spec);
@@ -531,7 +530,7 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
     if (error.code == ErrorCode::kUnsupported) error.help_page = kCodePlugin;
     return tl::unexpected(StopWith(site.in, error));
   }
-  TellReuse(site.in.console, config, *answer);
+  TellReuse(site.in.console, config, *answer, options.resume);
   if (options.dry_run) {
     PrintPlan(site.in.console, job, *answer);
     return tl::unexpected(kExitDone);

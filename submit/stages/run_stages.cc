@@ -11,11 +11,7 @@
 #include "common/base/logging.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
-#include "common/base/user_name.h"
-#include "common/output/labels.h"
 #include "submit/errors/error_codes.h"
-#include "submit/pipeline/recipe.h"
-#include "submit/request/hot_keys.h"
 #include "submit/stages/job_end.h"
 #include "submit/stages/run_reporter.h"
 #include "submit/views/planning_progress.h"
@@ -27,31 +23,6 @@ namespace {
 // cannot find. That happens if the other job has just ended, if it uses another path for the
 // directory, or if a chain is between two of its stages.
 constexpr int kLostRacesMax = 3;
-
-// The newest job of this user that has left finished maps for the job `config`; none (0) if there
-// is none. The coordinator compares inputs and options, but only the user knows whether another
-// build of the plugin has the same maps.
-JobId FindJobToResume(Cluster& cluster, const wire::JobConfig& config, bool of_any_build) {
-  JobId newest;
-  for (const wire::JobState state : {wire::JobState::kFailed, wire::JobState::kKilled}) {
-    const auto listed = cluster.Ask<wire::ListJobsResponse>(wire::ListJobsRequest{
-        .user = UserName(), .state = state, .limit = UINT32_MAX, .mine = true});
-    if (!listed) continue;
-    for (const wire::JobView& job : listed->jobs) {
-      // The coordinator compares only sizes and mtimes, so the seals are compared here.
-      const std::string seals = LabelOf(job.labels, kRecipeFilesLabel);
-      if (!seals.empty() &&
-          !HaveSameFiles(seals, LabelOf(config.labels, kRecipeFilesLabel), of_any_build))
-        continue;
-      if (job.output_dir == config.writing.output_dir && job.kept_maps > 0 &&
-          job.id.value > newest.value)
-        newest = job.id;
-    }
-  }
-  if (newest.value == 0 || of_any_build) return newest;
-  const Result<wire::JobConfig> earlier = FetchConfig(cluster, newest);
-  return earlier && earlier->code.plugin_sha256 == config.code.plugin_sha256 ? newest : JobId();
-}
 
 class StageExecutor {
  public:
@@ -270,6 +241,7 @@ class StageExecutor {
     const RunnableStage& stage = stages_[action.stage];
     const RunOptions& options = planned.options;
     const bool is_repetition = planned.inputs.is_repetition;
+    planned.options.resume = whole_.resume;
     planned.inputs.is_forced = stage.is_forced;
     Step<ReadyJob> ready =
         PrepareJob(site_, options, *stage.plugin, stage.job, std::move(planned.inputs));
@@ -280,16 +252,8 @@ class StageExecutor {
       config.plan.needs_parquet |= needs_parquet_[action.stage] != 0;
     needs_parquet_[action.stage] = config.plan.needs_parquet ? 1 : 0;
     const bool shares_cluster = display_ != nullptr && !site_.local;
-    if (shares_cluster && !is_repetition) {
-      if (config.shuffle.reducers > 0 && !stage.is_forced)
-        config.resume_from = FindJobToResume(*site_.cluster, config, whole_.resume);
-      if (config.resume_from.value != 0) {
-        const Result<wire::JobConfig> resumed = FetchConfig(*site_.cluster, config.resume_from);
-        if (resumed) InheritHotKeys(*resumed, config.code);
-      }
-      // Inspecting inputs can take longer than another command's whole job.
-      if (!IsStillNext(action)) return WatchedJob();
-    }
+    // Inspecting inputs can take longer than another command's whole job.
+    if (shares_cluster && !is_repetition && !IsStillNext(action)) return WatchedJob();
     const auto tolerates = [&](const Error& refusal) {
       cluster_is_full_ = refusal.code == ErrorCode::kUnavailable && !running_.empty();
       const bool is_taken = refusal.code == ErrorCode::kAlreadyExists;  // the output directory

@@ -160,13 +160,20 @@ Json CounterValuesJson(const StoredCounters& counters) {
 
 }  // namespace
 
-std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix_ms) {
+std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix_ms,
+                       const KeptReport& kept) {
   Json line = LineOf("result", job, now_unix_ms);
   line["exit_code"] = exit_code;
   const Json whole = ToJson(job, now_unix_ms);
   for (const char* name : {"state", "reason", "elapsed_s", "output", "files", "counters", "cpu_s",
                            "peak_memory_bytes", "failure"}) {
     if (whole.contains(name)) line[name] = whole[name];
+  }
+  if (kept.tasks > 0) {
+    line["kept"] = {{"tasks", kept.tasks},
+                    {"bytes", kept.bytes},
+                    {"needs_resume", kept.needs_resume},
+                    {"text", DescribeKept(job, kept)}};
   }
   Json& groups = line["counter_groups"] = Json::object();
   for (const auto& [group, counters] : CountersByGroup(job.counters))

@@ -13,6 +13,7 @@
 #include "submit/errors/error_codes.h"
 #include "submit/request/leftovers.h"
 #include "submit/request/sizing.h"
+#include "submit/views/report.h"
 
 namespace mr::submit {
 
@@ -28,7 +29,8 @@ std::string WarningJson(const wire::JobView& job, const std::string& text, int64
 std::string FindingJson(const wire::JobView& job, const wire::Finding& finding,
                         int64_t now_unix_ms);
 std::string TaskFailedJson(const wire::JobView& job, int64_t now_unix_ms);
-std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix_ms);
+std::string ResultJson(const wire::JobView& job, int exit_code, int64_t now_unix_ms,
+                       const KeptReport& kept = {});
 std::string LogJson(const wire::GetLogResponse& log);
 std::string EventJson(const wire::JobEvent& event);
 

@@ -7,7 +7,9 @@
 #include "common/base/clock.h"
 #include "common/base/counter_values.h"
 #include "common/base/limits.h"
+#include "common/base/location.h"
 #include "common/base/strings.h"
+#include "common/output/kept_work.h"
 #include "common/output/labels.h"
 #include "common/web/charts/histogram.h"
 #include "common/wire/engine_counters.h"
@@ -153,6 +155,9 @@ std::string WorkLines(const wire::JobView& job, const Style& style) {
                    job.reduce.total > 0 ? " of them from the resumed job\n"
                                         : " of them from an earlier job\n");
   if (job.reduce.total > 0) text += PhaseSummary("reduce    ", job.reduce);
+  if (const int64_t reused = Counter(job, "mr.reused_reduce_tasks"); reused > 0)
+    text += StrCat("  reused    ", FormatCount(static_cast<uint64_t>(reused)),
+                   " of them from an earlier job\n");
   return text + CostLine(job);
 }
 
@@ -220,8 +225,10 @@ std::string EffectsText(const wire::JobView& job, const ReportContext& context) 
   const std::string finished = FinishedText(job);
   if (job.output_dir.empty() || context.output == "-") return finished;
   if (!job.left_behind.empty()) return StrCat(finished, "; ", job.left_behind);
-  return StrCat(finished, "; the job ", context.keeps_work ? "published" : "left", " nothing in ",
-                OutputOf(job));
+  const KeptReport& kept = context.kept_work;
+  return StrCat(finished, "; the job ", kept.is_nothing() ? "left" : "published", " nothing in ",
+                OutputOf(job),
+                kept.tasks > 0 ? StrCat("\n", kIndent, DescribeKept(job, kept)) : "");
 }
 
 std::string Label(std::string_view label) {
@@ -391,7 +398,7 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
   if (context.local) {
     return StrCat("\n", Label("try"), replay, context.kept ? SaveLine(job) : "",
                   context.keeps_stages ? "after a fix, run the rest of the chain as shown below\n"
-                  : context.keeps_work
+                  : !context.kept_work.is_nothing()
                       ? "after a fix, run it again\n"
                       : "after a fix, run it again; this run left nothing behind\n");
   }
@@ -553,6 +560,27 @@ std::string PausedReport(const wire::JobView& job, const ReportContext& context)
   return text + StrCat("\n", Label("resume"), program, " set ", id,
                        " plugin=NEW.so    after a fix\n", Label("kill"), program, " kill ", id,
                        "\n");
+}
+
+KeptReport FindKeptReport(Env& env, const wire::JobView& job, bool asks_stores) {
+  KeptReport kept{.needs_resume = !job.labels.contains(kRecipeLabel)};
+  if (!wire::IsEnded(job.state) || job.state == wire::JobState::kSucceeded ||
+      job.output_dir.empty())
+    return kept;
+  kept.is_known = job.left_behind.empty() && (asks_stores || IsLocalPath(job.output_dir));
+  if (!kept.is_known) return kept;
+  for (const std::string& name : ListKeptWork(env, job.output_dir)) {
+    kept.tasks += CountKeptTasks(env, job.output_dir, name).total();
+    kept.bytes += KeptBytes(env, job.output_dir, name);
+  }
+  return kept;
+}
+
+std::string DescribeKept(const wire::JobView& job, const KeptReport& kept) {
+  return StrCat("kept ", FormatCounted(kept.tasks, "finished task"), "; the same command",
+                kept.needs_resume ? " with --resume" : "",
+                " runs only the others. To remove what is kept (", FormatSize(kept.bytes),
+                "): mrsubmit gc ", OutputOf(job));
 }
 
 std::string KilledReport(const wire::JobView& job, const ReportContext& context) {

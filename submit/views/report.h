@@ -5,11 +5,26 @@
 #include <string>
 #include <vector>
 
+#include "common/io/env.h"
 #include "common/wire/control.h"
 #include "common/wire/job_functions.h"
 #include "submit/views/console.h"
 
 namespace mr::submit {
+
+// What a job that did not succeed has kept in its output directory.
+struct KeptReport {
+  uint64_t tasks = 0;
+  uint64_t bytes = 0;
+  bool needs_resume = false;  // the job has no recipe, so its command alone would start afresh
+  bool is_known = true;
+  bool is_nothing() const { return is_known && tasks == 0; }
+};
+// Empty for a job that has not ended or has succeeded. A command that needs no access to the
+// output must not wait for a store, and clears `asks_stores`.
+KeptReport FindKeptReport(Env& env, const wire::JobView& job, bool asks_stores = true);
+// One line: what is kept, how to continue, and how to remove it.
+std::string DescribeKept(const wire::JobView& job, const KeptReport& kept);
 
 struct ReportContext {
   Style style;
@@ -25,8 +40,9 @@ struct ReportContext {
   std::string endpoint = {};     // for -c in suggested commands; empty = not needed
   bool of_pipeline = false;      // the job belongs to a stage of `make`
   uint32_t skip_limit = 0;       // FaultPolicy::skip_bad_records
-  bool keeps_work = false;       // its finished tasks stay in the output directory
-  bool is_python = false;        // wire::IsPythonJob()
+  KeptReport kept_work = {};
+  Env* env = nullptr;      // with which a JobWatch finds kept_work when the job ends
+  bool is_python = false;  // wire::IsPythonJob()
   wire::JobStyle job_style = wire::JobStyle::kPlain;
 };
 

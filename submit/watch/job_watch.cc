@@ -273,7 +273,9 @@ void JobWatch::Echo(Job& job, const wire::JobView& view) {
 WatchEnd JobWatch::Finish(const Job& job, const wire::JobView& view) {
   int exit_code = ExitCodeOf(view.state);
   if (view.state == wire::JobState::kKilled) exit_code = interrupted().value_or(exit_code);
-  display_.Ended(view, exit_code, job.report, Read());
+  ReportContext report = job.report;
+  if (report.env != nullptr) report.kept_work = FindKeptReport(*report.env, view);
+  display_.Ended(view, exit_code, report, Read());
   return {exit_code, view, job.echoed};
 }
 

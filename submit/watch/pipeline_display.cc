@@ -128,7 +128,7 @@ void PipelineDisplay::Ended(const wire::JobView& job, int exit_code, const Repor
   jobs_.erase(job.id.value);
   StageView& stage = pipeline_.stages[known.stage];
   std::erase_if(stage.running, [&](const wire::JobView& other) { return other.id == job.id; });
-  known.lines->Result(job, exit_code, now);
+  known.lines->Result(job, exit_code, now, report.kept_work);
   if (!wire::IsEnded(job.state)) return;
   AddEndedJob(stage, known.role, job);
 
@@ -147,7 +147,10 @@ void PipelineDisplay::Ended(const wire::JobView& job, int exit_code, const Repor
     return;
   }
   // A job that this command has killed needs no report. Its stage ends as stopped.
-  if (exit_code != ExitCodeOf(job.state)) return;
+  if (exit_code != ExitCodeOf(job.state)) {
+    if (report.kept_work.tasks > 0) console_.Note(DescribeKept(job, report.kept_work));
+    return;
+  }
   if (stage.state != StageView::State::kFailed) stage.job = job.id;
   SetState(stage, StageView::State::kFailed);
   if (!only_json())

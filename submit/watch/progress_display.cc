@@ -128,19 +128,20 @@ std::vector<std::string> ProgressDisplay::Frame(const FrameOptions& options) con
   return last_ ? RenderFrame(*last_, meter_, options) : std::vector<std::string>();
 }
 
-void ProgressDisplay::Result(const wire::JobView& job, int exit_code, Now now) {
+void ProgressDisplay::Result(const wire::JobView& job, int exit_code, Now now,
+                             const KeptReport& kept) {
   Clear();
   if (!tells_json()) return;
   if (job.failure) JsonLine(TaskFailedJson(job, now.unix_ms));
   for (const wire::Finding& finding : job.findings)
     JsonLine(FindingJson(job, finding, now.unix_ms));
-  JsonLine(ResultJson(job, exit_code, now.unix_ms));
+  JsonLine(ResultJson(job, exit_code, now.unix_ms, kept));
 }
 
 void ProgressDisplay::Ended(const wire::JobView& job, int exit_code, const ReportContext& report,
                             Now now) {
   // Scripts read up to the result line, so print it even if the job continues without this command.
-  Result(job, exit_code, now);
+  Result(job, exit_code, now, report.kept_work);
   if (!wire::IsEnded(job.state) || only_json()) return;
   if (options_.mode == ProgressMode::kPlain) {
     console_.Note(StrCat(FormatLocalTime(now.unix_ms), " ", ToString(job.id), " ",

@@ -90,7 +90,7 @@ class ProgressDisplay final : public WatchDisplay {
   std::optional<double> eta_s() const override { return meter_.pace().eta_s; }
 
   // The part of Ended that is for programs: the last JSON lines.
-  void Result(const wire::JobView& job, int exit_code, Now now);
+  void Result(const wire::JobView& job, int exit_code, Now now, const KeptReport& kept);
 
  private:
   std::vector<std::string> Frame(const FrameOptions& options) const override;

@@ -17,7 +17,7 @@ ROWS = {
     "a recipe's marks": ["submit kRecipeFilesVersion"],
     "lists of batches": ["submit kBatchListVersion"],
     "claims": ["common kClaimVersion"],
-    "finished tasks": ["worker kKeptResultVersion"],
+    "finished tasks": ["common kKeptResultVersion"],
     "signatures": ["apps kVersion"],
     "[run files]": ["worker kRunVersion"],
     "state directories": ["common kStateMark"],

@@ -35,6 +35,7 @@
 #include "common/output/kept_work.h"
 #include "common/output/partition_tree.h"
 #include "common/output/request_threads.h"
+#include "common/output/salvage.h"
 #include "worker/output/bad_record_files.h"
 #include "worker/output/kept_results.h"
 #include "worker/output/output_layout.h"
@@ -74,7 +75,7 @@ class Finisher {
         own_(env, layout_, work_.files) {}
 
   Status Commit(const std::function<void()>& on_progress);
-  Status Undo();
+  Status Undo(const std::function<void()>& on_progress);
 
  private:
   // Commit
@@ -404,7 +405,7 @@ Status Finisher::RemoveTemporaries() {
 
 // ---- a job that failed --------------------------------------------------------------------------
 
-Status Finisher::Undo() {
+Status Finisher::Undo(const std::function<void()>& on_progress) {
   MR_ASSIGN_OR_RETURN(const bool anything, IsThere(env_, layout_.out));
   if (!anything) return {};
   MR_RETURN_IF_ERROR(HoldOutput());
@@ -412,7 +413,10 @@ Status Finisher::Undo() {
   for (const bool rename : {false, true}) {
     if (rename) MR_RETURN_IF_ERROR(IgnoreNotFound(env_.Rename(layout_.job, layout_.gone)));
     MR_ASSIGN_OR_RETURN(const bool is_there, IsThere(env_, layout_.gone));
-    if (is_there) MR_RETURN_IF_ERROR(UndoFrom(layout_.gone));
+    if (!is_there) continue;
+    if (!config_.plan.keep.name.empty())
+      SalvageFinishedWork(env_, {layout_.out, job_, layout_.gone, false, on_progress});
+    MR_RETURN_IF_ERROR(UndoFrom(layout_.gone));
   }
   const bool left_something = !work_.files.empty() || !work_.bad_records.empty();
   // This is necessary even if the job's directory no longer exists.
@@ -560,7 +564,7 @@ Status FinishJob(Env& env, JobId job, const wire::JobConfig& config, const wire:
   if (store != nullptr) return FinishInStore(env, *store, job, config, work, on_progress);
   const auto run = [&] {
     Finisher finisher(env, job, config, work);
-    return work.success ? finisher.Commit(on_progress) : finisher.Undo();
+    return work.success ? finisher.Commit(on_progress) : finisher.Undo(on_progress);
   };
   Status status = run();
   // Another run was faster and removed a directory that this run was using: try again.

@@ -6,57 +6,100 @@
 #include <utility>
 #include <variant>
 
-#include "common/base/hash.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/output/checksum.h"
+#include "common/output/copy_place.h"
 #include "common/output/kept_work.h"
 #include "common/output/request_threads.h"
 #include "common/output/store_output.h"
-#include "common/wire/codec.h"
+#include "common/wire/bands.h"
+#include "common/wire/kept_result.h"
 #include "common/wire/output_name.h"
 #include "worker/output/output_layout.h"
 
 namespace mr::worker {
 namespace {
 
-constexpr int kKeptResultVersion = 1;
-constexpr size_t kKeptSealDigits = 64;
-
-// A digest that precedes the encoded result in its file. It covers all that the task depends on, so
-// it does not match a damaged result, or one for other splits or of another version.
-std::string SealOfKeptResult(const wire::Assignment& assignment, std::string_view encoded) {
+std::string IdentityOfTask(const wire::Assignment& assignment, uint64_t maps_digest) {
   const wire::JobConfig& config = assignment.config;
-  std::string text =
-      StrCat(kKeptResultVersion, " ", config.plan.kept_name, " ", assignment.attempt.task.index,
-             " ", assignment.map_count, " ", Hash64(config.plan.input_schema), " ",
-             config.plan.row_step, " ", config.plan.divided_group_bytes, "\n");
-  for (const wire::Split& split : std::get<wire::MapWork>(assignment.work).splits) {
-    const wire::InputFile& file = split.file;
-    text += StrCat(Hash64(file.path), " ", file.size_bytes, " ", file.mtime_ns, " ", file.etag, " ",
-                   split.begin, " ", split.end, "\n");
+  const uint32_t index = assignment.attempt.task.index;
+  const auto* map = std::get_if<wire::MapWork>(&assignment.work);
+  if (map == nullptr) return wire::IdentityOfReduce(config, index, maps_digest);
+  return config.plan.keep.name.empty() ? wire::IdentityInVersion1(assignment)
+                                       : wire::IdentityOfMap(config, index, *map);
+}
+
+std::string KeptNotePathOf(const wire::Assignment& assignment, std::string_view suffix) {
+  const wire::JobConfig& config = assignment.config;
+  return JoinPath(KeptDirectory(config.writing.output_dir, KeptNameOf(config)),
+                  NoteName(assignment.attempt.task, suffix));
+}
+
+std::optional<wire::EarlierOutput> UnsealResult(const wire::Assignment& assignment,
+                                                std::string_view sealed, uint64_t maps_digest) {
+  const auto* map = std::get_if<wire::MapWork>(&assignment.work);
+  const bool may_be_version_1 = map != nullptr && !assignment.config.plan.kept_name.empty();
+  const std::string identity = IdentityOfTask(assignment, maps_digest);
+  if (!wire::HasSealOf(identity, sealed) &&
+      !wire::HasSealOf(wire::IdentityWithSkips(assignment.config, identity), sealed) &&
+      !(may_be_version_1 && wire::HasSealOf(wire::IdentityInVersion1(assignment), sealed)))
+    return std::nullopt;
+  std::optional<wire::EarlierOutput> kept = wire::ParseSealedResult(sealed);
+  // If this job's coordinator asks for a task again, it has not accepted the result.
+  if (!kept || kept->attempt.task.job.nonce == assignment.attempt.task.job.nonce)
+    return std::nullopt;
+  // The earlier attempt may have guessed its first CSV row wrongly.
+  const uint64_t first_row = map == nullptr || map->splits.empty() ? 0 : map->splits[0].first_row;
+  if (first_row != 0 && first_row != kept->result.rows.first) return std::nullopt;
+  return kept;
+}
+
+// Divides the sum of each band evenly among its partitions.
+std::vector<uint64_t> SpreadBands(std::vector<uint64_t> sums, size_t partitions) {
+  const size_t width = wire::BandWidth(partitions);
+  sums.resize(wire::BandCount(partitions));
+  std::vector<uint64_t> shares(partitions);
+  for (size_t i = 0; i < partitions; ++i) {
+    shares[i] = sums[i / width] / std::min(width - i % width, partitions - i);
+    sums[i / width] -= shares[i];
   }
-  return Sha256Hex(text.append(encoded));
+  return shares;
 }
 
-std::string KeptResultPathOf(const wire::Assignment& assignment) {
-  const wire::JobConfig& config = assignment.config;
-  return KeptResultPath(config.writing.output_dir, config.plan.kept_name,
-                        assignment.attempt.task.index);
+// Reads no data. If the copy is damaged, the coordinator drops it like any other.
+std::optional<wire::EarlierOutput> FindKeptCopy(Env& env, const wire::Assignment& assignment) {
+  if (assignment.output_was_lost) return std::nullopt;
+  const std::string text = ReadNote(env, KeptNotePathOf(assignment, kCopiedSuffix)).value_or("");
+  const size_t end = text.find('\n');
+  std::optional<wire::EarlierOutput> kept = UnsealResult(assignment, text.substr(end + 1), 0);
+  if (!kept) return std::nullopt;
+  wire::MapResult& result = kept->result;
+  result.copy = text.substr(0, end);
+  const auto path =
+      CopyPlace::Of(assignment.attempt.task.job, assignment.config).PathOf(result.copy);
+  if (!path || !env.Exists(*path)) return std::nullopt;
+  if (const size_t partitions = std::exchange(result.banded_partitions, 0); partitions > 0) {
+    result.partition_bytes = SpreadBands(result.partition_bytes.Values(), partitions);
+    result.partition_records = SpreadBands(result.partition_records.Values(), partitions);
+  }
+  return kept;
 }
 
-// A lifecycle rule of the bucket may have aborted the upload.
-bool IsKeptUploadOpen(StoreOutput& kept, const wire::OutputFile& file) {
+// A lifecycle rule of the bucket may have aborted the upload, or a killed job completed it.
+bool IsKeptUploadUsable(StoreOutput& kept, const wire::OutputFile& file) {
   const Result<AnnouncedUpload> announced = kept.FindAnnounced(file.attempt, file.name);
   if (!announced) return false;
   const auto open = kept.store().ListUploads(announced->upload.key);
-  return open && std::ranges::find(*open, announced->upload.id, &UploadId::id) != open->end();
+  if (open && std::ranges::count(*open, announced->upload.id, &UploadId::id) > 0) return true;
+  const std::optional<PublishedObject> object = kept.Look(file.name).value_or(std::nullopt);
+  return object && kept.IsFrom(*object, file.attempt, file.name);
 }
 
 bool IsKeptFileIntact(Env& env, const wire::JobConfig& config, const wire::OutputFile& file,
                       const std::function<void()>& on_progress) {
   const std::string directory =
-      JoinPath(KeptDirectory(config.writing.output_dir, config.plan.kept_name), file.attempt);
+      JoinPath(KeptDirectory(config.writing.output_dir, KeptNameOf(config)), file.attempt);
   const auto found = SumOf(env, JoinPath(directory, WaitingName(file.attempt, file.name)),
                            [&](uint64_t) { on_progress(); });
   return found && found->size_bytes == file.size_bytes && found->checksum == file.checksum &&
@@ -64,6 +107,17 @@ bool IsKeptFileIntact(Env& env, const wire::JobConfig& config, const wire::Outpu
 }
 
 }  // namespace
+
+Status NoteJob(Env& env, const wire::Assignment& assignment) {
+  const wire::JobConfig& config = assignment.config;
+  const JobId job = assignment.attempt.task.job;
+  if (config.plan.keep.name.empty()) return {};
+  const OutputLayout layout(job, config);
+  const std::string path = JoinPath(layout.job, kJobNote);
+  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
+  if (store != nullptr ? store->Head(KeyOf(path)).has_value() : env.Exists(path)) return {};
+  return WriteNoteOfJob(env, layout.out, job, kJobNote, FormatJobNote(config));
+}
 
 // These directories also stop a failed attempt from removing the job's directory as an empty one.
 Status PrepareForKeptFiles(Env& env, const wire::Assignment& assignment) {
@@ -100,43 +154,40 @@ Status KeepFiles(Env& env, const wire::Assignment& assignment, wire::MapResult& 
   return env.SyncDirectory(place);
 }
 
-// The file needs no sync: if a power loss damages it, the task runs again.
-Status KeepResult(Env& env, const wire::Assignment& assignment, const wire::EarlierOutput& kept) {
-  const std::string path = KeptResultPathOf(assignment), encoded = wire::Encode(kept);
-  const std::string text = SealOfKeptResult(assignment, encoded) + encoded;
-  MR_ASSIGN_OR_RETURN(ObjectStore* const store, env.StoreOf(path));
-  if (store == nullptr) return ReplaceFile(env, path, text);
-  return store->Put(KeyOf(path), text, IfExists::kReplace, {}).map([](const auto&) {});
+Status KeepResult(Env& env, const wire::Assignment& assignment, const wire::EarlierOutput& kept,
+                  uint64_t maps_digest) {
+  const std::string sealed = wire::SealResult(IdentityOfTask(assignment, maps_digest), kept);
+  if (!assignment.config.plan.kept_name.empty())
+    return WriteNote(env, KeptNotePathOf(assignment, kResultSuffix), sealed);
+  const TaskId& task = assignment.attempt.task;
+  return WriteNoteOfJob(env, assignment.config.writing.output_dir, task.job,
+                        NoteName(task, kResultSuffix), sealed);
 }
 
 std::optional<wire::EarlierOutput> FindKeptResult(Env& env, const wire::Assignment& assignment,
+                                                  const std::function<uint64_t()>& await_digest,
                                                   const std::function<void()>& on_progress) {
   const wire::JobConfig& config = assignment.config;
   const JobId job = assignment.attempt.task.job;
-  const std::string path = KeptResultPathOf(assignment);
-  ObjectStore* const store = env.StoreOf(path).value_or(nullptr);
-  const auto text = store != nullptr ? ReadObject(*store, KeyOf(path)) : ReadWholeFile(env, path);
-  if (!text || text->size() < kKeptSealDigits) return std::nullopt;
-  const std::string_view encoded = std::string_view(*text).substr(kKeptSealDigits);
-  if (!text->starts_with(SealOfKeptResult(assignment, encoded))) return std::nullopt;
-  Result<wire::EarlierOutput> kept = wire::Decode<wire::EarlierOutput>(encoded);
-  // If this job's coordinator asks for a task again, it has not accepted the result.
-  if (!kept || kept->attempt.task.job.nonce == job.nonce) return std::nullopt;
-  // The earlier attempt may have guessed its first CSV row wrongly.
-  const std::vector<wire::Split>& splits = std::get<wire::MapWork>(assignment.work).splits;
-  const uint64_t first_row = splits.empty() ? 0 : splits.front().first_row;
-  if (first_row != 0 && first_row != kept->result.rows.first) return std::nullopt;
-  for (const wire::OutputFile& file : kept->result.files) {
+  const bool is_map = assignment.attempt.task.phase == Phase::kMap;
+  if (is_map && config.shuffle.reducers > 0) return FindKeptCopy(env, assignment);
+  const Result<std::string> sealed = ReadNote(env, KeptNotePathOf(assignment, kResultSuffix));
+  if (!sealed) return std::nullopt;
+  auto kept = UnsealResult(assignment, *sealed, is_map ? 0 : await_digest());
+  if (!kept) return std::nullopt;
+  ObjectStore* const store = env.StoreOf(config.writing.output_dir).value_or(nullptr);
+  for (wire::OutputFile& file : kept->result.files) {
     on_progress();
+    file.attempt = KeptAuthor(kept->attempt);
     if (store != nullptr) {
       StoreOutput uploads =
-          StoreOutput(env, *store, config.writing.output_dir, job).Kept(config.plan.kept_name);
-      if (!IsKeptUploadOpen(uploads, file)) return std::nullopt;
+          StoreOutput(env, *store, config.writing.output_dir, job).Kept(KeptNameOf(config));
+      if (!IsKeptUploadUsable(uploads, file)) return std::nullopt;
     } else if (!IsKeptFileIntact(env, config, file, on_progress)) {
       return std::nullopt;
     }
   }
-  return std::move(*kept);
+  return kept;
 }
 
 Status TakeKeptFiles(Env& env, JobId job, const wire::JobConfig& config,
@@ -148,7 +199,7 @@ Status TakeKeptFiles(Env& env, JobId job, const wire::JobConfig& config,
   if (distinct.empty()) return {};
   const std::vector<std::string> authors(distinct.begin(), distinct.end());
   const OutputLayout layout(job, config);
-  const std::string place = KeptDirectory(layout.out, config.plan.kept_name);
+  const std::string place = KeptDirectory(layout.out, KeptNameOf(config));
   const auto take = [&](size_t i, size_t) {
     return IgnoreNotFound(
         env.Rename(JoinPath(place, authors[i]), JoinPath(layout.job, authors[i])));

@@ -1,4 +1,4 @@
-// Keeps the result of a finished map-only task for later jobs, and finds it again
+// Keeps the result of a finished task for later jobs, and finds it again
 // (common/output/kept_work.h). Kept files are deferred: only a finish task publishes them.
 #pragma once
 
@@ -11,14 +11,21 @@
 
 namespace mr::worker {
 
-// Moves the files of a granted attempt out of the job's directory, and changes `result` to match.
+// Describes the job in its directory, unless another task has. Call it after claiming the output.
+Status NoteJob(Env& env, const wire::Assignment& assignment);
+
+// For a job with a PlanResults::kept_name: moves the files of a granted attempt out of the job's
+// directory, and changes `result` to match.
 Status KeepFiles(Env& env, const wire::Assignment& assignment, wire::MapResult& result);
-// Records the result so that later jobs can find it. Call it after KeepFiles().
-Status KeepResult(Env& env, const wire::Assignment& assignment, const wire::EarlierOutput& kept);
+// Records the result of a task that has published or kept its files. `maps_digest`: of a reduce.
+Status KeepResult(Env& env, const wire::Assignment& assignment, const wire::EarlierOutput& kept,
+                  uint64_t maps_digest);
 
 // The result that an earlier job has kept for exactly this task, if all its files are intact.
-// Reads them to find out, and calls `on_progress` meanwhile.
+// Reads them to find out, and calls `on_progress` meanwhile. For a reduce that has a kept result,
+// `await_digest` must return ReduceWork::maps_digest once all maps are done.
 std::optional<wire::EarlierOutput> FindKeptResult(Env& env, const wire::Assignment& assignment,
+                                                  const std::function<uint64_t()>& await_digest,
                                                   const std::function<void()>& on_progress);
 // Creates the directories that the finish task expects. Call it before reporting a kept result.
 Status PrepareForKeptFiles(Env& env, const wire::Assignment& assignment);

@@ -9,6 +9,7 @@
 //                                 attempt asks for the commit.
 //       finish@<random>/          parts that a finish task has rewritten: see rewritten_parts.cc
 //       rewritten                 the name of the one such directory that counts
+//       job, r3.result, 7-1.maps  notes on finished work: common/output/kept_work.h
 //       created                   exists if OUT did not exist before this job. OUT is then removed
 //                                 if the job fails.
 //       new/ incoming/ old/ discarded/
@@ -52,8 +53,6 @@ std::string AttemptName(const AttemptId& attempt);
 // Names inside `job` and `gone`.
 inline constexpr char kCreatedMarker[] = "created";
 inline constexpr char kRewrittenFile[] = "rewritten";
-inline constexpr char kNewDirectory[] = "new";
-inline constexpr char kIncomingDirectory[] = "incoming";
 inline constexpr char kDiscardedDirectory[] = "discarded";
 
 // Fails with an explanation unless wire::CanNameOutput(name).

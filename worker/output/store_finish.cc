@@ -28,6 +28,7 @@
 #include "common/output/kept_work.h"
 #include "common/output/names.h"
 #include "common/output/request_threads.h"
+#include "common/output/salvage.h"
 #include "common/output/store_output.h"
 #include "worker/output/output_layout.h"
 #include "worker/output/output_tables.h"
@@ -49,10 +50,10 @@ class StoreFinisher {
         config_(config),
         work_(work),
         output_(env, store, config.writing.output_dir, job),
-        kept_(output_.Kept(config.plan.kept_name)),
+        kept_(output_.Kept(KeptNameOf(config))),
         tables_(env, config, work, on_progress) {}
 
-  Status Run();
+  Status Run(const std::function<void()>& on_progress);
 
  private:
   using Prepare = std::function<Result<AnnouncedUpload>()>;
@@ -94,14 +95,20 @@ class StoreFinisher {
   std::optional<Claimant> claim_;  // at the beginning
 };
 
-Status StoreFinisher::Run() {
+Status StoreFinisher::Run(const std::function<void()>& on_progress) {
+  if (!work_.success && !config_.plan.keep.name.empty()) {
+    const OutputLayout layout(job_, config_);
+    return output_.End(work_.files, [&] {
+      SalvageFinishedWork(env_, {layout.out, job_, layout.job, false, on_progress});
+    });
+  }
   if (!work_.success) return output_.End(work_.files);
   const Status done = Commit();
   if (!done) {  // because another run was faster?
     MR_ASSIGN_OR_RETURN(const bool complete, IsComplete());
     if (!complete) return done;
   }
-  // End() removes the job's own kept work. A failure here leaves work for `mrsubmit gc`.
+  // End() removes the kept work that the job has taken. A failure here leaves work for `mrsubmit gc`.
   [[maybe_unused]] const Status removed =
       RemoveOtherKeptWork(env_, config_.writing.output_dir, job_.nonce, config_.plan.kept_name);
   return output_.End(work_.files);
@@ -162,11 +169,13 @@ Status StoreFinisher::CheckClaim() {
 Result<std::optional<PublishedObject>> StoreFinisher::Find(const std::string& author,
                                                            const std::string& name) {
   MR_ASSIGN_OR_RETURN(std::optional<PublishedObject> object, output_.Look(name));
-  if (!object || object->token == PlaceOfAuthor(author).Token(author, name) || IsRewritten(*object))
+  if (!object || PlaceOfAuthor(author).IsFrom(*object, author, name) || IsRewritten(*object))
     return object;
   const bool is_own = output_.IsOwn(*object) || kept_.IsOwn(*object);
-  if (author.starts_with(kRewriterPrefix) && is_own) return std::nullopt;
-  const bool is_old = !object->token.empty() && !is_own;
+  // An adopted part has the token of the job that wrote it.
+  const bool may_be_adopted = config_.plan.keep.continues && !object->token.empty();
+  if (author.starts_with(kRewriterPrefix) && (is_own || may_be_adopted)) return std::nullopt;
+  const bool is_old = !object->token.empty() && !output_.IsOwn(*object);
   if (config_.writing.overwrite && is_old) return std::nullopt;
   return Fail(ErrorCode::kAlreadyExists,
               StrCat(JoinPath(config_.writing.output_dir, name),
@@ -353,7 +362,7 @@ Status StoreFinisher::RemoveOldParts() {
 
 Status FinishInStore(Env& env, ObjectStore& store, JobId job, const wire::JobConfig& config,
                      const wire::FinishWork& work, const std::function<void()>& on_progress) {
-  return StoreFinisher(env, store, job, config, work, on_progress).Run();
+  return StoreFinisher(env, store, job, config, work, on_progress).Run(on_progress);
 }
 
 }  // namespace mr::worker

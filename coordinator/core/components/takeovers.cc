@@ -1,55 +1,18 @@
 #include "coordinator/core/components/takeovers.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
-#include "common/options/job_options.h"
-#include "common/wire/contract.h"
-#include "common/wire/protocol.h"
+#include "common/options/same_job.h"
+#include "common/output/labels.h"
+#include "common/wire/kept_result.h"
 #include "coordinator/core/live/worker_table.h"
 #include "coordinator/core/state/bad_records.h"
 
 namespace mr::coordinator {
 namespace {
-
-// Clears every field that cannot affect what a map writes.
-wire::JobConfig ForMaps(const wire::JobConfig& whole) {
-  wire::JobConfig config = OnlyWhatMapsSee(whole);
-  config.user = config.code.plugin_sha256 = config.code.plugin_name = config.plan.output_real_dir =
-      config.plan.output_mark = "";
-  config.resume_from = {};
-  config.stage = config.stages = config.writing.umask = 0;
-  if (config.plan.needs_minor < 3) config.plan.condition_types.clear();  // none is binding
-  config.plan.needs_minor = 0;  // it follows from other fields, also from the output format
-  // Without division, the step changes only the plan, whose splits are compared one by one.
-  if (config.plan.divided_group_bytes == 0) config.plan.row_step = 0;
-  config.stores = {};             // the inputs have proofs of their content
-  config.code.plugin_build = {};  // ContractDifference compares its relevant parts
-  return config;
-}
-
-// The option name of the first field that differs; empty if none does.
-std::string Difference(const wire::JobConfig& a, const wire::JobConfig& b) {
-  const std::vector<std::string_view> names = wire::SplitFieldNames(MrFieldNames(a));
-  size_t index = 0;
-  std::string found;
-  const auto compare = [&](const auto& left, const auto& right) {
-    if (found.empty() && !(left == right)) found = names.at(index);
-    ++index;
-  };
-  MrVisit(a, [&](const auto&... left) {
-    MrVisit(b, [&](const auto&... right) { (compare(left, right), ...); });
-  });
-  if (found == "condition_types") return "where";
-  if (found == "column") return "columns";
-  if (found == "all_csv" || found == "files_as_rows") return "input-format";
-  if (found == "divided_group_bytes" || found == "row_step") return "split-size";
-  std::replace(found.begin(), found.end(), '_', '-');
-  return found;
-}
 
 // Why no output of `earlier` can be taken over, whatever its inputs; empty if there is no reason.
 std::string WhyNot(const JobEntry* earlier, const wire::JobSpec& spec) {
@@ -58,12 +21,28 @@ std::string WhyNot(const JobEntry* earlier, const wire::JobSpec& spec) {
   if (earlier->success) return "it succeeded and keeps no map outputs";
   if (earlier->last_view) return "its tasks have been forgotten (--state-memory)";
   if (earlier->map_only()) return "it has no reduce tasks, so it keeps no map outputs";
-  if (!spec.config.code.side_files.empty() || !spec.config.code.job_dir.empty())
-    return "its tasks read side files or a job directory, whose content may have changed";
-  const std::string difference = Difference(ForMaps(spec.config), ForMaps(earlier->spec.config));
-  if (!difference.empty()) return StrCat("it differs in ", difference);
-  const std::string contract = wire::ContractDifference(earlier->spec.config, spec.config, true);
-  return contract.empty() ? "" : StrCat("this plugin cannot read its map outputs (", contract, ")");
+  return WhyMapsDiffer(earlier->spec.config, spec.config);
+}
+
+// A failed job that has resumed another one has only some of that job's outputs. So the candidates
+// are `resumed`, the jobs that it has resumed, and later ones of the same command.
+std::vector<const JobEntry*> CandidatesFor(const wire::JobSpec& spec, const JobEntry& resumed,
+                                           const State& state) {
+  std::vector<const JobEntry*> jobs;
+  for (const JobEntry* job = &resumed; job != nullptr;) {
+    jobs.push_back(job);
+    const JobId before = job->spec.config.resume_from;
+    job = before.value < job->id.value ? state.Find(before) : nullptr;
+  }
+  for (const auto& [id, job] : state.jobs) {
+    if (job.spec.config.resume_from == resumed.id &&
+        WhyPartsDiffer(job.spec.config, spec.config).empty())
+      jobs.push_back(&job);
+  }
+  std::erase_if(jobs, [&](const JobEntry* job) {
+    return job->owner != resumed.owner || !WhyNot(job, spec).empty();
+  });
+  return jobs;
 }
 
 // mrsubmit hashes only some of the files, and other ones if there are more inputs than before.
@@ -81,12 +60,33 @@ bool ReadsTheSame(const wire::MapWork& a, const wire::MapWork& b) {
                     });
 }
 
-// If a map skipped bad records, it runs again, because the new plugin may be able to process them.
+// A map that has skipped bad records runs again, because their cause may have been repaired. Only
+// an unchanged recipe says that it has not.
 bool LeftNothingOut(const TaskEntry& map) {
-  return map.completion && CountSkipped(*map.completion) == 0;
+  return map.Latest() != nullptr && CountSkipped(*map.Latest()) == 0;
 }
 
 }  // namespace
+
+std::string SealResultsOf(const JobEntry& job, const std::vector<AttemptId>& maps) {
+  constexpr size_t kListBytesMax = 2u << 20;  // an order is repeated in each response
+  const wire::JobConfig& config = job.spec.config;
+  if (config.plan.keep.name.empty() || job.plugin_replaced) return "";
+  std::string list;
+  for (const AttemptId& map : maps) {
+    const TaskEntry& task = job.At(map.task);
+    const bool has_skipped = !LeftNothingOut(task);
+    if (!task.completion || (has_skipped && !config.labels.contains(kRecipeLabel))) continue;
+    std::string identity = wire::IdentityOfMap(config, map.task.index, job.plan[map.task.index]);
+    if (has_skipped) identity = wire::IdentityWithSkips(config, identity);
+    wire::EarlierOutput output{map, std::get<wire::MapResult>(task.completion->result),
+                               task.completion->counters};
+    output.result.groups = {};  // they are large, and only give advice
+    const std::string sealed = wire::SealResult(identity, output);
+    if (list.size() + sealed.size() <= kListBytesMax) wire::AppendSealedResult(sealed, list);
+  }
+  return list;
+}
 
 // ---- outputs of failed and killed jobs ----------------------------------------------------------
 
@@ -158,15 +158,21 @@ Takeovers::Reusable Takeovers::Find(const wire::JobSpec& spec, const SplitPlan& 
   const JobEntry* earlier = state.Find(id);
   reusable.note = WhyNot(earlier, spec);
   if (!reusable.note.empty()) return reusable;
-  for (const WorkerId worker : workers) {
-    const auto [first, last] = RangeOf(KeptBy(worker), id);
-    for (auto output = first; output != last; ++output) {
-      const uint32_t index = output->task.index;
-      // A split includes its file's size and modification time. The index must match too,
-      // because a plugin may use it.
-      if (index < plan.size() && ReadsTheSame(plan[index], earlier->plan[index]) &&
-          LeftNothingOut(earlier->maps[index]))
-        reusable.maps.emplace(index, Source{*output, worker});
+  const std::string recipe = LabelOf(spec.config.labels, kRecipeLabel);
+  for (const JobEntry* job : CandidatesFor(spec, *earlier, state)) {
+    const bool has_same_recipe = !recipe.empty() &&
+                                 recipe == LabelOf(job->spec.config.labels, kRecipeLabel) &&
+                                 WhyPartsDiffer(job->spec.config, spec.config).empty();
+    for (const WorkerId worker : workers) {
+      const auto [first, last] = RangeOf(KeptBy(worker), job->id);
+      for (auto output = first; output != last; ++output) {
+        const uint32_t index = output->task.index;
+        // A split includes its file's size and modification time. The index must match too,
+        // because a plugin may use it.
+        if (index < plan.size() && ReadsTheSame(plan[index], job->plan[index]) &&
+            (has_same_recipe || LeftNothingOut(job->maps[index])))
+          reusable.maps.emplace(index, Source{*output, worker});
+      }
     }
   }
   if (reusable.maps.empty()) {
@@ -177,16 +183,19 @@ Takeovers::Reusable Takeovers::Find(const wire::JobSpec& spec, const SplitPlan& 
   return reusable;
 }
 
-void Takeovers::Begin(JobId job, std::map<uint32_t, Source> maps) {
-  if (maps.empty()) return;
-  const auto [of_job, added] = jobs_.emplace(job, OfJob{});
-  CHECK(added) << ToString(job) << " resumes twice";
+void Takeovers::Reserve(JobId job, const std::map<uint32_t, Source>& maps, TaskPool& pool,
+                        Time now) {
   for (const auto& [index, source] : maps) {
     CHECK(KeptBy(source.holder).contains(source.attempt))
         << ToString(source.holder) << " does not keep " << ToString(source.attempt);
-    of_job->second.reserved[source.holder].insert(index);
+    const TaskId map{job, Phase::kMap, index};
+    if (pool.At(map).state != wire::TaskState::kPending) continue;
+    OfJob& of_job = jobs_[job];
+    if (!of_job.sources.emplace(index, source).second) continue;
+    of_job.reserved[source.holder].insert(index);
+    pool.Release(map);  // it may be backing off
+    pool.Delay(map, now + kPatience);
   }
-  of_job->second.sources = std::move(maps);
 }
 
 size_t Takeovers::CountFor(JobId job) const {
@@ -208,7 +217,7 @@ bool Takeovers::HasReserved(JobId job) const {
 
 std::optional<TaskId> Takeovers::NextFor(JobId job, WorkerId worker, const TaskPool& pool) const {
   const auto of_job = jobs_.find(job);
-  if (of_job == jobs_.end()) return std::nullopt;
+  if (of_job == jobs_.end() || pool.held()) return std::nullopt;
   const auto reserved = of_job->second.reserved.find(worker);
   if (reserved == of_job->second.reserved.end()) return std::nullopt;
   for (const uint32_t index : reserved->second) {
@@ -237,16 +246,14 @@ std::optional<wire::EarlierOutput> Takeovers::OutputFor(const AttemptId& attempt
     return std::nullopt;
   DCHECK_EQ(source->attempt.task.index, attempt.task.index) << "a plugin may use the index";
   const TaskEntry* task = state.Find(source->attempt.task);
-  if (task == nullptr || !task->completion || task->completion->attempt != source->attempt)
-    return std::nullopt;
-  return wire::EarlierOutput{source->attempt, std::get<wire::MapResult>(task->completion->result),
-                             task->completion->counters};
+  const Completion* won = task != nullptr ? task->Latest() : nullptr;
+  if (won == nullptr || won->attempt != source->attempt) return std::nullopt;
+  return wire::EarlierOutput{source->attempt, std::get<wire::MapResult>(won->result),
+                             won->counters};
 }
 
-std::optional<Takeovers::Source> Takeovers::Finish(const TaskId& map) {
-  const Source* found = SourceOf(map);
-  if (found == nullptr) return std::nullopt;
-  const Source source = *found;
+void Takeovers::Unlink(const TaskId& map) {
+  const Source source = jobs_.at(map.job).sources.at(map.index);
   OfJob& of_job = jobs_.at(map.job);
   of_job.sources.erase(map.index);
   if (const auto reserved = of_job.reserved.find(source.holder);
@@ -254,6 +261,13 @@ std::optional<Takeovers::Source> Takeovers::Finish(const TaskId& map) {
     reserved->second.erase(map.index);
     if (reserved->second.empty()) of_job.reserved.erase(reserved);
   }
+}
+
+std::optional<Takeovers::Source> Takeovers::Finish(const TaskId& map) {
+  const Source* found = SourceOf(map);
+  if (found == nullptr) return std::nullopt;
+  const Source source = *found;
+  Unlink(map);
   const auto kept = kept_.find(source.holder);
   if (kept == kept_.end() || kept->second.erase(source.attempt) == 0) return std::nullopt;
   return source;

@@ -26,6 +26,9 @@
 
 namespace mr::coordinator {
 
+// The CopyOrder::results for these completed maps, with which a later job can adopt their copy.
+std::string SealResultsOf(const JobEntry& job, const std::vector<AttemptId>& maps);
+
 class Takeovers {
  public:
   // A finished map of the earlier job, and the worker that holds its output.
@@ -54,7 +57,8 @@ class Takeovers {
   // The outputs on `workers` that a job with this spec and plan can reuse.
   Reusable Find(const wire::JobSpec& spec, const SplitPlan& plan, const State& state,
                 const std::vector<WorkerId>& workers) const;
-  void Begin(JobId job, std::map<uint32_t, Source> maps);
+  // Reserves those of `maps` that are pending and have no source yet, and delays them in `pool`.
+  void Reserve(JobId job, const std::map<uint32_t, Source>& maps, TaskPool& pool, Time now);
   // Maps that reuse an output and have not ended yet.
   size_t CountFor(JobId job) const;
   // The output that the map reuses. Null: none.
@@ -70,6 +74,8 @@ class Takeovers {
   // An attempt of the map has ended, so the earlier output has been renamed or is no longer needed.
   // Returns the output if its holder still keeps it.
   std::optional<Source> Finish(const TaskId& map);
+  // Like Finish(), but the output stays kept.
+  void Unlink(const TaskId& map);
   // The job starts no more tasks.
   void StopReserving(JobId job);
 

@@ -5,7 +5,9 @@
 #include <limits>
 
 #include "common/base/counter_values.h"
+#include "common/base/hash.h"
 #include "common/base/logging.h"
+#include "common/wire/bands.h"
 #include "common/wire/engine_counters.h"
 #include "common/wire/resource_figures.h"
 #include "coordinator/core/state/job_memory.h"
@@ -33,6 +35,20 @@ int64_t AddUpTo(int64_t sum, int64_t more) {
 bool SameRecord(const wire::Failure& a, const wire::Failure& b) {
   return a.input_path == b.input_path && a.record_offset == b.record_offset &&
          a.record_no == b.record_no && a.excerpt == b.excerpt;
+}
+
+// Adds a map to the digests, or removes it again.
+void ToggleInDigests(const JobEntry& job, const Completion& map, std::vector<uint64_t>& digests) {
+  if (job.spec.config.plan.keep.name.empty()) return;
+  const auto& result = std::get<wire::MapResult>(map.result);
+  const std::vector<uint64_t> records = result.partition_records.Values();
+  const size_t bands = std::min(records.size(), result.partition_digests.size());
+  digests.resize(std::max(digests.size(), bands));
+  for (size_t band = 0; band < bands; ++band) {
+    const std::array<uint64_t, 3> words{map.attempt.task.index, records[band],
+                                        result.partition_digests[band]};
+    digests[band] ^= Hash64({reinterpret_cast<const char*>(words.data()), sizeof words});
+  }
 }
 
 }  // namespace
@@ -103,6 +119,7 @@ void JobRun::CountMapAgain(const JobEntry& job, uint32_t index, const Completion
   reported_bytes += ReportedBytes(completion);
   input_bytes_done += job.plan.BytesOf(index);
   DCHECK_LE(input_bytes_done, input_bytes) << ToString(completion.attempt) << " is counted twice";
+  ToggleInDigests(job, completion, band_digests);
   hot_groups.Add(std::get<wire::MapResult>(completion.result).groups);
   OrderReduces(job);
 }
@@ -121,6 +138,7 @@ void JobRun::UncountMap(const JobEntry& job, uint32_t index, const Completion& c
   reported_bytes -= ReportedBytes(completion);
   input_bytes_done -= job.plan.BytesOf(index);
   finish_bytes -= std::min(finish_bytes, FinishBytesOf(job, {id, Phase::kMap, index}));
+  ToggleInDigests(job, completion, band_digests);
   hot_groups.Subtract(std::get<wire::MapResult>(completion.result).groups);
 }
 
@@ -133,10 +151,17 @@ void JobRun::ForgetCounters(const JobEntry& job, const wire::Counters& discarded
   }
 }
 
+uint64_t JobRun::MapsDigest(const JobEntry& job, uint32_t partition) const {
+  const size_t band = partition / wire::BandWidth(job.reduces.size());
+  return band < band_digests.size() ? band_digests[band] : 0;
+}
+
 void JobRun::CountReduce(const Completion& completion) {
   AddCounters(counters, completion.counters, +1);
   reported_bytes += ReportedBytes(completion);
-  reduce_durations.Add(DurationMs(completion.times));
+  // Otherwise, each reduce that really runs would look like a straggler.
+  if (!completion.counters.contains("mr.reused_reduce_tasks"))
+    reduce_durations.Add(DurationMs(completion.times));
 }
 
 void JobRun::UncountReduce(const JobEntry& job, const Completion& completion) {

@@ -42,6 +42,7 @@ wire::JobConfig FittedToCluster(const CoreContext& core, wire::JobConfig config)
     // With --split-lines, the job is refused instead (PlanResults::needs_minor).
     config.plan.divided_group_bytes = 0;
   }
+  if (minor < 3) config.plan.keep = {};
   // A job whose rows depend on these types needs protocol 1.3.
   if (minor < 3 && config.plan.needs_minor < 3) config.plan.condition_types.clear();
   // A member that does not know the field would plan other splits from the job's record.
@@ -289,8 +290,14 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
     if (IsUsable(core_, worker)) usable.push_back(worker.id);
   }
   Takeovers::Reusable reusable = core_.takeovers.Find(request.spec, plan, core_.state(), usable);
-  const auto reusable_maps = static_cast<uint32_t>(reusable.maps.size());
+  // A silent worker is probably dead, although its lease has not expired.
+  const auto reusable_maps =
+      static_cast<uint32_t>(std::ranges::count_if(reusable.maps, [&](const auto& map) {
+        return !core_.IsSilent(core_.workers.At(map.second.holder));
+      }));
   std::string note = TellOutputsOutOfReach(core_, request.spec, plan);
+  if (note.empty() && reusable_maps < reusable.maps.size())
+    note = "a worker with map outputs does not answer";
   if (note.empty()) note = reusable.note;
   wire::SubmitJobResponse response;
   if (request.dry_run) {

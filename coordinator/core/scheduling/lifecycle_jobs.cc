@@ -63,9 +63,7 @@ JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& reques
   core_.plugins.Submitted(config.code.plugin_sha256);
   for (const std::string& page : request.input_pages) core_.uploads.Submitted(page);
   DCHECK(reusable.maps.empty() || !job.map_only()) << ToString(id) << " has no map outputs";
-  for (const auto& [index, source] : reusable.maps)
-    run->second.pool.Delay({id, Phase::kMap, index}, now + Takeovers::kPatience);
-  core_.takeovers.Begin(id, std::move(reusable.maps));
+  core_.takeovers.Reserve(id, reusable.maps, run->second.pool, now);
   return id;
 }
 

@@ -1,5 +1,6 @@
 #include "worker/task/attempt/earlier_work.h"
 
+#include <chrono>
 #include <string>
 #include <utility>
 #include <variant>
@@ -7,6 +8,7 @@
 #include "common/base/strings.h"
 #include "common/io/wait_meter.h"
 #include "common/output/kept_work.h"
+#include "common/output/labels.h"
 #include "common/output/side_stamp.h"
 #include "worker/output/kept_results.h"
 #include "worker/run/map_result.h"
@@ -24,6 +26,7 @@ std::optional<wire::MapResult> TakeOverRun(Env& env, const wire::TaskHello& hell
   const Result<OpenRun> run = OpenRunFile(env, OutputFoldersOf(hello), earlier.attempt);
   if (!run) return std::nullopt;
   wire::MapResult result = earlier.result;
+  result.copy.clear();
   if (!run->index.is_merged() && run->index.file_bytes() != result.output_bytes)
     return std::nullopt;
   if (result.banded_partitions > 0) {  // only the file knows the size of each partition
@@ -37,62 +40,134 @@ std::optional<wire::MapResult> TakeOverRun(Env& env, const wire::TaskHello& hell
   return result;
 }
 
-// `mrsubmit set` may have replaced the plugin that the job's recipe names.
+// `mrsubmit set` may have replaced the plugin with which the job was submitted.
 bool SharesKeptWork(const wire::Assignment& assignment) {
   const wire::JobConfig& config = assignment.config;
-  return !config.plan.kept_name.empty() && config.code.plugin_sha256 == config.plan.kept_plugin &&
-         std::holds_alternative<wire::MapWork>(assignment.work);
+  return !KeptNameOf(config).empty() && config.code.plugin_sha256 == config.plan.kept_plugin;
 }
 
 void CountAsReused(const wire::EarlierOutput& earlier, AttemptContext& context) {
   context.counters = earlier.counters;
-  context.counters["mr.reused_map_tasks"] = 1;
+  const bool is_map = earlier.attempt.task.phase == Phase::kMap;
+  context.counters[is_map ? "mr.reused_map_tasks" : "mr.reused_reduce_tasks"] = 1;
   context.log(MR_LOG_INFO, StrCat("taking over the output of ", ToString(earlier.attempt)));
 }
 
 }  // namespace
 
-Attempted<std::optional<wire::MapResult>> AdoptEarlierWork(Env& env, const wire::TaskHello& hello,
-                                                           AttemptContext& context) {
-  const wire::Assignment& assignment = context.assignment;
-  if (assignment.earlier) {
-    std::optional<wire::MapResult> taken = TakeOverRun(env, hello, context, *assignment.earlier);
-    if (taken) CountAsReused(*assignment.earlier, context);
-    return taken;
-  }
-  if (!SharesKeptWork(assignment)) return std::nullopt;
-  std::optional<wire::EarlierOutput> kept =
-      FindKeptResult(context.outputs(), assignment, [&context] { context.black_box.Beat(); });
-  if (!kept) return std::nullopt;
-  if (const Status granted = context.wait_for_commit(); !granted)
-    return tl::unexpected(FailureOf(granted.error()));
-  if (const Status prepared = PrepareForKeptFiles(context.outputs(), assignment); !prepared)
-    return tl::unexpected(FailureOfOutput(prepared.error()));
-  CountAsReused(*kept, context);
-  return std::optional(std::move(kept->result));
+EarlierWork::EarlierWork(AttemptContext& context) : context_(context) {
+  const auto* reduce = std::get_if<wire::ReduceWork>(&context.assignment.work);
+  if (reduce == nullptr || !context.next_sources) return;
+  if (reduce->complete) maps_digest_ = reduce->maps_digest;
+  next_sources_ = std::move(context.next_sources);
+  context.next_sources = [this](Duration wait) -> Result<std::optional<wire::SourceUpdate>> {
+    if (unread_.empty()) return Receive(wait);
+    std::optional<wire::SourceUpdate> update = std::move(unread_.front());
+    unread_.pop_front();
+    return update;
+  };
 }
 
-Status KeepForLaterJobs(AttemptContext& context, wire::MapResult& result) {
-  const wire::Assignment& assignment = context.assignment;
-  if (assignment.config.plan.kept_name.empty()) return {};
-  const WaitScope keeping(WaitKind::kOutput);
-  MR_RETURN_IF_ERROR(KeepFiles(context.outputs(), assignment, result));
-  // The task may have read a side file that has changed since the submission.
-  if (!SharesKeptWork(assignment) || !CheckSideStamp(context.env, assignment.config)) return {};
-  const Status offered =
-      KeepResult(context.outputs(), assignment, {assignment.attempt, result, context.counters});
-  if (!offered)  // this job does not need it
-    context.log(MR_LOG_WARNING,
-                StrCat("a later job cannot reuse this task: ", offered.error().text));
+EarlierWork::~EarlierWork() {
+  if (next_sources_) context_.next_sources = std::move(next_sources_);
+}
+
+// If a map writes other records later, the coordinator aborts or discards this attempt.
+Result<std::optional<wire::SourceUpdate>> EarlierWork::Receive(Duration wait) {
+  MR_ASSIGN_OR_RETURN(std::optional<wire::SourceUpdate> update, next_sources_(wait));
+  if (update && update->complete) maps_digest_ = update->maps_digest;
+  return update;
+}
+
+Status EarlierWork::AwaitAllMaps() {
+  const StageScope waiting(context_.stages, wire::Stage::kWait);
+  while (!maps_digest_) {
+    MR_ASSIGN_OR_RETURN(auto update, Receive(std::chrono::milliseconds(100)));
+    if (update) unread_.push_back(std::move(*update));
+    context_.black_box.Beat();  // waiting for maps is not a stall
+  }
   return {};
 }
 
-void RemoveStaleWork(const AttemptContext& context) {
-  const wire::JobConfig& config = context.assignment.config;
-  if (config.plan.kept_name.empty()) return;
-  [[maybe_unused]] const Status removed =
-      RemoveOtherKeptWork(context.outputs(), config.writing.output_dir,
-                          context.assignment.attempt.task.job.nonce, config.plan.kept_name);
+Attempted<std::optional<wire::AttemptResult>> EarlierWork::Adopt(Env& env,
+                                                                 const wire::TaskHello& hello) {
+  const wire::Assignment& assignment = context_.assignment;
+  const wire::PlanResults& plan = assignment.config.plan;
+  if (assignment.earlier) {
+    if (auto taken = TakeOverRun(env, hello, context_, *assignment.earlier)) {
+      CountAsReused(*assignment.earlier, context_);
+      return std::optional(wire::AttemptResult(std::move(*taken)));
+    }
+  }
+  // Protocol 1.2 does not say whether there is any kept work.
+  if (!SharesKeptWork(assignment) || (!plan.keep.name.empty() && !plan.keep.continues))
+    return std::nullopt;
+  Status link;
+  const auto await_digest = [&] {
+    link = AwaitAllMaps();
+    return maps_digest_.value_or(0);
+  };
+  std::optional<wire::EarlierOutput> kept = FindKeptResult(
+      context_.outputs(), assignment, await_digest, [this] { context_.black_box.Beat(); });
+  if (!link) return tl::unexpected(FailureOf(link.error()));
+  if (!kept) return std::nullopt;
+  wire::MapResult& result = kept->result;
+  const bool is_reduce = assignment.attempt.task.phase == Phase::kReduce;
+  if (result.copy.empty()) {
+    if (is_reduce) link = context_.sources_fetched();
+    if (link) link = context_.wait_for_commit();
+    if (!link) return tl::unexpected(FailureOf(link.error()));
+    if (const Status prepared = PrepareForKeptFiles(context_.outputs(), assignment); !prepared)
+      return tl::unexpected(FailureOfOutput(prepared.error()));
+  }
+  CountAsReused(*kept, context_);
+  if (!is_reduce) return std::optional(wire::AttemptResult(std::move(result)));
+  return std::optional(wire::AttemptResult(wire::ReduceResult{result.files, result.skipped}));
+}
+
+Status EarlierWork::Keep(wire::MapResult& result) {
+  const wire::JobConfig& config = context_.assignment.config;
+  if (!config.plan.kept_name.empty()) {
+    const WaitScope keeping(WaitKind::kOutput);
+    MR_RETURN_IF_ERROR(KeepFiles(context_.outputs(), context_.assignment, result));
+    // The task may have read a side file that has changed since the submission.
+    if (!CheckSideStamp(context_.env, config)) return {};
+  }
+  if (config.shuffle.reducers == 0) Note(result);
+  return {};
+}
+
+void EarlierWork::Keep(const wire::ReduceResult& result) {
+  wire::MapResult stored;
+  stored.files = result.files;
+  stored.skipped = result.skipped;
+  if (maps_digest_) Note(stored);
+}
+
+void EarlierWork::Note(const wire::MapResult& result) {
+  const wire::Assignment& assignment = context_.assignment;
+  if (!SharesKeptWork(assignment)) return;
+  // `run --resume` tries skipped records again, because their cause may have been repaired.
+  if (!result.skipped.empty() && !assignment.config.labels.contains(kRecipeLabel)) return;
+  const WaitScope keeping(WaitKind::kOutput);
+  const Status noted =
+      KeepResult(context_.outputs(), assignment, {assignment.attempt, result, context_.counters},
+                 maps_digest_.value_or(0));
+  if (!noted)  // this job does not need it
+    context_.log(MR_LOG_WARNING,
+                 StrCat("a later job cannot reuse this task: ", noted.error().text));
+}
+
+// After an error, the finish task removes the other work, and another process writes the note.
+void BeginKeeping(const AttemptContext& context) {
+  const wire::Assignment& assignment = context.assignment;
+  const wire::JobConfig& config = assignment.config;
+  [[maybe_unused]] Status ignored;
+  if (config.plan.keep.replaces || !config.plan.kept_name.empty()) {
+    ignored = RemoveOtherKeptWork(context.outputs(), config.writing.output_dir,
+                                  assignment.attempt.task.job.nonce, KeptNameOf(config));
+  }
+  if (SharesKeptWork(assignment)) ignored = NoteJob(context.outputs(), assignment);
 }
 
 }  // namespace mr::worker

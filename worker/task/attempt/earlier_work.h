@@ -1,6 +1,7 @@
-// Lets a map attempt report what an earlier job has computed, without loading the plugin.
+// Lets an attempt report what an earlier job has computed, without loading the plugin.
 #pragma once
 
+#include <deque>
 #include <optional>
 
 #include "common/io/env.h"
@@ -10,15 +11,35 @@
 
 namespace mr::worker {
 
-// Takes over the map output that the assignment names, or the result that a map-only job has kept.
-// None if there is nothing of that kind, or if it has changed. `env`: of the worker's own files.
-Attempted<std::optional<wire::MapResult>> AdoptEarlierWork(Env& env, const wire::TaskHello& hello,
-                                                           AttemptContext& context);
+// One attempt's use of earlier jobs' work, and its contribution to later ones.
+class EarlierWork {
+ public:
+  // Observes context.next_sources until it is destroyed.
+  explicit EarlierWork(AttemptContext& context);
+  ~EarlierWork();
+  EarlierWork(const EarlierWork&) = delete;
+  EarlierWork& operator=(const EarlierWork&) = delete;
 
-// Call it when a map has run. No effect unless the job keeps finished work.
-Status KeepForLaterJobs(AttemptContext& context, wire::MapResult& result);
+  // Takes over the map output that the assignment names, or the task's kept result. None if there
+  // is neither, or if it has changed. `env`: of the worker's own files.
+  Attempted<std::optional<wire::AttemptResult>> Adopt(Env& env, const wire::TaskHello& hello);
 
-// Call it when the job has claimed its output. What it cannot remove is left to the finish task.
-void RemoveStaleWork(const AttemptContext& context);
+  // Call one of these when the task has run. No effect unless the job keeps finished work.
+  Status Keep(wire::MapResult& result);
+  void Keep(const wire::ReduceResult& result);
+
+ private:
+  Result<std::optional<wire::SourceUpdate>> Receive(Duration wait);
+  Status AwaitAllMaps();
+  void Note(const wire::MapResult& result);
+
+  AttemptContext& context_;
+  decltype(AttemptContext::next_sources) next_sources_;  // the original one
+  std::deque<wire::SourceUpdate> unread_;  // received by AwaitAllMaps(), and owed to the fetch
+  std::optional<uint64_t> maps_digest_;    // of a reduce, once all maps are done
+};
+
+// Call it when the job has claimed its output. Removes other jobs' kept work, and notes this job.
+void BeginKeeping(const AttemptContext& context);
 
 }  // namespace mr::worker

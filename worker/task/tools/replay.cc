@@ -68,6 +68,7 @@ wire::Assignment AssignmentFor(const Capsule& capsule) {
   if (auto* map = std::get_if<wire::MapWork>(&assignment.work)) map->defers_output = false;
   assignment.config.plan.infers_output_schema = false;
   assignment.config.plan.kept_name.clear();
+  assignment.config.plan.keep = {};
   if (auto* reduce = std::get_if<wire::ReduceWork>(&assignment.work)) {
     for (wire::MapOutput& source : reduce->sources.Edit()) source.endpoint = wire::kCapsuleEndpoint;
     reduce->complete = true;

@@ -326,7 +326,11 @@ void Invariants::OnEarlier(const AttemptId& id, const wire::EarlierOutput& earli
   const std::string what = StrCat(ToString(id), " takes over ", ToString(earlier.attempt));
   REQUIRE(id.task.phase == Phase::kMap && source.phase == Phase::kMap,
           StrCat(what, ", which is not a map"));
-  REQUIRE(source.job == job.resumes, StrCat(what, " of a job that it does not resume"));
+  JobId ancestor = job.resumes;
+  while (ancestor.value > source.job.value && jobs_[ancestor].resumes.value < ancestor.value)
+    ancestor = jobs_[ancestor].resumes;
+  REQUIRE(source.job == ancestor || (job.resumes.value != 0 && old.resumes == job.resumes),
+          StrCat(what, " of a job that it does not resume"));
   REQUIRE(old.ended && old.unsuccessful, StrCat(what, " of a job that may still need it"));
   const auto winner = old.map_winner.find(source.index);
   REQUIRE(winner != old.map_winner.end() && winner->second == earlier.attempt,

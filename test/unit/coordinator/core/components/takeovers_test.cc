@@ -34,10 +34,7 @@ class TakeoversTest : public testing::Test {
     return takeovers_.Find(next_, *PlanSplits(next_), one_.state, {holder_});
   }
   // Both maps are reserved for their holder, and delayed.
-  void Begin() {
-    takeovers_.Begin(kNext, Find().maps);
-    for (uint32_t i = 0; i < 2; ++i) pool_.Delay(NextMap(i), one_.clock.Read().mono);
-  }
+  void Begin() { takeovers_.Reserve(kNext, Find().maps, pool_, one_.clock.Read().mono); }
   static TaskId NextMap(uint32_t index) { return {kNext, Phase::kMap, index}; }
 
   OneJob one_{3, 1};

@@ -1,0 +1,85 @@
+#include "common/wire/kept_result.h"
+
+#include <utility>
+#include <variant>
+
+#include "common/base/hash.h"
+#include "common/base/strings.h"
+#include "common/wire/codec.h"
+
+namespace mr::wire {
+namespace {
+
+constexpr int kKeptResultVersion = 2;
+constexpr size_t kKeptSealDigits = 64;
+
+std::string IdentityOfSplit(const Split& split) {
+  const InputFile& file = split.file;
+  return StrCat(Hash64(file.path), " ", file.size_bytes, " ", file.mtime_ns, " ", file.etag, " ",
+                split.begin, " ", split.end, "\n");
+}
+
+}  // namespace
+
+// The index counts because a plugin may use it.
+std::string IdentityOfMap(const JobConfig& config, uint32_t index, const MapWork& work) {
+  std::string text = StrCat(kKeptResultVersion, " ", config.plan.keep.name, " m", index, " ",
+                            Hash64(config.plan.input_schema), " ", config.plan.row_step, " ",
+                            config.plan.divided_group_bytes, " ", config.plan.pack_shuffle, "\n");
+  for (const Split& split : work.splits) {
+    const InputFile& file = split.file;
+    text += StrCat(Hash64(file.tag), " ", Hash64(file.partition), " ", file.table_schema_hash, " ",
+                   static_cast<int>(file.compression), " ", file.data_begin, " ", file.sample_hash,
+                   " ", IdentityOfSplit(split));
+  }
+  return text;
+}
+
+std::string IdentityOfReduce(const JobConfig& config, uint32_t partition, uint64_t maps_digest) {
+  return StrCat(kKeptResultVersion, " ", config.plan.keep.name, " r", partition, " ",
+                config.plan.keep.parts, " ", maps_digest, "\n");
+}
+
+std::string IdentityWithSkips(const JobConfig& config, std::string_view identity) {
+  return StrCat(identity, config.plan.keep.parts);
+}
+
+std::string IdentityInVersion1(const Assignment& map) {
+  const PlanResults& plan = map.config.plan;
+  std::string text =
+      StrCat("1 ", plan.kept_name, " ", map.attempt.task.index, " ", map.map_count, " ",
+             Hash64(plan.input_schema), " ", plan.row_step, " ", plan.divided_group_bytes, "\n");
+  for (const Split& split : std::get<MapWork>(map.work).splits) text += IdentityOfSplit(split);
+  return text;
+}
+
+std::string SealResult(std::string_view identity, const EarlierOutput& result) {
+  const std::string encoded = Encode(result);
+  return Sha256Hex(StrCat(identity, encoded)) + encoded;
+}
+
+bool HasSealOf(std::string_view identity, std::string_view sealed) {
+  return sealed.size() > kKeptSealDigits &&
+         sealed.starts_with(Sha256Hex(StrCat(identity, sealed.substr(kKeptSealDigits))));
+}
+
+std::optional<EarlierOutput> ParseSealedResult(std::string_view sealed) {
+  if (sealed.size() <= kKeptSealDigits) return std::nullopt;
+  Result<EarlierOutput> result = Decode<EarlierOutput>(sealed.substr(kKeptSealDigits));
+  return result ? std::optional(std::move(*result)) : std::nullopt;
+}
+
+void AppendSealedResult(std::string_view sealed, std::string& list) {
+  list += StrCat(sealed.size(), "\n", sealed);
+}
+
+std::vector<std::string_view> SplitSealedResults(std::string_view list) {
+  std::vector<std::string_view> results;
+  for (size_t end = list.find('\n'); end != list.npos; end = list.find('\n')) {
+    results.push_back(list.substr(end + 1, ParseAs<size_t>(list.substr(0, end)).value_or(0)));
+    list.remove_prefix(end + 1 + results.back().size());
+  }
+  return results;
+}
+
+}  // namespace mr::wire

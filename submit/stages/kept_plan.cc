@@ -1,0 +1,230 @@
+#include "submit/stages/kept_plan.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/base/hash.h"
+#include "common/base/random.h"
+#include "common/base/strings.h"
+#include "common/options/same_job.h"
+#include "common/options/sizing.h"
+#include "common/output/labels.h"
+#include "common/wire/broadcast.h"
+#include "common/wire/check_job.h"
+#include "common/wire/copy_job.h"
+#include "submit/pipeline/named_files.h"
+#include "submit/pipeline/recipe.h"
+
+namespace mr::submit {
+namespace {
+
+// Visits the settings that determine the splits and whose defaults may depend on the cluster size.
+template <class Config, class Visit>
+void ForEachPlanSetting(Config& config, const Visit& visit) {
+  visit(config.splits.split_bytes);
+  visit(config.plan.open_bytes);
+  visit(config.splits.split_lines);
+  visit(config.plan.split_csv);
+  visit(config.plan.row_step);
+  visit(config.plan.divided_group_bytes);
+}
+
+// Whether the job gets a PlanResults::kept_name.
+bool KeepsFilesAtOnce(const wire::JobConfig& config) {
+  return config.shuffle.reducers == 0 && config.labels.contains(kRecipeLabel) &&
+         !wire::BroadcastOf(config);
+}
+
+// Kept work is named "<digest>-<random>-<number>-…", with a digest of the recipe and the settings
+// of ForEachPlanSetting(). Programs of release 0.2.0 leave no other description of their job.
+//
+// The recipe's labels include the inodes and change times of its files. These must match even if
+// the content is unchanged, because tasks may have read a file while it was temporarily modified.
+std::string KeptPrefixOf(const wire::JobConfig& config) {
+  std::string text;
+  for (const auto& [name, value] : config.labels) {
+    if (name.starts_with(kRecipeLabel) || name == kRoundLabel)
+      text += StrCat(name, "=", value, "\n");
+  }
+  // A round of a loop has parameters that the loop's recipe lacks.
+  for (const auto& [name, value] : config.code.params)
+    text += StrCat(name, "=", Hash64(value), "\n");
+  return StrCat(ToHex64(Hash64(text)), "-");
+}
+
+// The job with the recipe of `config` whose kept work has this name.
+wire::JobConfig JobOfKeptName(const std::string& name, wire::JobConfig config) {
+  const std::vector<std::string_view> words = Split(name, '-');
+  size_t next = 2;  // after the digest and the random word
+  // A wrong number only costs time: each kept result has a seal that covers its splits.
+  ForEachPlanSetting(config, [&]<class Number>(Number& value) {
+    if (next < words.size())
+      value = static_cast<Number>(ParseAs<uint64_t>(words[next++]).value_or(value));
+  });
+  config.plan.keep.name = name;
+  return config;
+}
+
+// Unless the user has asked with --resume, recipes must prove that no code and no file has changed.
+bool MayContinue(const wire::JobConfig& before, const wire::JobConfig& now, bool is_asked) {
+  if (before.code.job_name != now.code.job_name) return false;
+  const std::string files = LabelOf(before.labels, kRecipeFilesLabel);
+  const std::string own_files = LabelOf(now.labels, kRecipeFilesLabel);
+  if (!files.empty() && !own_files.empty() && !HaveSameFiles(files, own_files, is_asked))
+    return false;
+  return is_asked || (before.labels.contains(kRecipeLabel) && HaveSamePlugin(before, now));
+}
+
+std::string DigestOfVersions(const std::vector<RecipeFile>& files) {
+  std::string text;
+  for (const RecipeFile& each : files) {
+    const ChangeMark mark = each.mark.value_or(ChangeMark());
+    text += StrCat(Hash64(each.file.path), " ", VersionOf(each), " ", each.file.mtime_ns, " ",
+                   mark.inode, " ", mark.ctime_ns, "\n");
+  }
+  return ToHex64(Hash64(text));
+}
+
+}  // namespace
+
+wire::Keeping IdentifyCode(Env& env, const RunOptions& options, const LoadedPlugin& plugin,
+                           const PluginJob& job) {
+  wire::Keeping keep;
+  keep.watched_plugin = plugin.copy.watched_sha256();
+  Result<Recipe> recipe = MakeRecipe(env, options, keep.watched_plugin, job, {});
+  if (!recipe) return keep;  // a side file may exist only on the workers
+  AddNamedFiles(env, options, job, plugin.copy.source(), *recipe);
+  keep.named_files = DigestOfVersions(recipe->named_files);
+  keep.side_files = DigestOfVersions(recipe->side_files);
+  return keep;
+}
+
+KeptPlan::KeptPlan(const RunSite& site, const RunOptions& options, const JobInputs& inputs,
+                   wire::JobConfig& config)
+    : site_(site),
+      options_(options),
+      prefix_(KeptPrefixOf(config)),
+      names_(ListKeptWork(site.in.env, config.writing.output_dir)) {
+  if (inputs.is_forced || (!options.resume && !config.labels.contains(kRecipeLabel))) return;
+  FindKeptWork(config);
+  earlier_ = kept_;
+  if (site.like && config.resume_from.value != 0) {
+    earlier_ = WithoutSecrets(site.like->spec.config);
+    // These jobs have no map outputs on this cluster.
+    if (site.local || site.like->id.local() || wire::BroadcastOf(*earlier_))
+      config.resume_from = {};
+  } else if (!site.local && !inputs.is_repetition && config.shuffle.reducers > 0) {
+    FindFailedJob(config);
+  }
+}
+
+void KeptPlan::FindKeptWork(const wire::JobConfig& config) {
+  const std::string& out = config.writing.output_dir;
+  for (const std::string& name : names_) {
+    std::optional<wire::JobConfig> job = ReadJobNote(site_.in.env, KeptDirectory(out, name));
+    if (!job && KeepsFilesAtOnce(config) && name.starts_with(prefix_))
+      job = JobOfKeptName(name, config);
+    if (!job || !MayContinue(*job, config, options_.resume)) continue;
+    const KeptTasks tasks = CountKeptTasks(site_.in.env, out, name);
+    if (tasks.total() <= tasks_.total()) continue;
+    kept_ = std::move(job);
+    tasks_ = tasks;
+  }
+}
+
+// Finds this user's newest job with the same output whose map outputs may be on the workers. It
+// need not have any yet, because workers may still be returning after a restart.
+void KeptPlan::FindFailedJob(wire::JobConfig& config) {
+  std::pair<bool, JobId> best;  // whether it has map outputs, and the job
+  for (const wire::JobState state : {wire::JobState::kFailed, wire::JobState::kKilled}) {
+    const auto listed = site_.cluster->Ask<wire::ListJobsResponse>(wire::ListJobsRequest{
+        .user = config.user, .state = state, .limit = UINT32_MAX, .mine = true});
+    if (!listed) continue;
+    for (const wire::JobView& job : listed->jobs) {
+      if (job.output_dir == config.writing.output_dir && job.map.done > 0 && job.reduce.total > 0)
+        best = std::max(best, std::pair(job.kept_maps > 0, job.id));
+    }
+  }
+  if (best.second.value == 0) return;
+  const Result<wire::JobConfig> failed = FetchConfig(*site_.cluster, best.second);
+  if (!failed || !MayContinue(*failed, config, options_.resume)) return;
+  config.resume_from = best.second;
+  if (!earlier_) earlier_ = WithoutSecrets(*failed);
+}
+
+bool KeptPlan::Follow(wire::JobConfig& config) const {
+  if (!earlier_ || (earlier_->shuffle.reducers == 0) != (config.shuffle.reducers == 0))
+    return false;
+  const auto differs = [&](const char* label) {
+    return LabelOf(earlier_->labels, label) != LabelOf(config.labels, label);
+  };
+  // With another recipe, the user may have dropped an option to get the automatic choice.
+  if ((!options_.resume && differs(kRecipeLabel)) || differs(kPartSizeLabel)) return false;
+  if (!options_.reducers) config.shuffle.reducers = earlier_->shuffle.reducers;
+  const wire::SplitConfig& given = options_.config.splits;
+  if ((options_.split_given && given.split_bytes != earlier_->splits.split_bytes) ||
+      given.split_lines != earlier_->splits.split_lines || config.reading != earlier_->reading ||
+      config.splits.per_file != earlier_->splits.per_file)
+    return false;
+  std::vector<uint64_t> values;
+  ForEachPlanSetting(*earlier_, [&](uint64_t value) { values.push_back(value); });
+  auto next = values.begin();
+  ForEachPlanSetting(config,
+                     [&]<class Number>(Number& own) { own = static_cast<Number>(*next++); });
+  return true;
+}
+
+void KeptPlan::ContinueKeptWork(wire::JobConfig& config) const {
+  if (!kept_) return;
+  const wire::JobConfig own = WithoutSecrets(config);
+  const bool is_proven_by_name = kept_->plan.keep.parts.empty();  // see JobOfKeptName()
+  const std::string parts_differ = is_proven_by_name ? "" : WhyPartsDiffer(*kept_, own);
+  const std::string maps_differ = is_proven_by_name ? "" : WhyMapsDiffer(*kept_, own);
+  const uint64_t reused =
+      (parts_differ.empty() ? tasks_.with_parts : 0) + (maps_differ.empty() ? tasks_.in_copies : 0);
+  const Console& console = site_.in.console;
+  if (reused < tasks_.total()) {
+    console.Note(StrCat(site_.context, "repeating ",
+                        FormatCounted(tasks_.total() - reused, "finished task"),
+                        " of an earlier job: ", parts_differ));
+  }
+  if (reused == 0) return;
+  console.Note(StrCat(site_.context, "reusing ", FormatCounted(reused, "finished task"),
+                      " of an earlier job",
+                      KeepsFilesAtOnce(config) ? "" : ", except any whose input has changed"));
+  config.plan.keep.name = kept_->plan.keep.name;
+  config.plan.keep.continues = true;
+  if (parts_differ.empty() && !is_proven_by_name) config.plan.keep.parts = kept_->plan.keep.parts;
+}
+
+void KeptPlan::Conclude(wire::JobConfig& config) const {
+  Follow(config);
+  // Another sample may give other cuts, but any cuts give a sorted output.
+  if (earlier_ && !config.plan.range_bounds.empty()) {
+    wire::JobConfig same_cuts = WithoutSecrets(config);
+    same_cuts.plan.range_bounds = earlier_->plan.range_bounds;
+    if (WhyMapsDiffer(*earlier_, same_cuts).empty())
+      config.plan.range_bounds = earlier_->plan.range_bounds;
+  }
+  // A job with --job-dir has unknown side effects. Redoing a copy task is as fast as verifying it.
+  const bool is_temporary =
+      site_.prints_output || (wire::IsCheckJob(config) && !config.labels.contains(kRecipeLabel));
+  if (is_temporary || !config.code.job_dir.empty() || wire::IsCopyJob(config)) return;
+  wire::Keeping& keep = config.plan.keep;
+  keep.parts = ToHex64(RandomSeed());
+  keep.name = prefix_ + keep.parts;
+  ForEachPlanSetting(config, [&](uint64_t value) { keep.name += StrCat("-", value); });
+  ContinueKeptWork(config);
+  keep.replaces = names_.size() > (keep.continues ? 1 : 0);
+  config.plan.kept_plugin = config.code.plugin_sha256;
+  if (KeepsFilesAtOnce(config)) config.plan.kept_name = keep.name;
+  if (options_.resume && !kept_ && config.resume_from.value == 0 &&
+      !config.labels.contains(kRecipeLabel)) {
+    site_.in.console.Note(StrCat("no finished task of this job is kept in ",
+                                 Printable(options_.output, 4096), ". Every task runs"));
+  }
+}
+
+}  // namespace mr::submit

@@ -1,0 +1,49 @@
+// Decides which finished work of earlier jobs a job continues, and under which name it keeps its
+// own (common/output/kept_work.h). Writes nothing.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/output/kept_work.h"
+#include "common/wire/job.h"
+#include "submit/stages/run_job.h"
+
+namespace mr::submit {
+
+// Sets only the digests, which identify the job's code and side files.
+wire::Keeping IdentifyCode(Env& env, const RunOptions& options, const LoadedPlugin& plugin,
+                           const PluginJob& job);
+
+class KeptPlan {
+ public:
+  // Looks for earlier work in the output directory and on the cluster, and may set
+  // config.resume_from. `config` must have its labels and the result of IdentifyCode().
+  KeptPlan(const RunSite& site, const RunOptions& options, const JobInputs& inputs,
+           wire::JobConfig& config);
+
+  // The job that this one continues, or null. Its parameters and variables may be digests.
+  const wire::JobConfig* earlier() const { return earlier_ ? &*earlier_ : nullptr; }
+
+  // Finished tasks fit only the splits and partitions of their own job. So call this after each
+  // step that chooses them. Returns whether the splits are now those of earlier().
+  bool Follow(wire::JobConfig& config) const;
+  // Call it when `config` is otherwise complete. Names its kept work, and tells what is reused.
+  void Conclude(wire::JobConfig& config) const;
+
+ private:
+  void FindKeptWork(const wire::JobConfig& config);
+  void FindFailedJob(wire::JobConfig& config);
+  void ContinueKeptWork(wire::JobConfig& config) const;
+
+  const RunSite& site_;
+  const RunOptions& options_;
+  const std::string prefix_;        // of a new name
+  std::vector<std::string> names_;  // of all kept work in the output directory
+  std::optional<wire::JobConfig> earlier_;
+  std::optional<wire::JobConfig> kept_;  // the job whose kept work may fit
+  KeptTasks tasks_;                      // of kept_
+};
+
+}  // namespace mr::submit
