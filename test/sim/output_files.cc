@@ -227,10 +227,9 @@ Result<std::vector<wire::OutputFile>> OutputFiles::Publish(const wire::Assignmen
   std::unique_ptr<worker::OutputWriter>& writer = writers_.at(assignment.attempt);
   const JobId job = assignment.attempt.task.job;
   const worker::OutputLayout layout(job, ConfigOf(assignment));
-  const std::string part =
-      JoinPath(assignment.config.writing.overwrite ? JoinPath(layout.job, worker::kNewDirectory)
-                                                   : layout.out,
-               PartName(assignment.attempt.task));
+  const std::string part = JoinPath(
+      assignment.config.writing.overwrite ? JoinPath(layout.job, kNewDirectory) : layout.out,
+      PartName(assignment.attempt.task));
   const std::string before = Read(part);  // from an earlier attempt with a granted commit
   auto files = Watch(assignment, [&] {
     if (sick) FailSoon();

@@ -87,6 +87,7 @@ wire::ReduceWork SourceFeed::WorkFor(const JobEntry& job, const JobRun& run,
       << "the outputs of " << ToString(job.id) << " have changed without news";
   wire::ReduceWork work{partition, listed.sources, listed.position, run.pool.maps_done()};
   work.restoring = run.copies.restoring;
+  if (work.complete) work.maps_digest = run.MapsDigest(job, partition);
   CHECK(!work.complete ||
         work.sources.size() + run.pool.given_up_count(Phase::kMap) == job.maps.size())
       << "a reduce of " << ToString(job.id) << " lacks sources: " << work.sources.size() << " of "
@@ -107,6 +108,7 @@ wire::SourceUpdate SourceFeed::MakeUpdate(const AttemptId& reduce, uint64_t posi
   update.position = upto;
   update.complete = upto == end && run.pool.maps_done();
   update.restoring = run.copies.restoring;
+  if (update.complete) update.maps_digest = run.MapsDigest(job, reduce.task.index);
   // The update contains the present state, so a repeated or late update does no harm.
   for (const uint32_t map :
        std::set<uint32_t>(changes.begin() + static_cast<std::ptrdiff_t>(begin),

@@ -74,12 +74,13 @@ struct JobRun {
   DurationSample map_durations;  // without maps that were taken over
   DurationSample reduce_durations;
   uint64_t input_bytes = 0;
-  uint64_t input_bytes_done = 0;  // of completed maps
-  HotGroups hot_groups;           // of completed maps
-  uint64_t ordered_bytes = 0;     // the map output by which the reduces are ordered
-  uint64_t finish_bytes = 0;      // see FinishBytesOf
-  uint64_t reported_bytes = 0;    // see ReportedBytes
-  uint64_t config_changes = 0;    // in this life of the coordinator
+  uint64_t input_bytes_done = 0;       // of completed maps
+  HotGroups hot_groups;                // of completed maps
+  std::vector<uint64_t> band_digests;  // of completed maps: see MapsDigest()
+  uint64_t ordered_bytes = 0;          // the map output by which the reduces are ordered
+  uint64_t finish_bytes = 0;           // see FinishBytesOf
+  uint64_t reported_bytes = 0;         // see ReportedBytes
+  uint64_t config_changes = 0;         // in this life of the coordinator
   int64_t cpu_ms = 0;
   uint64_t peak_memory_bytes = 0;
   wire::TimeUse time_use;  // of an active job: only since this coordinator began to lead
@@ -117,6 +118,8 @@ struct JobRun {
   void ForgetCounters(const JobEntry& job, const wire::Counters& discarded);
   // Orders the reduces by the sums of their partitions. Call it when a map has ended for good.
   void OrderReduces(const JobEntry& job);
+  // wire::ReduceWork::maps_digest, or 0 if the job keeps no work.
+  uint64_t MapsDigest(const JobEntry& job, uint32_t partition) const;
   void CountReduce(const Completion& completion);
   void UncountReduce(const JobEntry& job, const Completion& completion);
   void CountTimeUse(const wire::TimeUse& attempt);

@@ -250,7 +250,8 @@ void Lifecycle::Win(Worker& worker, const wire::AttemptOutcome& outcome) {
   if (task.phase == Phase::kMap) {
     ConfirmFollowers(task, std::get<wire::MapResult>(*outcome.result).rows);
     difference = AuditMap(core_.state(), id, std::get<wire::MapResult>(*outcome.result));
-    const bool taken_over = core_.takeovers.SourceOf(task) != nullptr;
+    const bool taken_over = core_.takeovers.SourceOf(task) != nullptr ||
+                            outcome.counters.contains("mr.reused_map_tasks");
     wire::MapResult result = std::get<wire::MapResult>(*outcome.result);
     FitSkipped(job.spec.config, task, run.finish_bytes, result.skipped);
     wire::Counters counters = outcome.counters;

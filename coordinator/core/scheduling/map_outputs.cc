@@ -182,8 +182,8 @@ void MapOutputs::KeepOnly(Worker& worker, const std::vector<AttemptId>& inventor
         job->map_only())
       continue;
     const bool ended = job->stage == JobStage::kEnded;
-    const bool is_output = attempt.task.phase == Phase::kMap && task->completion &&
-                           task->completion->attempt == attempt;
+    const bool is_output = attempt.task.phase == Phase::kMap && task->Latest() != nullptr &&
+                           task->Latest()->attempt == attempt;
     const bool in_time =
         !ended || core_.now.mono < core_.history.EndOf(job->id) + core_.options.keep_failed;
     if (!is_output || !in_time || core_.options.keep_failed <= Duration{0}) continue;
@@ -194,6 +194,13 @@ void MapOutputs::KeepOnly(Worker& worker, const std::vector<AttemptId>& inventor
       worker.jobs.insert(job->id);
   }
   Release(core_.takeovers.KeepOnly(worker.id, std::move(kept)));
+  // A job may have resumed these outputs' job before this worker, or this leader, was back.
+  for (const JobId id : core_.active) {
+    const JobEntry& job = core_.JobOf(id);
+    if (job.stage != JobStage::kActive || worker.taken_out) continue;
+    const auto reusable = core_.takeovers.Find(job.spec, job.plan, core_.state(), {worker.id});
+    core_.takeovers.Reserve(id, reusable.maps, core_.RunOf(id).pool, core_.now.mono);
+  }
 }
 
 void MapOutputs::Drop(Worker& worker, JobId job) {
@@ -211,7 +218,16 @@ void MapOutputs::Drop(JobId job) {
   for (Worker& worker : core_.workers.workers()) Drop(worker, job);
 }
 
-void MapOutputs::DropAll(const Worker& worker) { Release(core_.takeovers.Lose(worker.id)); }
+void MapOutputs::DropAll(const Worker& worker) {
+  const std::vector<TaskId> maps = core_.takeovers.Lose(worker.id);
+  Release(maps);
+  std::map<JobId, size_t> counts;
+  for (const TaskId& map : maps) ++counts[map.job];
+  for (const auto& [job, count] : counts) {
+    core_.RunOf(job).Warn(StrCat("cannot reuse ", Counted(count, "map output"), " from ",
+                                 worker.info.name, ", which is lost"));
+  }
+}
 
 void MapOutputs::DropExpired() {
   for (Worker& worker : core_.workers.workers()) {
@@ -223,6 +239,20 @@ void MapOutputs::DropExpired() {
 }
 
 void MapOutputs::DropEarlier(const TaskId& map) {
+  // An aborted attempt may not have touched the output. But its worker may also abort every one.
+  constexpr size_t kTakeoverTriesMax = 3;
+  const Takeovers::Source* source = core_.takeovers.SourceOf(map);
+  if (source == nullptr) return;
+  const TaskEntry& entry = core_.state().At(map);
+  if (!entry.completion && entry.failures.empty() &&
+      core_.TaskOf(map).attempts.size() < kTakeoverTriesMax &&
+      core_.takeovers.KeptBy(source->holder).contains(source->attempt)) {
+    const std::map<uint32_t, Takeovers::Source> again{{map.index, *source}};
+    core_.takeovers.Unlink(map);
+    if (core_.JobOf(map.job).stage == JobStage::kActive)
+      core_.takeovers.Reserve(map.job, again, core_.RunOf(map.job).pool, core_.now.mono);
+    return;
+  }
   const std::optional<Takeovers::Source> earlier = core_.takeovers.Finish(map);
   if (!earlier) return;
   Worker& holder = core_.workers.At(earlier->holder);

@@ -58,7 +58,7 @@ class MapOutputs {
   void DropAll(const Worker& worker);  // the worker is lost
   void DropExpired();
   // An attempt of the map has ended. If it was to reuse an earlier output, that output has been
-  // renamed or is no longer needed.
+  // renamed or is no longer needed, unless the attempt was aborted.
   void DropEarlier(const TaskId& map);
 
  private:

@@ -62,7 +62,9 @@ void MapOutputs::OrderCopies(Worker& worker, wire::ReportResponse& response) {
   }
   if (!outputs.empty()) {
     for (auto& maps : core_.copies.Plan(worker.id, std::move(outputs), IsLeaving(worker))) {
-      core_.copies.Open(worker.id, core_.options.epoch, MakeCopyOrder(std::move(maps)));
+      wire::CopyOrder order = MakeCopyOrder(std::move(maps));
+      order.results = SealResultsOf(core_.JobOf(order.maps.front().task.job), order.maps);
+      core_.copies.Open(worker.id, core_.options.epoch, std::move(order));
     }
   }
   response.copies = core_.copies.OpenFor(worker.id);

@@ -438,6 +438,7 @@ wire::Assignment Scheduler::MakeAssignment(const AttemptId& id, const Worker& wo
   wire::Assignment assignment = BeginAssignment(core_, id);
   assignment.work = MakeWork(job, id.task);
   assignment.earlier = core_.takeovers.OutputFor(id, worker.id, core_.state());
+  assignment.output_was_lost = id.task.phase == Phase::kMap && job.At(id.task).Latest() != nullptr;
   // Once a map has completed, the job has claimed its output directory.
   if (job.maps_completed == 0) assignment.earlier_writers = EarlierWriters(core_.state(), job);
   return assignment;

@@ -96,7 +96,7 @@ void FillWorkers(const CoreContext& core, const JobEntry& job, const LiveWorkers
     if (kept == end) continue;
     view.kept_until_unix_ms = KeptUntil(core, job);
     // An output is taken over by a task on its worker.
-    if (IsUsable(core, core.workers.At(worker)))
+    if (IsUsable(core, core.workers.At(worker)) && !core.IsSilent(core.workers.At(worker)))
       view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
   }
 }

@@ -401,17 +401,18 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
                                      assignment.config, assignment.earlier_writers);
     if (!taken) return tl::unexpected(FailureOfOutput(taken.error()));
     has_output_ = true;
-    RemoveStaleWork(context);
+    BeginKeeping(context);
   }
-  auto adopted = AdoptEarlierWork(env_, hello_, context);
+  EarlierWork earlier(context);
+  auto adopted = earlier.Adopt(env_, hello_);
   if (!adopted) return tl::unexpected(std::move(adopted).error());
-  if (*adopted) return wire::AttemptResult(std::move(**adopted));
+  if (*adopted) return std::move(**adopted);
   auto job = FindJob(context);
   if (!job) return tl::unexpected(std::move(job).error());
   if (const auto* map = std::get_if<wire::MapWork>(&assignment.work)) {
     auto result = RunMapAttempt(context, **job, *map);
     if (!result) return tl::unexpected(std::move(result).error());
-    if (const Status kept = KeepForLaterJobs(context, *result); !kept)
+    if (const Status kept = earlier.Keep(*result); !kept)
       return tl::unexpected(FailureOfOutput(kept.error()));
     return wire::AttemptResult(std::move(*result));
   }
@@ -423,6 +424,7 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
   auto result =
       RunReduceAttempt(context, **job, std::get<wire::ReduceWork>(assignment.work), fetch);
   if (!result) return tl::unexpected(std::move(result).error());
+  earlier.Keep(*result);
   return wire::AttemptResult(std::move(*result));
 }
 

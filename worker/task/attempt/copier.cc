@@ -11,6 +11,7 @@
 #include "common/base/strings.h"
 #include "common/io/paths.h"
 #include "common/io/private_files.h"
+#include "common/output/kept_work.h"
 #include "common/store/store_env.h"
 #include "common/wire/codec.h"
 #include "worker/process/key_board.h"
@@ -125,6 +126,11 @@ Status ServeCopy(Env& env, FrameSocket& link, const wire::TaskHello& hello,
     });
   };
   const Result<uint64_t> size = copy();
+  if (size && !order.results.empty()) {  // only a later job needs this note
+    [[maybe_unused]] const Status noted =
+        WriteNoteOfJob(*stores, config.writing.output_dir, job,
+                       StrCat(order.name, kCopyResultsSuffix), order.results);
+  }
   outcome.size_bytes = size.value_or(0);
   if (!size) outcome.error = size.error().text;
   Status sent = link.Send(wire::Encode(wire::FromTaskMessage{outcome}));
