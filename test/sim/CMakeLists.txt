@@ -2,7 +2,8 @@ mr_room(mr_test_world SOURCES world.cc DEPS mr_common_base)
 
 # Whole clusters in virtual time, with the real cores, log and output code.
 add_library(mr_test_sim OBJECT main.cc client.cc client_history.cc client_uploads.cc cluster.cc coordinator_disk.cc coordinator_group.cc journal.cc nemesis.cc network.cc operator.cc
-  copy_store.cc fault_pairs.cc group_faults.cc member_links.cc options.cc output_files.cc overrides.cc replay.cc shrink.cc waste_check.cc worker_node.cc worker_tasks.cc)
+  copy_store.cc fault_pairs.cc group_faults.cc member_links.cc options.cc output_files.cc output_files_kept.cc overrides.cc replay.cc shrink.cc waste_check.cc
+  worker_files.cc worker_node.cc worker_tasks.cc)
 target_link_libraries(mr_test_sim PRIVATE mr_flags mr_test_group mr_test_linearizability mr_test_coordinator mr_test_support mr_coordinator_raft
   mr_worker_agent_core mr_worker_output mr_submit_request CLI11::CLI11)
 add_executable(mr_sim coordinator_node.cc $<TARGET_OBJECTS:mr_test_sim>)

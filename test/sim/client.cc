@@ -90,6 +90,9 @@ void Cluster::DrawKind(Wanted& job) {
   } else if (random.Chance(options_.pauses)) {
     config.faults.on_failure = wire::OnFailure::kPause;
     Poison(job, 0);
+  } else if (random.Chance(options_.fails_late)) {
+    job.fails_late = job.may_fail = true;
+    config.faults.max_attempts = 4;
   }
   if (random.Chance(options_.tied))
     config.limits.tie_ms = 5000 + static_cast<int64_t>(random.Below(10'000));
@@ -123,6 +126,13 @@ void Cluster::PlanJobs() {
     if (last && options_.killed_job)
       world_.After(world_.Uniform({}, options_.chaos), nullptr,
                    [this, i] { wanted_[i].kill = true; });
+  }
+  // Another job in the same directory would remove the kept work.
+  for (Wanted& job : wanted_) {
+    if (!options_.resumes || SharesOutput(job)) continue;
+    wire::PlanResults& plan = job.spec.config.plan;
+    plan.keep.name = plan.keep.parts = StrCat(job.nonce);
+    plan.kept_plugin = kFaultyPlugin.sha256;
   }
   for (uint32_t i = 0; i < options_.old_jobs; ++i) {
     Wanted job = PlanJob(options_.jobs + i);
@@ -312,7 +322,8 @@ void Cluster::FreeOutput(const Wanted& job) {
   Submit(std::move(again), world_.Uniform({}, seconds(2)));
 }
 
-// Submits with --resume and the fixed plugin, to reuse the outputs of the finished maps.
+// Submits with --resume and the fixed plugin, to reuse the finished tasks. The plugin stands for
+// any repair, so the job keeps its identity.
 void Cluster::SubmitAgain(const Wanted& job) {
   if (job.spec.config.resume_from.value != 0) return;
   Wanted again;
@@ -320,6 +331,11 @@ void Cluster::SubmitAgain(const Wanted& job) {
   again.maps = job.maps;
   again.spec.config.resume_from = *job.id;
   again.spec.config.code.plugin_sha256 = kMendedPlugin.sha256;
+  if (wire::PlanResults& plan = again.spec.config.plan; !plan.keep.name.empty()) {
+    output_files_.Recover(job.spec.config.writing.output_dir, *job.id);
+    plan.keep.continues = true;
+    plan.kept_plugin = kMendedPlugin.sha256;
+  }
   again.input_pages = job.input_pages;
   again.spec.config.faults.max_attempts = 100;
   again.spec.config.limits.tie_ms = 0;
@@ -375,7 +391,7 @@ void Cluster::CheckEnds() {
   for (const auto& worker : workers_) {
     if (worker->busy_slots() > 0)
       world_.Blame(StrCat(worker->endpoint(), " still has busy slots after every job has ended"));
-    for (const auto& [attempt, damaged] : worker->run_files()) {
+    for (const auto& [attempt, file] : worker->run_files()) {
       // Map outputs are kept for a while for --resume.
       if (options_.keep_failed > kTidyTime && !succeeded.contains(attempt.task.job)) continue;
       world_.Blame(StrCat(worker->endpoint(), " holds the output of ", ToString(attempt),

@@ -93,7 +93,8 @@ Verdict Cluster::Run() {
           options_.forgets ? std::vector<test::Operation>() : history_.operations(),
           convictions_,
           copy_store_.reads(),
-          pairs_};
+          pairs_,
+          waste_.counts()};
 }
 
 Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
@@ -103,7 +104,9 @@ Surroundings::Fetched Cluster::Fetch(HostId from, const std::string& endpoint,
     if (!worker->up() || worker->life()->paused) return Fetched::kSilence;
     if (!network_.Reaches(from, worker->host()) || !network_.Reaches(worker->host(), from))
       return Fetched::kSilence;
-    return worker->Serve(map);
+    const Fetched fetched = worker->Serve(map);
+    if (fetched == Fetched::kWhole) waste_.OnServed(map, worker->host());
+    return fetched;
   }
   return Fetched::kSilence;  // the process of this endpoint has ended
 }
@@ -120,8 +123,12 @@ std::optional<TaskFault> Cluster::FaultOf(const wire::Assignment& assignment) co
   if (assignment.config.code.plugin_sha256 == kMendedPlugin.sha256) return std::nullopt;
   const TaskId& task = assignment.attempt.task;
   for (const Wanted& job : wanted_) {
-    if (job.nonce == task.job.nonce && job.poisoned.contains(task.index))
+    if (job.nonce != task.job.nonce) continue;
+    if (task.phase == Phase::kMap && job.poisoned.contains(task.index))
       return job.poisoned.at(task.index);
+    if (task.phase == Phase::kReduce && job.fails_late &&
+        task.index + 1 == job.spec.config.shuffle.reducers)
+      return TaskFault::kThrows;
   }
   return std::nullopt;
 }

@@ -36,6 +36,7 @@ struct Verdict {
   std::vector<uint32_t> convictions;
   uint64_t copies_read = 0;
   FaultPairs pairs;
+  WasteCheck::Counts reuse;
 };
 
 // Clients and operators resend a request after this time without an answer.
@@ -70,6 +71,7 @@ class Cluster final : public Surroundings {
     std::deque<wire::PutBlobRequest> uploads;  // to send before any other request
     std::vector<std::string> input_pages;      // encoded; they continue spec.inputs
     std::set<uint32_t> killers;                // maps that kill their workers
+    bool fails_late = false;  // its last reduce fails with the first version of the plugin
     bool sent_away = false;   // it failed because another job held its output directory
     bool too_large = false;   // it failed because its map outputs filled small scratch disks
     bool may_fail = false;    // a failure of this job is not a bug
@@ -151,7 +153,7 @@ class Cluster final : public Surroundings {
   Network network_;
   OutputFiles output_files_;
   WasteCheck waste_{world_, options_};
-  CopyStore copy_store_{world_, waste_};
+  CopyStore copy_store_{world_, output_files_, waste_};
   Transitions transitions_;       // after the last event
   std::optional<size_t> target_;  // the transition at which the current fault is aimed
   FaultPairs pairs_;

@@ -1,7 +1,7 @@
 #include "test/sim/copy_store.h"
 
 #include <chrono>
-#include <vector>
+#include <iterator>
 
 #include "common/base/strings.h"
 
@@ -15,52 +15,61 @@ Duration CopyStore::Begin(const wire::CopyOrder& order) {
                         std::chrono::milliseconds(is_slow_ ? 20'000 : 100));
 }
 
-std::string CopyStore::Complete(const wire::CopyOrder& order, Outputs outputs) {
-  if (outputs.size() < order.maps.size()) return "an output is missing";
+std::string CopyStore::Complete(HostId host, const wire::CopyOrder& order, Outputs outputs) {
+  if (IsHiddenFrom(host)) return "the store cannot be reached";
   if (is_full_) return "the store is full";
-  for (const auto& [map, is_damaged] : outputs) {
-    if (is_damaged) waste_.OnCopyLost(map.task.job, order.name);
+  const std::string name = FullCopyName(order.maps.front().task.job, order.name);
+  if (!directories_.WriteCopy(order, name)) return "the job does not hold its output directory";
+  for (const auto& [map, output] : outputs) {
+    if (output.is_damaged) waste_.OnCopyDestroyed(name);
   }
-  files_[order.maps.front().task.job][order.name] = std::move(outputs);
+  files_[name] = std::move(outputs);
   return "";
 }
 
-std::optional<ErrorCode> CopyStore::Read(const wire::MapOutput& source) {
-  const JobId job = source.attempt.task.job;
-  const auto file = files_[job].find(source.copy);
-  if (file == files_[job].end()) return ErrorCode::kNotFound;
-  const auto output = file->second.find(source.attempt);
-  if (output == file->second.end())
-    world_.Blame(StrCat(ToString(source.attempt), " is not in the copy ", source.copy));
-  if (output == file->second.end() || output->second) return ErrorCode::kDataLoss;
+std::optional<ErrorCode> CopyStore::Read(HostId host, const wire::JobConfig& config,
+                                         const AttemptId& map, const std::string& name) {
+  if (IsHiddenFrom(host)) {
+    waste_.OnCopiesUnreachable(map.task.job);
+    // A file system that is not mounted looks empty.
+    return config.writing.output_dir.starts_with(OutputFiles::kStore) ? ErrorCode::kUnavailable
+                                                                      : ErrorCode::kNotFound;
+  }
+  const auto file = files_.find(directories_.ReadCopy(map.task.job, config, name));
+  if (file == files_.end()) return ErrorCode::kNotFound;
+  const Output& output = file->second[map.task.index];
+  if (output.digest != waste_.DigestOf(map))
+    world_.Blame(StrCat(ToString(map), " is not in the copy ", name));
+  if (output.is_damaged) return ErrorCode::kDataLoss;
   ++reads_;
   return std::nullopt;
 }
 
-// Chooses a file to damage. Its outputs share their blocks, so it counts as lost as a whole.
-CopyStore::Outputs* CopyStore::AnyFile() {
-  std::vector<std::pair<JobId, std::string>> all;
-  for (const auto& [job, files] : files_) {
-    for (const auto& [name, outputs] : files) all.emplace_back(job, name);
-  }
-  if (all.empty()) return nullptr;
-  const auto& [job, name] = all[world_.random().Below(all.size())];
-  waste_.OnCopyLost(job, name);
-  return &files_[job][name];
+bool CopyStore::Evict(const wire::CopyOrder& order) {
+  const JobId job = order.maps.front().task.job;
+  if (!directories_.EvictCopiesOf(job, order.config)) return false;
+  waste_.OnCopiesEvicted(job);
+  return true;
+}
+
+// The outputs in a file share their blocks, so any damage counts as the loss of the whole file.
+CopyStore::Outputs* CopyStore::DestroyAnyFile(std::string_view how) {
+  if (files_.empty()) return nullptr;
+  const auto file =
+      std::next(files_.begin(), static_cast<std::ptrdiff_t>(world_.random().Below(files_.size())));
+  world_.Note(StrCat("the copy ", file->first, " is ", how));
+  waste_.OnCopyDestroyed(file->first);
+  return &file->second;
 }
 
 void CopyStore::DamageOne() {
-  Outputs* file = AnyFile();
-  if (file == nullptr) return;
-  world_.Note(StrCat("the copy of ", ToString(file->rbegin()->first), " is damaged"));
-  file->rbegin()->second = true;
+  if (Outputs* file = DestroyAnyFile("damaged")) file->rbegin()->second.is_damaged = true;
 }
 
 void CopyStore::CutOne() {
-  Outputs* file = AnyFile();
+  Outputs* file = DestroyAnyFile("cut");
   if (file == nullptr) return;
-  world_.Note(StrCat("the file with the copy of ", ToString(file->begin()->first), " is cut"));
-  for (auto& [map, is_damaged] : *file) is_damaged = true;
+  for (auto& [map, output] : *file) output.is_damaged = true;
 }
 
 }  // namespace mr::sim

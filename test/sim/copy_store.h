@@ -1,5 +1,6 @@
-// The place where workers keep copies of map outputs, and its faults. It checks that no name is
-// used twice.
+// The copies of map outputs, and their faults. Each has a small file in its job's output directory,
+// which the real cleanup keeps or removes. Checks that no name is used twice, and that a copy holds
+// the records for which it is read.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,7 @@
 
 #include "common/base/result.h"
 #include "common/wire/map_copies.h"
+#include "test/sim/output_files.h"
 #include "test/sim/waste_check.h"
 #include "test/sim/world.h"
 
@@ -18,33 +20,44 @@ namespace mr::sim {
 
 class CopyStore {
  public:
-  using Outputs = std::map<AttemptId, bool>;  // true = damaged
+  struct Output {
+    uint64_t digest = 0;
+    bool is_damaged = false;
+  };
+  using Outputs = std::map<uint32_t, Output>;  // by map
 
-  CopyStore(World& world, WasteCheck& waste) : world_(world), waste_(waste) {}
+  CopyStore(World& world, OutputFiles& directories, WasteCheck& waste)
+      : world_(world), directories_(directories), waste_(waste) {}
 
-  // A worker begins to write. Returns how long that takes.
+  // A worker begins to carry out an order. Returns how long that takes.
   Duration Begin(const wire::CopyOrder& order);
   // Returns why there is no copy; empty if there is one.
-  std::string Complete(const wire::CopyOrder& order, Outputs outputs);
-  // The error of a reduce that reads this source from its copy, if there is one.
-  std::optional<ErrorCode> Read(const wire::MapOutput& source);
-  void Remove(JobId job) { files_.erase(job); }
+  std::string Complete(HostId host, const wire::CopyOrder& order, Outputs outputs);
+  // The error with which `host` fails to read the map's output from the copy `name`, if any.
+  std::optional<ErrorCode> Read(HostId host, const wire::JobConfig& config, const AttemptId& map,
+                                const std::string& name);
+  // Returns whether the job had any copies.
+  bool Evict(const wire::CopyOrder& order);
 
   // ---- faults
   void DamageOne();  // one output in one file
   void CutOne();     // all outputs of one file
   void SetFull(bool is_full) { is_full_ = is_full; }
   void SetSlow(bool is_slow) { is_slow_ = is_slow; }
+  void Hide(HostId from, Duration duration) { hidden_until_[from] = world_.elapsed() + duration; }
 
   uint64_t reads() const { return reads_; }
 
  private:
-  Outputs* AnyFile();
+  bool IsHiddenFrom(HostId host) { return world_.elapsed() < hidden_until_[host]; }
+  Outputs* DestroyAnyFile(std::string_view how);
 
   World& world_;
+  OutputFiles& directories_;
   WasteCheck& waste_;
-  std::map<JobId, std::map<std::string, Outputs>> files_;
+  std::map<std::string, Outputs> files_;  // by FullCopyName()
   std::set<std::pair<JobId, std::string>> names_;
+  std::map<HostId, Duration> hidden_until_;
   bool is_full_ = false;
   bool is_slow_ = false;
   uint64_t reads_ = 0;

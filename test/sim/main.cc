@@ -73,6 +73,7 @@ struct Totals {
   uint64_t outputs_replaced = 0;
   uint64_t copies_read = 0;
   FaultPairs pairs;
+  WasteCheck::Counts reuse;
   std::vector<uint32_t> convictions;
 };
 
@@ -88,6 +89,7 @@ bool RunSeed(const Arguments& arguments, uint64_t seed, Totals& totals) {
   totals.outputs_refused += verdict.outputs_refused;
   totals.outputs_replaced += verdict.outputs_replaced;
   totals.copies_read += verdict.copies_read;
+  for (const auto& [what, count] : verdict.reuse) totals.reuse[what] += count;
   totals.pairs.Add(verdict.pairs);
   totals.convictions.insert(totals.convictions.end(), verdict.convictions.begin(),
                             verdict.convictions.end());
@@ -130,6 +132,7 @@ int RunSeeds(const Arguments& arguments) {
       "%lu attempts found their output directory taken, %lu outputs were replaced by later jobs\n",
       totals.outputs_refused, totals.outputs_replaced);
   std::printf("%lu map outputs were read from copies\n", totals.copies_read);
+  for (const auto& [what, count] : totals.reuse) std::printf("%lu %s\n", count, what.c_str());
   if (std::vector<uint32_t>& kills = totals.convictions; !kills.empty()) {
     std::ranges::sort(kills);
     std::printf("%zu jobs failed because a task killed workers: %u in the median, at most %u\n",
@@ -150,6 +153,11 @@ int RunSeeds(const Arguments& arguments) {
   }
   if (covers && totals.copies_read == 0) {
     std::printf("FAILED: no reduce read a copy\n");
+    return 1;
+  }
+  for (const auto& [what, count] : totals.reuse) {
+    if (!covers || count > 0) continue;
+    std::printf("FAILED: no %s\n", what.c_str());
     return 1;
   }
   if (arguments.pairs && ran == arguments.seeds && !totals.pairs.Missing().empty()) {

@@ -48,11 +48,14 @@ Transitions Cluster::CurrentTransitions() const {
   return all;
 }
 
-// Schedules a fault for some of the transitions that the last event has begun.
+// Schedules a fault for some of the transitions that the last event has begun. Commits of jobs
+// are rare, so each gets one.
 void Cluster::AimAtTransitions() {
   const Transitions before = std::exchange(transitions_, CurrentTransitions());
   for (size_t kind = 0; kind < kTransitionCount; ++kind) {
-    if (before[kind] || !transitions_[kind] || !world_.random().Chance(options_.overlap)) continue;
+    if (before[kind] || !transitions_[kind] ||
+        !world_.random().Chance(kind == kJobCommit ? 1 : options_.overlap))
+      continue;
     // The steps of a transition take milliseconds or seconds, so each scale gets its share.
     const Duration within = kTransitionTimes[kind] / (1 << world_.random().Below(8));
     world_.After(world_.Uniform({}, within), nullptr, [this, kind] {
@@ -136,6 +139,16 @@ std::vector<Coordinator::Fault> Cluster::Faults() {
       {&Options::cut_copy, [this] { copy_store_.CutOne(); }},
       {&Options::fill_store, [=] { upset_store(&CopyStore::SetFull, "full"); }},
       {&Options::slow_store, [=] { upset_store(&CopyStore::SetSlow, "slow"); }},
+      {&Options::hide_copies,
+       [this] {
+         const WorkerNode* only = world_.random().Chance(0.5) ? &AnyWorker() : nullptr;
+         const Duration duration = world_.Uniform(seconds(1), seconds(45));
+         for (const auto& worker : workers_) {
+           if (only != nullptr && only != worker.get()) continue;
+           world_.Note(StrCat("w", worker->host(), " sees no copies for ", ToMs(duration), " ms"));
+           copy_store_.Hide(worker->host(), duration);
+         }
+       }},
       {&Options::clock_jump,
        [this] { AnyWorker().JumpClock(world_.Uniform(-seconds(7200), seconds(7200))); }},
       {&Options::fill_scratch,

@@ -31,6 +31,11 @@ constexpr FaultField kFaultFields[] = {
     {"long_absence", &Options::long_absence},
     {"overlap", &Options::overlap},
     {"wipe_disk", &Options::wipe_disk},
+    {"reboot", &Options::reboot},
+    {"map_memory", &Options::map_memory},
+    {"hide_copies", &Options::hide_copies},
+    {"copies_share_disk", &Options::copies_share_disk},
+    {"fails_late", &Options::fails_late},
     {"chatty", &Options::chatty},
     {"lose_power", &Options::lose_power},
     {"cut_off_write", &Options::cut_off_write},
@@ -103,11 +108,13 @@ constexpr FaultField kFaultFields[] = {
 void DrawCopyFaults(Options& o) {
   Random random(o.seed * 0x9e3779b97f4a7c15u + 2);
   o.copies_all = random.Chance(0.4);
-  for (uint32_t* weight : {&o.damage_copy, &o.cut_copy, &o.fill_store, &o.slow_store})
+  for (uint32_t* weight :
+       {&o.damage_copy, &o.cut_copy, &o.fill_store, &o.slow_store, &o.hide_copies})
     *weight = random.Chance(o.copies_all ? 0.5 : 0.1) ? 1 : 0;
   o.dies_copying = random.Chance(0.3) ? 0.1 : 0;
   o.crash_after_copy = random.Chance(0.3) ? 0.1 : 0;
   o.random_maps = random.Chance(0.4);
+  o.copies_share_disk = random.Chance(0.2);
 }
 
 void DrawOverlaps(Options& o) {
@@ -115,6 +122,8 @@ void DrawOverlaps(Options& o) {
   o.overlap = random.Chance(0.7) ? 0.5 : 0;
   o.wipe_disk = random.Chance(0.5) ? 0.5 : 0;
   o.long_absence = random.Chance(0.2) ? 1 : 0;
+  o.reboot = random.Chance(0.5) ? 0.3 : 0;
+  o.map_memory = random.Chance(0.3) ? 0.5 : 0;
 }
 
 }  // namespace
@@ -140,7 +149,7 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
   o.slots = static_cast<uint32_t>(up_to(1, 3));
   o.jobs = static_cast<uint32_t>(up_to(1, 3));
   o.max_maps = static_cast<uint32_t>(up_to(1, 10));
-  o.max_reduces = static_cast<uint32_t>(up_to(0, 4));
+  o.max_reduces = static_cast<uint32_t>(up_to(0, o.copies_all ? 7 : 4));
   o.lease = milliseconds(up_to(3000, 10'000));
   o.task_time = milliseconds(up_to(100, 4000));
   o.chaos = seconds(up_to(10, 60));
@@ -203,6 +212,7 @@ Options DrawOptions(uint64_t seed, uint32_t members) {
   o.in_store = rate(1.0);
   if (random.Chance(0.5)) o.finish_page_bytes = up_to(200, 2000);
   if (!o.forgets && random.Chance(0.2)) o.poison = rate(0.1);
+  if (o.resumes) o.fails_late = rate(1.0);
   if (seed % 8 == 7) o.small_scratch = 0.5;
   if (members == 1) return o;
   o.members = members;

@@ -61,17 +61,21 @@ struct Options {
   uint32_t kill_task = 0;  // SIGKILL of a task process from outside
 
   // Probabilities for each transition (fault_pairs.h), and for each restart of a worker.
-  double overlap = 0;    // another fault strikes during the transition
-  double wipe_disk = 0;  // the worker finds its scratch directory empty
+  double overlap = 0;     // another fault strikes during the transition
+  double wipe_disk = 0;   // the worker finds its scratch directory empty
+  double reboot = 0;      // its host has lost power, which damages a map output
+  double map_memory = 0;  // for each map output: it is in memory, until the worker saves it
 
   // Copies of map outputs: weights, then probabilities for each copy.
   uint32_t damage_copy = 0;
   uint32_t cut_copy = 0;
-  uint32_t fill_store = 0;  // for a while
-  uint32_t slow_store = 0;  // likewise
+  uint32_t fill_store = 0;   // for a while
+  uint32_t slow_store = 0;   // likewise
+  uint32_t hide_copies = 0;  // from one worker or from all, for up to 45 s
   double dies_copying = 0;
-  double crash_after_copy = 0;  // the coordinator, before it hears of the copy
-  bool copies_all = false;      // --copy-maps on
+  double crash_after_copy = 0;     // the coordinator, before it hears of the copy
+  bool copies_share_disk = false;  // with scratch space, so they can be evicted
+  bool copies_all = false;         // --copy-maps on
 
   // Only for a coordinator with several members; crashes, power losses and pauses hit one of them.
   StepCost step_cost;
@@ -118,7 +122,8 @@ struct Options {
   double may_fail = 0;  // --max-failed-tasks; up to half of the maps always fail
   // --on-failure pause, and a map that fails until the plugin is changed
   double pauses = 0;
-  double tied = 0;  // --tie, and the submitter may go away
+  double fails_late = 0;  // the last reduce always fails
+  double tied = 0;        // --tie, and the submitter may go away
   // one map task kills its worker, with probability `kills_chance` each time it runs
   double kills_worker = 0;
   double kills_chance = 0;

@@ -8,6 +8,7 @@
 #include "common/output/names.h"
 #include "common/output/receipt.h"
 #include "submit/request/leftovers.h"
+#include "worker/output/kept_results.h"
 #include "worker/output/output_layout.h"
 
 namespace mr::sim {
@@ -34,13 +35,6 @@ std::string Records(const std::vector<uint32_t>& maps) {
   return text + "\n";
 }
 
-// The job's configuration, with the real path of its output directory.
-wire::JobConfig ConfigOf(const wire::Assignment& assignment) {
-  wire::JobConfig config = assignment.config;
-  config.writing.output_dir = OutputFiles::RealPath(config.writing.output_dir);
-  return config;
-}
-
 bool IsHidden(const std::string& path) {
   return path.find(StrCat("/", kHiddenDirectory, "/")) != std::string::npos;
 }
@@ -55,16 +49,32 @@ bool IsHiddenFileOf(const std::vector<uint64_t>& nonces, const std::string& path
          });
 }
 
+// Kept work passes from job to job. In a store, its copies stay in the directory of their job.
+bool IsKeptWork(const std::string& path) {
+  return path.find("/kept/") != std::string::npos || BaseName(ParentPath(path)) == kCopiesDirectory;
+}
+
+}  // namespace
+
+wire::JobConfig OutputFiles::WithRealPath(wire::JobConfig config) {
+  config.writing.output_dir = RealPath(config.writing.output_dir);
+  return config;
+}
+
+std::string OutputFiles::HeadOfPart(const AttemptId& author) {
+  return StrCat(JobFileName(author.task.job), " ", ToString(author), "@", author.epoch, " ");
+}
+
 // A part begins with its job's name, and a claim is named after the job's nonce.
-bool IsOf(JobId job, const std::string& path, const std::string& content) {
+bool OutputFiles::IsOf(JobId job, const std::string& path, const std::string& content) const {
+  const auto heir = heirs_.find(content.substr(0, content.find('#')));
+  if (heir != heirs_.end()) return heir->second == job;
   const std::string name = JobFileName(job);
   if (BaseName(path) != kSuccessFile)
     return content.starts_with(name) || name.ends_with("-" + BaseName(path));
   const std::optional<Receipt> receipt = ParseReceipt(content);
   return receipt && receipt->job == job;
 }
-
-}  // namespace
 
 OutputFiles::OutputFiles(World& world) : world_(world) { env_.ForgetCalls(); }
 
@@ -178,6 +188,7 @@ void OutputFiles::CheckUntouched(const wire::Assignment& assignment, const Conte
   for (const auto& [path, content] : before) {
     const auto found = after.find(path);
     if (found != after.end() && found->second == content) continue;
+    if (!assignment.config.plan.keep.name.empty() && IsKeptWork(path)) continue;
     // created by a late attempt of an ended job
     if (IsHiddenFileOf(assignment.earlier_writers, path)) continue;
     if (!replaces || IsHidden(path)) {
@@ -199,9 +210,14 @@ bool OutputFiles::HasReceipt(JobId job, const std::string& out) {
 
 Status OutputFiles::Take(const wire::Assignment& assignment) {
   const std::string out = RealPath(assignment.config.writing.output_dir);
-  return Watch(assignment, [&] {
-    return worker::ClaimForJob(EnvOf(out), assignment.attempt.task.job, ConfigOf(assignment),
-                               assignment.earlier_writers);
+  return Watch(assignment, [&]() -> Status {
+    MR_RETURN_IF_ERROR(worker::ClaimForJob(EnvOf(out), assignment.attempt.task.job,
+                                           WithRealPath(assignment.config),
+                                           assignment.earlier_writers));
+    if (SharesKeptWork(assignment.config)) {
+      [[maybe_unused]] const Status noted = worker::NoteJob(EnvOf(out), assignment);
+    }
+    return {};
   });
 }
 
@@ -209,11 +225,10 @@ Status OutputFiles::Write(const wire::Assignment& assignment, const std::vector<
                           uint64_t digest) {
   const AttemptId& attempt = assignment.attempt;
   return Watch(assignment, [&]() -> Status {
-    const wire::JobConfig config = ConfigOf(assignment);
+    const wire::JobConfig config = WithRealPath(assignment.config);
     MR_ASSIGN_OR_RETURN(auto writer, worker::OutputWriter::Create(EnvOf(config.writing.output_dir),
                                                                   config, attempt));
-    const std::string text = StrCat(JobFileName(attempt.task.job), " ", ToString(attempt), "@",
-                                    attempt.epoch, " #", digest, Records(maps));
+    const std::string text = StrCat(HeadOfPart(attempt), "#", digest, Records(maps));
     MR_RETURN_IF_ERROR(writer->Main().Append(text));
     writer->Main().CountRecords(maps.size());
     MR_RETURN_IF_ERROR(writer->Finish());
@@ -226,7 +241,7 @@ Result<std::vector<wire::OutputFile>> OutputFiles::Publish(const wire::Assignmen
                                                            bool sick) {
   std::unique_ptr<worker::OutputWriter>& writer = writers_.at(assignment.attempt);
   const JobId job = assignment.attempt.task.job;
-  const worker::OutputLayout layout(job, ConfigOf(assignment));
+  const worker::OutputLayout layout(job, WithRealPath(assignment.config));
   const std::string part = JoinPath(
       assignment.config.writing.overwrite ? JoinPath(layout.job, kNewDirectory) : layout.out,
       PartName(assignment.attempt.task));
@@ -248,7 +263,7 @@ Result<std::vector<wire::OutputFile>> OutputFiles::Publish(const wire::Assignmen
 }
 
 Status OutputFiles::Finish(const wire::Assignment& assignment, bool sick) {
-  const wire::JobConfig config = ConfigOf(assignment);
+  const wire::JobConfig config = WithRealPath(assignment.config);
   return Watch(assignment, [&] {
     if (sick) FailSoon();
     const Status done =

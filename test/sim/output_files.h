@@ -7,11 +7,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "common/wire/job.h"
+#include "common/wire/map_copies.h"
 #include "test/sim/world.h"
 #include "test/support/fault_env.h"
 #include "test/support/memory_env.h"
@@ -40,6 +42,20 @@ class OutputFiles {
   // The finish task: commits the output or removes it.
   Status Finish(const wire::Assignment& assignment, bool sick);
 
+  // Copies of map outputs (output_files_kept.cc). ReadCopy returns "" if the copy is missing.
+  Status WriteCopy(const wire::CopyOrder& order, std::string_view content);
+  std::string ReadCopy(JobId job, const wire::JobConfig& config, std::string_view name);
+  bool EvictCopiesOf(JobId job, const wire::JobConfig& config);
+
+  // Kept work, as in worker/task/attempt/earlier_work.cc. Such jobs use their real paths.
+  void NoteResult(const wire::Assignment& assignment, const wire::MapResult& result,
+                  uint64_t maps_digest);
+  std::optional<wire::EarlierOutput> FindKept(const wire::Assignment& assignment,
+                                              uint64_t maps_digest);
+  Status AdoptParts(const wire::Assignment& assignment, const AttemptId& author);
+  // What a client does before it resumes a job, whose cleanup may have been abandoned.
+  void Recover(const std::string& out, JobId ended);
+
   // `mrsubmit gc --unknown`. `runs`: whether the coordinator knows the job and it has not ended.
   void RemoveLeftovers(const std::string& directory, const std::function<bool(JobId)>& runs);
 
@@ -58,6 +74,10 @@ class OutputFiles {
  private:
   using Contents = std::map<std::string, std::string>;  // by path
 
+  static wire::JobConfig WithRealPath(wire::JobConfig config);
+  static bool SharesKeptWork(const wire::JobConfig& config);
+  static std::string HeadOfPart(const AttemptId& author);
+  bool IsOf(JobId job, const std::string& path, const std::string& content) const;
   template <class Call>
   auto Watch(const wire::Assignment& assignment, Call call);
   Env& EnvOf(const std::string& path);
@@ -81,6 +101,7 @@ class OutputFiles {
   std::map<AttemptId, std::unique_ptr<worker::OutputWriter>> writers_;
   std::map<std::string, std::set<JobId>> users_;  // the jobs that have used each directory
   std::set<JobId> replaced_;                      // a later job replaced their output (--overwrite)
+  std::map<std::string, JobId> heirs_;  // the jobs that have adopted parts, by HeadOfPart()
   uint64_t refused_ = 0;
 };
 

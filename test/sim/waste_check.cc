@@ -2,17 +2,40 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 #include <variant>
 
 #include "common/base/strings.h"
+#include "common/output/copy_place.h"
 
 namespace mr::sim {
 namespace {
 
 // How long a job waits for a busy or drained worker that has kept a map output for it.
 constexpr Duration kResumePatience = std::chrono::seconds(30);
+// How long a job waits at least for copies that its workers cannot read.
+constexpr Duration kCopyPatience = std::chrono::seconds(30);
+
+constexpr char kRerunMaps[] = "finished maps ran again with a reason";
+constexpr char kRestoredOutputs[] = "map outputs were restored from copies and served";
+constexpr const char* kAdoptions[] = {"map outputs of failed jobs were adopted from workers",
+                                      "map outputs of failed jobs were adopted from copies",
+                                      "parts of failed jobs were adopted"};
 
 }  // namespace
+
+std::string FullCopyName(JobId job, const std::string& name) {
+  const bool is_inherited = name.starts_with('j');
+  return is_inherited ? name : CopyPlace{job, "", ""}.KeptName(name);
+}
+
+WasteCheck::WasteCheck(World& world, const Options& options)
+    : world_(world),
+      options_(options),
+      absences_(world, options.lease),
+      counts_{{kRerunMaps, 0}, {kRestoredOutputs, 0}} {
+  for (const char* adoption : kAdoptions) counts_[adoption] = 0;
+}
 
 // ---- the coordinator ----------------------------------------------------------------------------
 
@@ -23,9 +46,15 @@ void WasteCheck::OnRecord(const wire::Record& record) {
     unacknowledged_.insert(reduce->attempt);
   } else if (const auto* copied = std::get_if<wire::MapsCopied>(&record.body)) {
     for (const AttemptId& output : copied->maps)
-      outputs_.at(AuthorOf(output)).copies.emplace(output.task.job, copied->copy);
+      outputs_.at(AuthorOf(output)).copies.insert(FullCopyName(output.task.job, copied->copy));
+  } else if (const auto* dropped = std::get_if<wire::CopiesDropped>(&record.body)) {
+    for (const AttemptId& output : dropped->maps) OnCopiesDropped(output);
   } else if (const auto* submitted = std::get_if<wire::JobSubmitted>(&record.body)) {
-    jobs_[submitted->job] = {submitted->spec.config.resume_from, absences_.Uptime()};
+    const wire::JobConfig& config = submitted->spec.config;
+    jobs_[submitted->job] = {config.resume_from, !config.plan.keep.name.empty(),
+                             absences_.Uptime()};
+  } else if (const auto* changed = std::get_if<wire::JobChanged>(&record.body)) {
+    if (changed->plugin_sha256) jobs_.at(changed->job).keeps_work = false;
   } else if (const auto* finishing = std::get_if<wire::JobFinishing>(&record.body)) {
     jobs_.at(finishing->job).stopped = absences_.Uptime();
   }
@@ -55,52 +84,68 @@ void WasteCheck::OnAssigned(const AttemptId& attempt) {
   if (!assigned_.insert(attempt).second) return;
   const std::optional<AttemptId> finished = FindFinished(attempt.task);
   if (!finished) return;
-  if (FindReplica(*finished).empty()) {
-    // Retries and backups of this attempt need no reason of their own.
-    finished_.erase(finished->task);
-    repeated_.insert(attempt.task);
-  } else {
+  if (FindReplica(*finished, attempt.task.job).empty())
+    AllowRerun(attempt.task);
+  else
     needless_[attempt] = *finished;
-  }
+}
+
+// Until the task is finished again, retries and backup attempts need no reason of their own.
+void WasteCheck::AllowRerun(const TaskId& task) {
+  finished_.erase(task);
+  repeated_.insert(task);
+  if (task.phase == Phase::kMap) ++counts_[kRerunMaps];
 }
 
 // The attempt that has finished this task, in its own job or in the one that it resumes.
 std::optional<AttemptId> WasteCheck::FindFinished(const TaskId& task) const {
   if (const auto own = finished_.find(task); own != finished_.end()) return own->second;
-  const Job& job = jobs_.at(task.job);
-  const auto earlier = finished_.find({job.resumes, task.phase, task.index});
-  if (earlier == finished_.end() || repeated_.contains(task) || has_collected_) return std::nullopt;
-  const Duration now = absences_.Uptime();
-  if (now - jobs_.at(job.resumes).stopped.value_or(now) >= options_.keep_failed ||
-      now - job.submitted >= kResumePatience)
-    return std::nullopt;
+  const auto earlier = finished_.find({jobs_.at(task.job).resumes, task.phase, task.index});
+  if (earlier == finished_.end() || repeated_.contains(task)) return std::nullopt;
   return earlier->second;
 }
 
-std::string WasteCheck::FindReplica(const AttemptId& finished) const {
+std::string WasteCheck::FindReplica(const AttemptId& finished, JobId job) const {
+  const Job& owner = jobs_.at(finished.task.job);
+  const bool is_kept = job == finished.task.job || (owner.keeps_work && jobs_.at(job).keeps_work);
   const auto found = outputs_.find(AuthorOf(finished));
   // No fault destroys a part of the job's output.
-  if (found == outputs_.end()) return IsStale(finished) ? "" : "its part was valid";
+  if (found == outputs_.end())
+    return is_kept && !IsStale(finished, job) ? "its part was valid" : "";
   const MapOutput& output = found->second;
   if (!output.is_lost && output.is_deleted)
     return StrCat("w", output.host, " has deleted its output without a reason");
-  if (!output.is_lost && !absences_.IsAbsent(output.host))
+  if (!output.is_lost && !absences_.IsAbsent(output.host) && !HasExpired(output))
     return StrCat("its output is on w", output.host);
-  for (const CopyId& copy : output.copies) {
-    if (!lost_copies_.contains(copy)) return StrCat("its copy ", copy.second, " was intact");
+  if (!is_kept || owner.has_evicted || jobs_.at(job).has_evicted) return "";
+  for (const std::string& copy : output.copies) {
+    if (!lost_copies_.contains(copy)) return StrCat("its copy ", copy, " was intact");
   }
   return "";
 }
 
+// Whether the file belongs to a failed job, and need no longer be kept or waited for.
+bool WasteCheck::HasExpired(const MapOutput& output) const {
+  const std::optional<Duration> stopped = jobs_.at(output.job).stopped;
+  if (!stopped) return false;
+  const Duration now = absences_.Uptime();
+  return has_collected_ || now - *stopped >= options_.keep_failed ||
+         std::ranges::any_of(jobs_, [&](const auto& job) {
+           return job.second.resumes == output.job && now - job.second.submitted >= kResumePatience;
+         });
+}
+
 // Whether a map has had to run again, and has written other records than the reduce has read.
-bool WasteCheck::IsStale(const AttemptId& reduce) const {
-  const auto inputs = inputs_.find(AuthorOf(reduce));
+bool WasteCheck::IsStale(const AttemptId& reduce, JobId job) const {
+  const AttemptId author = AuthorOf(reduce);
+  const auto inputs = inputs_.find(author);
   if (inputs == inputs_.end()) return false;
-  return std::ranges::any_of(inputs->second, [this](const AttemptId& read) {
-    return std::ranges::any_of(outputs_, [&](const auto& other) {
-      const TaskId& map = other.first.task;
-      return map == read.task && repeated_.contains(map) && other.second.digest != DigestOf(read);
-    });
+  std::map<uint32_t, uint64_t> read;
+  for (const AttemptId& map : inputs->second) read[map.task.index] = DigestOf(map);
+  return std::ranges::any_of(outputs_, [&](const auto& output) {
+    const TaskId& map = output.first.task;
+    const bool is_rerun = map.job == author.task.job ? repeated_.contains(map) : map.job == job;
+    return is_rerun && output.second.digest != read[map.index];
   });
 }
 
@@ -110,11 +155,8 @@ void WasteCheck::OnExecuted(const AttemptId& attempt) {
   const auto repeats = needless_.extract(attempt);
   if (!repeats) return;
   // A result that the attempt was to adopt may have been destroyed since the assignment.
-  const std::string replica = FindReplica(repeats.mapped());
-  if (replica.empty()) {
-    repeated_.insert(attempt.task);
-    return;
-  }
+  const std::string replica = FindReplica(repeats.mapped(), attempt.task.job);
+  if (replica.empty()) return AllowRerun(attempt.task);
   world_.Blame(StrCat("waste: ", ToString(attempt), " repeats ", ToString(repeats.mapped()),
                       ", but ", replica));
 }
@@ -122,11 +164,15 @@ void WasteCheck::OnExecuted(const AttemptId& attempt) {
 void WasteCheck::OnMapOutput(const AttemptId& map, HostId host, uint64_t digest) {
   const bool is_unreachable = std::ranges::any_of(
       unreachable_, [host](const auto& failure) { return failure.second == host; });
-  outputs_[map] = {.host = host, .digest = digest, .is_lost = is_unreachable};
+  outputs_[map] = {.digest = digest, .host = host, .job = map.task.job, .is_lost = is_unreachable};
 }
 
-void WasteCheck::OnAdopted(const AttemptId& attempt, const AttemptId& earlier) {
+void WasteCheck::OnAdopted(const AttemptId& attempt, const AttemptId& earlier, Source source) {
   authors_[attempt] = AuthorOf(earlier);
+  ++counts_[kAdoptions[static_cast<size_t>(source)]];
+  if (source == Source::kWorker) outputs_.at(AuthorOf(earlier)).job = attempt.task.job;
+  // The copy takes the place of a file that a worker has kept.
+  if (source == Source::kCopy) outputs_.at(AuthorOf(earlier)).is_lost = true;
 }
 
 void WasteCheck::OnRead(const AttemptId& reduce, const AttemptId& map) {
@@ -140,12 +186,33 @@ AttemptId WasteCheck::AuthorOf(const AttemptId& attempt) const {
 
 // ---- files --------------------------------------------------------------------------------------
 
-void WasteCheck::OnDestroyed(const AttemptId& map) { outputs_.at(AuthorOf(map)).is_lost = true; }
-
-void WasteCheck::OnDeleted(const AttemptId& map) {
+void WasteCheck::OnDestroyed(const AttemptId& map, HostId host) {
   MapOutput& output = outputs_.at(AuthorOf(map));
+  if (output.host == host) output.is_lost = true;
+}
+
+void WasteCheck::OnDeleted(const AttemptId& map, HostId host) {
+  MapOutput& output = outputs_.at(AuthorOf(map));
+  if (output.host != host) return;
   output.is_deleted = true;
-  if (absences_.IsAbsent(output.host)) output.is_lost = true;
+  if (absences_.IsAbsent(host) || HasExpired(output) ||
+      (output.may_release && !output.copies.empty()))
+    output.is_lost = true;
+}
+
+void WasteCheck::OnRestored(const AttemptId& map, HostId host) {
+  MapOutput& output = outputs_.at(AuthorOf(map));
+  output.restored_on.insert(host);
+  output.may_release = true;
+}
+
+void WasteCheck::OnServed(const AttemptId& map, HostId host) {
+  MapOutput& output = outputs_.at(AuthorOf(map));
+  if (output.restored_on.erase(host) == 0) return;
+  ++counts_[kRestoredOutputs];
+  output.host = host;
+  output.job = map.task.job;
+  output.is_lost = output.is_deleted = false;
 }
 
 void WasteCheck::OnUnreachable(HostId host, const AttemptId& reduce) {
@@ -155,12 +222,28 @@ void WasteCheck::OnUnreachable(HostId host, const AttemptId& reduce) {
   }
 }
 
-// The outputs of failed jobs give way to running jobs.
+// Outputs that have a copy, and those of failed jobs, give way to running tasks.
 void WasteCheck::OnScratchFull(HostId host) {
   for (auto& [map, output] : outputs_) {
-    if (output.host == host && !output.is_deleted && jobs_.at(map.task.job).stopped)
-      output.is_lost = true;
+    if (output.host != host || output.is_deleted) continue;
+    output.may_release = true;
+    if (jobs_.at(output.job).stopped) output.is_lost = true;
   }
 }
+
+void WasteCheck::OnCopiesUnreachable(JobId job) {
+  std::optional<Duration>& since = jobs_.at(job).copies_unreachable_since;
+  if (!since) since = absences_.Uptime();
+}
+
+// Like a deleted file, a dropped copy counts as lost only if there is a reason at this moment.
+void WasteCheck::OnCopiesDropped(const AttemptId& map) {
+  const std::optional<Duration> since = jobs_.at(map.task.job).copies_unreachable_since;
+  if (!since || absences_.Uptime() - *since < kCopyPatience) return;
+  const std::set<std::string>& copies = outputs_.at(AuthorOf(map)).copies;
+  lost_copies_.insert(copies.begin(), copies.end());
+}
+
+void WasteCheck::OnCopiesEvicted(JobId job) { jobs_.at(job).has_evicted = true; }
 
 }  // namespace mr::sim

@@ -11,7 +11,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "common/wire/control.h"
 #include "common/wire/records.h"
@@ -21,11 +20,18 @@
 
 namespace mr::sim {
 
+// The name that the copy `name` of `job` has for all jobs.
+std::string FullCopyName(JobId job, const std::string& name);
+
 class WasteCheck {
  public:
-  WasteCheck(World& world, const Options& options)
-      : world_(world), options_(options), absences_(world, options.lease) {}
+  enum class Source : uint8_t { kWorker, kCopy, kPart };  // of an adopted result
+  using Counts = std::map<std::string, uint64_t>;
 
+  WasteCheck(World& world, const Options& options);
+
+  // How often results were reused in each way, or computed again with a reason.
+  const Counts& counts() const { return counts_; }
   Absences& absences() { return absences_; }
 
   // ---- the coordinator
@@ -39,41 +45,54 @@ class WasteCheck {
   void OnExecuted(const AttemptId& attempt);
   // `digest` stands for the records in the map's output.
   void OnMapOutput(const AttemptId& map, HostId host, uint64_t digest);
-  void OnAdopted(const AttemptId& attempt, const AttemptId& earlier);
+  void OnAdopted(const AttemptId& attempt, const AttemptId& earlier, Source source);
   void OnRead(const AttemptId& reduce, const AttemptId& map);
   uint64_t DigestOf(const AttemptId& map) const { return outputs_.at(AuthorOf(map)).digest; }
 
   // ---- map outputs on workers, and their copies
-  void OnDestroyed(const AttemptId& map);  // by a fault
-  void OnDeleted(const AttemptId& map);    // by Millrace
+  void OnDestroyed(const AttemptId& map, HostId host);  // by a fault
+  void OnDeleted(const AttemptId& map, HostId host);    // by Millrace
+  void OnRestored(const AttemptId& map, HostId host);   // from a copy
+  void OnServed(const AttemptId& map, HostId host);
   // The reduce has used up its tries, because `host` was frozen or a link to it was cut.
   void OnUnreachable(HostId host, const AttemptId& reduce);
   void OnScratchFull(HostId host);
-  void OnCopyLost(JobId job, const std::string& name) { lost_copies_.emplace(job, name); }
+  void OnCopyDestroyed(const std::string& full_name) { lost_copies_.insert(full_name); }
+  void OnCopiesUnreachable(JobId job);
+  void OnCopiesEvicted(JobId job);  // from a full disk
   // An operator asks to remove the work that failed jobs have kept.
   void OnGc() { has_collected_ = true; }
 
  private:
-  using CopyId = std::pair<JobId, std::string>;
   struct MapOutput {
-    HostId host = 0;
     uint64_t digest = 0;
-    bool is_lost = false;  // on that host
+    HostId host = 0;
+    // These four describe the file on that host.
+    JobId job;  // whose name it has
+    bool is_lost = false;
     bool is_deleted = false;
-    std::set<CopyId> copies = {};
+    bool may_release = false;           // a copy may replace it
+    std::set<HostId> restored_on = {};  // such a file counts once it has served a reduce
+    std::set<std::string> copies = {};
   };
-  struct Job {
+  struct Job {  // with times by Absences::Uptime()
     JobId resumes;
-    Duration submitted{};  // by Absences::Uptime()
+    bool keeps_work = false;  // its parts and copies pass from job to job
+    Duration submitted{};
     std::optional<Duration> stopped = {};
+    std::optional<Duration> copies_unreachable_since = {};
+    bool has_evicted = false;
   };
 
   AttemptId AuthorOf(const AttemptId& attempt) const;
   void OnAssigned(const AttemptId& attempt);
+  void OnCopiesDropped(const AttemptId& map);
+  void AllowRerun(const TaskId& task);
   std::optional<AttemptId> FindFinished(const TaskId& task) const;
-  // Describes a replica that makes another run unnecessary; empty if there is none.
-  std::string FindReplica(const AttemptId& finished) const;
-  bool IsStale(const AttemptId& reduce) const;
+  // Describes a replica that makes another run in `job` unnecessary; empty if there is none.
+  std::string FindReplica(const AttemptId& finished, JobId job) const;
+  bool HasExpired(const MapOutput& output) const;
+  bool IsStale(const AttemptId& reduce, JobId job) const;
 
   World& world_;
   const Options& options_;
@@ -90,7 +109,8 @@ class WasteCheck {
   std::map<AttemptId, std::set<AttemptId>> inputs_;  // the map outputs that each reduce has read
   std::set<TaskId> repeated_;                        // tasks that have had a reason to run again
   std::map<AttemptId, HostId> unreachable_;          // by the reduce that has yet to report it
-  std::set<CopyId> lost_copies_;
+  std::set<std::string> lost_copies_;
+  Counts counts_;
   bool has_collected_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/abi/mr_abi.h"
+#include "common/base/exit_codes.h"
 #include "common/base/hash.h"
 #include "common/base/strings.h"
 #include "common/wire/codec.h"
@@ -19,6 +20,13 @@ namespace {
 
 constexpr size_t kMaxOwed = 200;
 constexpr size_t kMaxOutputs = 300;
+
+bool LacksScratchSpace(const wire::ReportRequest& report) {
+  return report.scratch_free_bytes == 0 ||
+         std::ranges::any_of(report.outcomes, [](const wire::AttemptOutcome& outcome) {
+           return outcome.failure && outcome.failure->cause == wire::FailureCause::kDiskFull;
+         });
+}
 
 }  // namespace
 
@@ -52,7 +60,10 @@ void WorkerNode::Start() {
   gpu_milli_.assign(host_ % 2 == 1 ? options_.gpus : 0, 0);
   for (size_t gpu = 0; gpu < gpu_milli_.size(); ++gpu) config.gpus.push_back(StrCat(gpu));
   config.data_endpoint = endpoint_;
-  config.scratch_id = config.name;  // one disk for all its lives
+  config.scratch_id = StrCat(config.name, "-", boots_);
+  config.keeps_outputs = true;
+  config.found_outputs = FindOutputs();
+  config.holding_timeout_ms = ToMs(std::chrono::hours(1));
   config.memory_bytes = 1u << 30;
   config.drain_timeout_ms = ToMs(options_.notice);
   core_ = std::make_unique<worker::AgentCore>(config, LocalNow());
@@ -63,9 +74,8 @@ void WorkerNode::Start() {
   epoch_ = 0;
   open_report_ = {};
   stopping_ = false;
-  DeleteRunFiles([](const AttemptId&) { return true; });  // scratch is swept at the start
   world_.Note(StrCat(endpoint_, " starts", slow_ ? ", slow" : ""));
-  Feed(worker::Ticked{});
+  Feed(worker::ScratchObserved{FreeScratchBytes()});
 }
 
 void WorkerNode::Crash() {
@@ -75,9 +85,7 @@ void WorkerNode::Crash() {
   for (TaskProcess& task : tasks_) {
     if (task.life) task.life->over = true;
   }
-  if (world_.random().Chance(options_.wipe_disk)) {
-    while (!run_files_.empty()) LoseOneRunFile();
-  }
+  LoseFilesWithProcess();
 }
 
 Transitions WorkerNode::transitions() const {
@@ -202,30 +210,6 @@ void WorkerNode::ObserveTasks() {
   }
 }
 
-Surroundings::Fetched WorkerNode::Serve(const AttemptId& map) const {
-  const auto found = run_files_.find(map);
-  if (found == run_files_.end()) return Surroundings::Fetched::kNotThere;
-  return found->second ? Surroundings::Fetched::kDamaged : Surroundings::Fetched::kWhole;
-}
-
-void WorkerNode::LoseOneRunFile() {
-  if (run_files_.empty()) return;
-  auto file = std::next(run_files_.begin(),
-                        static_cast<std::ptrdiff_t>(world_.random().Below(run_files_.size())));
-  world_.Note(StrCat(endpoint_, " loses the output of ", ToString(file->first)));
-  around_.waste().OnDestroyed(file->first);
-  run_files_.erase(file);
-}
-
-void WorkerNode::DamageOneRunFile() {
-  if (run_files_.empty()) return;
-  auto file = std::next(run_files_.begin(),
-                        static_cast<std::ptrdiff_t>(world_.random().Below(run_files_.size())));
-  world_.Note(StrCat(endpoint_, " has a damaged output of ", ToString(file->first)));
-  around_.waste().OnDestroyed(file->first);
-  file->second = true;
-}
-
 void WorkerNode::KillOneTask() {
   if (!up()) return;
   for (uint32_t slot = 0; slot < tasks_.size(); ++slot) {
@@ -238,7 +222,7 @@ void WorkerNode::KillOneTask() {
 
 void WorkerNode::NoteRequest(const worker::SendRequest& request) {
   const auto* report = std::get_if<wire::ReportRequest>(&request.body);
-  if (report != nullptr && report->scratch_free_bytes == 0) around_.waste().OnScratchFull(host_);
+  if (report != nullptr && LacksScratchSpace(*report)) around_.waste().OnScratchFull(host_);
   if (request.channel != worker::Channel::kReport || request.request_id == open_report_.request_id)
     return;
   Absences& absences = around_.waste().absences();
@@ -358,8 +342,14 @@ void WorkerNode::BeginAttempt(uint32_t slot, wire::Assignment assignment) {
   task.may_publish = false;
   task.maps_read.clear();
   task.digest = 0;
-  if (const auto* reduce = std::get_if<wire::ReduceWork>(&task.assignment->work))
+  task.may_adopt = task.assignment->config.plan.keep.continues;
+  task.kept.reset();
+  task.slow_servers.clear();
+  if (const auto* reduce = std::get_if<wire::ReduceWork>(&task.assignment->work)) {
     LearnSources(task, reduce->sources.list(), reduce->complete);
+    task.restoring = reduce->restoring;
+    task.maps_digest = reduce->maps_digest;
+  }
   ++task.beat;
   RunTask(slot);
 }
@@ -380,6 +370,8 @@ void WorkerNode::Perform(const worker::PassSources& action) {
     return;
   for (const uint32_t map : action.update.gone) task.sources.erase(map);
   LearnSources(task, action.update.sources, action.update.complete);
+  task.restoring = action.update.restoring;
+  if (action.update.complete) task.maps_digest = action.update.maps_digest;
   if (!std::exchange(task.waits_for_sources, false)) return;
   world_.After(milliseconds(1), task.life, [this, slot = action.slot] { FetchNext(slot); });
 }
@@ -401,54 +393,20 @@ void WorkerNode::Perform(const worker::StopTask& action) {
   task = {};
 }
 
-void WorkerNode::DeleteRunFiles(const std::function<bool(const AttemptId&)>& matches) {
-  std::erase_if(run_files_, [&](const auto& file) {
-    if (!matches(file.first)) return false;
-    around_.waste().OnDeleted(file.first);
-    return true;
-  });
-}
-
-void WorkerNode::Perform(const worker::DropAttempt& action) {
-  DeleteRunFiles([&](const AttemptId& map) { return map == action.attempt; });
-}
-
-void WorkerNode::Perform(const worker::DropJob& action) {
-  DeleteRunFiles([&](const AttemptId& map) { return map.task.job == action.job; });
-  copying_.erase(action.job);
-}
-
-void WorkerNode::Perform(const worker::CopyOutputs& action) {
-  copying_.insert(action.order.maps.front().task.job);
-  world_.After(around_.copy_store().Begin(action.order), life_,
-               [this, order = action.order] { CompleteCopy(order); });
-}
-
-void WorkerNode::CompleteCopy(const wire::CopyOrder& order) {
-  const JobId job = order.maps.front().task.job;
-  if (!copying_.contains(job)) return;
-  if (around_.chaos() && world_.random().Chance(options_.dies_copying)) {
-    Crash();
-    return around_.RestartLater(host_);
-  }
-  CopyStore::Outputs outputs;
-  for (const AttemptId& map : order.maps) {
-    if (const auto file = run_files_.find(map); file != run_files_.end()) outputs.insert(*file);
-  }
-  const std::string error = around_.copy_store().Complete(order, std::move(outputs));
-  if (around_.chaos() && world_.random().Chance(options_.crash_after_copy))
-    around_.CrashCoordinator();
-  Feed(worker::OutputsCopied{{job, order.name, order.maps.size() * output_bytes_, error}});
-}
-
 void WorkerNode::Perform(const worker::Note& action) {
   world_.Note(StrCat("  ", endpoint_, ": ", action.text));
 }
 
 void WorkerNode::Perform(const worker::Exit& action) {
   world_.Note(StrCat(endpoint_, " ends: ", action.reason));
-  if (action.code != 0)
+  // A worker with nothing to lose may give up on the coordinator. Its service manager restarts it.
+  if (action.code == kExitNoCoordinator && run_files_.empty())
+    around_.RestartLater(host_);
+  else if (action.code != 0)
     world_.Blame(StrCat(endpoint_, " ended with code ", action.code, ": ", action.reason));
+  DeleteRunFiles([this, kept = core_->OutputsToKeep()](const AttemptId& map) {
+    return !kept.contains(map) || run_files_.at(map).is_in_memory;
+  });
   Crash();
 }
 

@@ -36,7 +36,7 @@ inline constexpr uint64_t kTaskFaults = 6;
 // The rest of the cluster, as a worker sees it.
 class Surroundings {
  public:
-  enum class Fetched : uint8_t { kWhole, kSilence, kNotThere, kDamaged };
+  enum class Fetched : uint8_t { kWhole, kSlowly, kSilence, kNotThere, kDamaged };
   virtual ~Surroundings() = default;
   // Sends a request to the coordinator. `arrived` gets the encoded answer, if one arrives.
   virtual void Ask(HostId from, std::string bytes, std::function<void(std::string)> arrived) = 0;
@@ -52,8 +52,8 @@ class Surroundings {
   virtual bool chaos() const = 0;
   // Whether the coordinator has ever durably granted this attempt its commit.
   virtual bool WasGranted(const AttemptId& attempt) const = 0;
-  // None: the map's user code works.
-  virtual std::optional<TaskFault> FaultOf(const wire::Assignment& map) const = 0;
+  // None: the task's user code works.
+  virtual std::optional<TaskFault> FaultOf(const wire::Assignment& task) const = 0;
   // Whether this attempt kills its worker. If so, the caller must call RestartLater.
   virtual bool KillsWorker(const wire::Assignment& map) = 0;
   virtual void RestartLater(HostId worker) = 0;
@@ -61,6 +61,13 @@ class Surroundings {
 
 class WorkerNode {
  public:
+  struct RunFile {
+    bool is_damaged = false;
+    bool is_in_memory = false;
+    std::optional<wire::AttemptOutcome> outcome = {};  // saved beside it
+  };
+  using RunFiles = std::map<AttemptId, RunFile>;
+
   WorkerNode(World& world, const Options& options, Surroundings& around, HostId host);
 
   void Start();
@@ -82,7 +89,7 @@ class WorkerNode {
   Transitions transitions() const;
   bool HasSessionBefore(uint64_t epoch) const { return up() && epoch_ != 0 && epoch_ < epoch; }
   uint32_t busy_slots() const { return core_->busy_slots(); }
-  const std::map<AttemptId, bool>& run_files() const { return run_files_; }
+  const RunFiles& run_files() const { return run_files_; }
 
  private:
   struct TaskProcess {
@@ -95,6 +102,11 @@ class WorkerNode {
     uint64_t bytes_done = 0;
     std::map<uint32_t, wire::MapOutput> sources;  // reduce only: still to fetch, by map
     bool sources_complete = false;                // no more sources will arrive
+    bool restoring = false;                       // as in wire::ReduceWork
+    uint64_t maps_digest = 0;                     // as in wire::ReduceWork
+    bool may_adopt = false;                       // it has yet to look for kept work
+    std::optional<wire::EarlierOutput> kept;      // the parts that it adopts
+    std::vector<wire::SlowServer> slow_servers;
     bool waits_for_sources = false;
     bool has_output = false;  // the job has claimed its output directory
     uint32_t fetch_tries = 0;
@@ -112,7 +124,6 @@ class WorkerNode {
 
   void NoteRequest(const worker::SendRequest& request);
   void NoteAnswer(const wire::Response& response);
-  void DeleteRunFiles(const std::function<bool(const AttemptId&)>& matches);
   Now LocalNow() const;
   void Feed(const worker::AgentEvent& event);
   void ScheduleTick();
@@ -134,6 +145,7 @@ class WorkerNode {
   void Perform(const worker::DropAttempt& action);
   void Perform(const worker::DropJob& action);
   void Perform(const worker::KeepJob& action) { copying_.erase(action.job); }
+  void Perform(const worker::SaveOutput& action);
   void Perform(const worker::CopyOutputs& action);
   void Perform(const worker::Note& action);
   void Perform(const worker::Exit& action);
@@ -141,7 +153,16 @@ class WorkerNode {
   template <class Other>
   void Perform(const Other&) {}
 
+  // worker_files.cc
+  RunFiles::iterator DestroyAnyRunFile(std::string_view how);
+  void LoseFilesWithProcess();
+  std::vector<worker::FoundOutput> FindOutputs();
+  void DeleteRunFiles(const std::function<bool(const AttemptId&)>& matches);
   void CompleteCopy(const wire::CopyOrder& order);
+  // These two return an error, or "".
+  std::string WriteCopy(const wire::CopyOrder& order);
+  std::string RestoreCopy(const wire::CopyOrder& order);
+
   void AskForPlugin(const std::string& sha256);
   void HearPlugin(const std::string& sha256, const wire::ResponseBody& answer);
   void TakePlugin(const std::string& sha256);
@@ -151,12 +172,15 @@ class WorkerNode {
   void RunFinish(uint32_t slot);
   void Begin(uint32_t slot);
   bool TakeOver(uint32_t slot);
+  bool AdoptKeptWork(uint32_t slot);
   void RunMap(uint32_t slot);
   void Suffer(uint32_t slot, TaskFault fault);
   void LeaveSurvivor(const worker::GpuLease& gpus);
   void LearnSources(TaskProcess& task, const std::vector<wire::MapOutput>& sources, bool complete);
   void FetchNext(uint32_t slot);
+  void EndFetching(uint32_t slot);
   void WriteOutput(uint32_t slot);
+  void AskForCommit(uint32_t slot);
   void Publish(uint32_t slot);
   void Succeed(uint32_t slot, wire::AttemptResult result);
   void FailTask(uint32_t slot, wire::FailureCause cause, const std::string& message,
@@ -176,6 +200,7 @@ class WorkerNode {
   std::unique_ptr<worker::AgentCore> core_;
   uint64_t client_ = 0;
   uint32_t lives_ = 0;
+  uint32_t boots_ = 0;
   uint64_t epoch_ = 0;  // of this process's last session
   OpenReport open_report_;
   bool stopping_ = false;
@@ -189,9 +214,9 @@ class WorkerNode {
   std::set<std::string> wanted_plugins_;
   std::set<JobId> copying_;  // jobs whose copies have not been abandoned
   uint32_t survivors_ = 0;
-  std::vector<uint32_t> gpu_milli_;      // by device: of all processes that have not exited
-  std::vector<TaskProcess> tasks_;       // by slot
-  std::map<AttemptId, bool> run_files_;  // true = damaged
+  std::vector<uint32_t> gpu_milli_;  // by device: of all processes that have not exited
+  std::vector<TaskProcess> tasks_;   // by slot
+  RunFiles run_files_;
 };
 
 }  // namespace mr::sim

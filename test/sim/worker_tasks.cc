@@ -23,7 +23,7 @@ constexpr int kSteps = 4;
 // Stands for the records that the attempt writes to each partition.
 uint64_t DigestOf(const AttemptId& map, const Options& options) {
   const uint64_t variant = options.random_maps ? (map.number + map.epoch) % 3 : 0;
-  return Hash64(ToString(map.task), variant);
+  return Hash64(StrCat(map.task.index), variant);
 }
 
 }  // namespace
@@ -67,7 +67,6 @@ void WorkerNode::RunFinish(uint32_t slot) {
   const bool sick = around_.chaos() && world_.random().Chance(options_.finish_error);
   if (const Status done = around_.output_files().Finish(assignment, sick); !done)
     return FailOutput(slot, done.error());
-  around_.copy_store().Remove(assignment.attempt.task.job);
   Succeed(slot, wire::FinishResult{});
 }
 
@@ -79,12 +78,32 @@ bool WorkerNode::TakeOver(uint32_t slot) {
   if (found == run_files_.end()) return false;
   world_.Note(StrCat("  ", endpoint_, ": ", ToString(assignment.attempt), " takes over what ",
                      ToString(found->first), " wrote"));
-  run_files_[assignment.attempt] = found->second;
-  around_.waste().OnAdopted(assignment.attempt, found->first);
+  run_files_[assignment.attempt] = {found->second.is_damaged, found->second.is_in_memory};
+  around_.waste().OnAdopted(assignment.attempt, found->first, WasteCheck::Source::kWorker);
   run_files_.erase(found);
   wire::MapResult result = assignment.earlier->result;
-  std::ranges::fill(result.partition_digests, around_.waste().DigestOf(assignment.attempt));
+  result.copy.clear();
   Succeed(slot, std::move(result));
+  return true;
+}
+
+// Adopts the part or the copy that an earlier job has kept for this task. False if there is none.
+bool WorkerNode::AdoptKeptWork(uint32_t slot) {
+  TaskProcess& task = tasks_[slot];
+  if (!std::exchange(task.may_adopt, false)) return false;
+  task.kept = around_.output_files().FindKept(*task.assignment, task.maps_digest);
+  if (!task.kept) return false;
+  const AttemptId attempt = task.assignment->attempt;
+  world_.Note(
+      StrCat("  ", endpoint_, ": ", ToString(attempt), " adopts ", ToString(task.kept->attempt)));
+  const bool is_copy = !task.kept->result.copy.empty();
+  around_.waste().OnAdopted(attempt, task.kept->attempt,
+                            is_copy ? WasteCheck::Source::kCopy : WasteCheck::Source::kPart);
+  if (attempt.task.phase == Phase::kReduce) EndFetching(slot);
+  if (is_copy)
+    Succeed(slot, task.kept->result);
+  else
+    AskForCommit(slot);
   return true;
 }
 
@@ -93,7 +112,7 @@ void WorkerNode::RunMap(uint32_t slot) {
   Random& random = world_.random();
   const wire::Assignment& assignment = *task.assignment;
   const AttemptId attempt = assignment.attempt;
-  if (TakeOver(slot)) return;
+  if (TakeOver(slot) || AdoptKeptWork(slot)) return;
   around_.waste().OnExecuted(attempt);
   // hangs without a beat until it is killed
   if (around_.chaos() && random.Chance(options_.hang / kSteps)) return;
@@ -119,7 +138,7 @@ void WorkerNode::RunMap(uint32_t slot) {
     task.maps_read = {attempt.task.index};
     return WriteOutput(slot);
   }
-  run_files_[attempt] = false;
+  run_files_[attempt] = {.is_in_memory = random.Chance(options_.map_memory)};
   around_.waste().OnMapOutput(attempt, host_, DigestOf(attempt, options_));
   const uint32_t reducers = assignment.config.shuffle.reducers;
   wire::MapResult result;
@@ -175,49 +194,57 @@ void WorkerNode::LearnSources(TaskProcess& task, const std::vector<wire::MapOutp
   task.sources_complete = complete;
 }
 
+void WorkerNode::EndFetching(uint32_t slot) {
+  world_.After({}, life_, [this, slot, attempt = tasks_[slot].assignment->attempt] {
+    Feed(worker::TaskFetchedSources{slot, attempt});
+  });
+}
+
 void WorkerNode::FetchNext(uint32_t slot) {
+  using Fetched = Surroundings::Fetched;
   TaskProcess& task = tasks_[slot];
   ++task.beat;
+  // Only the digest of all maps shows whether a kept part is valid.
+  task.waits_for_sources = !task.sources_complete && (task.sources.empty() || task.may_adopt);
+  if (task.waits_for_sources || AdoptKeptWork(slot)) return;
   if (task.sources.empty()) {
-    if (!task.sources_complete) {
-      task.waits_for_sources = true;
-      return;
-    }
-    const AttemptId attempt = task.assignment->attempt;
-    around_.waste().OnExecuted(attempt);
+    around_.waste().OnExecuted(task.assignment->attempt);
     std::sort(task.maps_read.begin(), task.maps_read.end());
-    world_.After({}, life_, [this, slot, attempt] {
-      Feed(worker::TaskFetchedSources{slot, attempt});
-    });
+    EndFetching(slot);
     world_.After(Time(options_.task_time), task.life, [this, slot] { WriteOutput(slot); });
     return;
   }
   const wire::MapOutput source = task.sources.begin()->second;
-  Surroundings::Fetched fetched = around_.Fetch(host_, source.endpoint, source.attempt);
+  task.waits_for_sources = task.restoring && source.endpoint.empty();
+  if (task.waits_for_sources) return;
+  Fetched fetched = around_.Fetch(host_, source.endpoint, source.attempt);
+  if (fetched == Fetched::kSlowly) task.slow_servers.push_back({source.endpoint, 1000});
   // Only the merge finds damage, when it is too late to turn to the copy.
-  const bool has_arrived =
-      fetched == Surroundings::Fetched::kWhole || fetched == Surroundings::Fetched::kDamaged;
-  if (!has_arrived && !source.copy.empty()) {
-    if (const std::optional<ErrorCode> error = around_.copy_store().Read(source)) {
+  if (fetched != Fetched::kWhole && fetched != Fetched::kDamaged && !source.copy.empty()) {
+    if (fetched == Fetched::kNotThere)
+      task.slow_servers.push_back({source.endpoint, 0, {source.attempt}});
+    const auto error =
+        around_.copy_store().Read(host_, task.assignment->config, source.attempt, source.copy);
+    if (error && fetched != Fetched::kSlowly) {
       return FailTask(slot, wire::FailureCause::kFetch, "cannot read the copy", source.attempt,
                       std::string(ErrorCodeName(*error)), source.copy);
     }
-    fetched = Surroundings::Fetched::kWhole;
+    fetched = Fetched::kWhole;
   }
-  if (fetched == Surroundings::Fetched::kWhole) {
+  if (fetched == Fetched::kWhole || fetched == Fetched::kSlowly) {
     task.maps_read.push_back(source.attempt.task.index);
     task.digest += around_.waste().DigestOf(source.attempt);
     around_.waste().OnRead(task.assignment->attempt, source.attempt);
     task.sources.erase(source.attempt.task.index);
     task.fetch_tries = 0;
     world_.After(Time(milliseconds(20)), task.life, [this, slot] { FetchNext(slot); });
-  } else if (fetched == Surroundings::Fetched::kSilence && ++task.fetch_tries < kFetchTries) {
+  } else if (fetched == Fetched::kSilence && ++task.fetch_tries < kFetchTries) {
     world_.After(kFetchTimeout, task.life, [this, slot] { FetchNext(slot); });
   } else {
-    const ErrorCode code = fetched == Surroundings::Fetched::kNotThere  ? ErrorCode::kNotFound
-                           : fetched == Surroundings::Fetched::kDamaged ? ErrorCode::kDataLoss
-                                                                        : ErrorCode::kUnavailable;
-    if (fetched == Surroundings::Fetched::kSilence)
+    const ErrorCode code = fetched == Fetched::kNotThere  ? ErrorCode::kNotFound
+                           : fetched == Fetched::kDamaged ? ErrorCode::kDataLoss
+                                                          : ErrorCode::kUnavailable;
+    if (fetched == Fetched::kSilence)
       around_.OnFetchTimeout(task.assignment->attempt, source.endpoint);
     FailTask(slot, wire::FailureCause::kFetch, StrCat("cannot fetch from ", source.endpoint),
              source.attempt, std::string(ErrorCodeName(code)));
@@ -227,11 +254,17 @@ void WorkerNode::FetchNext(uint32_t slot) {
 void WorkerNode::WriteOutput(uint32_t slot) {
   TaskProcess& task = tasks_[slot];
   ++task.beat;
+  if (const auto fault = around_.FaultOf(*task.assignment)) return Suffer(slot, *fault);
   if (const Status written =
           around_.output_files().Write(*task.assignment, task.maps_read, task.digest);
       !written)
     return FailOutput(slot, written.error());
-  // The part is synced. Wait for the commit grant before publishing it.
+  AskForCommit(slot);
+}
+
+// The part is synced. Wait for the commit grant before publishing it.
+void WorkerNode::AskForCommit(uint32_t slot) {
+  const TaskProcess& task = tasks_[slot];
   world_.After(Time(milliseconds(20)), task.life, [this, slot, attempt = task.assignment->attempt] {
     world_.After({}, life_, [this, slot, attempt] {
       Feed(worker::TaskWantedCommit{slot, attempt});
@@ -245,16 +278,22 @@ void WorkerNode::Publish(uint32_t slot) {
   if (!around_.WasGranted(attempt))
     world_.Blame(StrCat(ToString(attempt), " publishes without a grant"));
   const bool sick = around_.chaos() && world_.random().Chance(options_.publish_error);
-  const auto files = around_.output_files().Publish(*task.assignment, sick);
-  if (!files) return FailOutput(slot, files.error());
+  OutputFiles& output = around_.output_files();
+  wire::MapResult result;
+  if (task.kept) {
+    if (const Status adopted = output.AdoptParts(*task.assignment, task.kept->attempt); !adopted)
+      return FailOutput(slot, adopted.error());
+    result = task.kept->result;
+  } else {
+    const auto files = output.Publish(*task.assignment, sick);
+    if (!files) return FailOutput(slot, files.error());
+    result.files = *files;
+    output.NoteResult(*task.assignment, result, task.maps_digest);
+  }
   world_.After(world_.Uniform(milliseconds(1), milliseconds(100)), task.life,
-               [this, slot, files = *files, attempt] {
-                 if (attempt.task.phase == Phase::kMap) {
-                   wire::MapResult result;
-                   result.files = files;
-                   return Succeed(slot, std::move(result));
-                 }
-                 Succeed(slot, wire::ReduceResult{files, {}});
+               [this, slot, result, attempt] {
+                 if (attempt.task.phase == Phase::kMap) return Succeed(slot, result);
+                 Succeed(slot, wire::ReduceResult{result.files, {}});
                });
 }
 
@@ -290,6 +329,7 @@ void WorkerNode::FailOutput(uint32_t slot, const Error& error) {
 void WorkerNode::Report(uint32_t slot, wire::AttemptOutcome outcome) {
   TaskProcess& task = tasks_[slot];
   outcome.attempt = task.assignment->attempt;
+  outcome.slow_servers = task.slow_servers;
   task.assignment.reset();
   task.failed = outcome.failure.has_value();
   // Goes through the worker's event queue, because the worker may be killed first.
