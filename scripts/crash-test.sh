@@ -41,6 +41,12 @@ Each of N passes (1 by default, about five minutes) runs every kind of round:
   no-room-for-copy the store is full
   unrecorded-copy  SIGKILL of the coordinator when a copy is complete, but not recorded yet
   kill-in-copy-s3 and so on: the last six, with the output and the copies in an S3 server
+  restart-on-disk  SIGKILL of the worker with all map outputs; it starts again on its disk
+  restart-in-outage  that worker is stopped and started again while the coordinator is down
+  resume-elsewhere the last reduce fails, and a new cluster resumes the job
+  kill-in-commit   SIGKILL of the whole cluster while the job commits, and a new cluster resumes it
+  hide-copies      the copies are missing for a while after their worker has gone
+In the last five, the job's commands count their runs, and no finished task may run again.
 full-scratch, uneven-scratch, cut-network and no-room-for-copy need root, and are skipped without it.
 scripts/setup --tests gets the S3 server.
 With --coordinators 3 the coordinator has three members, and the kinds are:
@@ -116,7 +122,8 @@ done
 [[ -z $history || $coordinators == 3 ]] || { echo "crash-test: --history needs --coordinators 3" >&2; exit 2; }
 
 kinds=(crash-plugin kill-in-map kill-in-shuffle kill-in-reduce kill-anytime zombie-in-map zombie-in-reduce kill-task late-workers kill-coordinator kill-everything flip-byte full-scratch uneven-scratch cut-network new-life new-port full-stdout foreign-scratch hung-input poison-task kill-in-upload kill-in-complete kill-in-abort
-  {kill-in-copy,cut-copy,flip-copy,slow-copy,no-room-for-copy,unrecorded-copy}{,-s3})
+  {kill-in-copy,cut-copy,flip-copy,slow-copy,no-room-for-copy,unrecorded-copy}{,-s3}
+  restart-on-disk restart-in-outage resume-elsewhere kill-in-commit hide-copies)
 ((coordinators == 1)) || kinds=(crash-plugin kill-anytime flip-byte kill-leader kill-member stop-leader pause-members kill-all-members cut-leader wipe-member
   hand-over end-all-members upgrade mixed big-submission long-history slow-names hung-disk full-disk-at-a-member slow-link one-way-cut junk clock-step
   unrecorded-copy unrecorded-copy-s3)
@@ -202,6 +209,8 @@ source "$root/test/crash/stress_rounds.sh"
 source "$root/test/crash/store_rounds.sh"
 # shellcheck source=test/crash/copy_rounds.sh
 source "$root/test/crash/copy_rounds.sh"
+# shellcheck source=test/crash/waste_rounds.sh
+source "$root/test/crash/waste_rounds.sh"
 
 # ---- running the rounds --------------------------------------------------------------------------
 

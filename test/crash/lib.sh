@@ -96,6 +96,10 @@ finish() {
   done
   verify
   ((coordinators == 1)) || check_group
+  # A worker that stops before it has heard of the job's end keeps the map outputs.
+  for name in "${living[@]}"; do
+    wait_for 30 "worker $name removes its map outputs" prints_nothing find "$work/scratch-$name" -name '*.run'
+  done
   stop_cluster
   # A worker that ends normally removes its map outputs. Those of a killed worker are removed by the
   # next worker that gets its directory.
