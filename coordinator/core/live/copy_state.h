@@ -65,6 +65,7 @@ struct CopyState {
   std::map<std::string, uint32_t> tries;  // restores of each copy since then
   std::set<std::string> restored;
   std::set<std::string> suspect;  // a restored file was damaged, so only a direct read can tell
+  bool restores_all = false;      // the copies may soon be evicted
   bool restoring = false;         // as in wire::ReduceWork
 
   std::map<WorkerId, FailedReader> failed_readers;

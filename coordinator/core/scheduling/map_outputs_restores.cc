@@ -22,9 +22,10 @@ constexpr uint32_t kSlowServerScore = 3;
 constexpr uint32_t kWorkersPerSlowServer = 10;
 
 // Whether a restore takes fewer requests than one for each remaining reduce.
-bool IsWorthRestoring(const JobEntry& job, const TaskPool& pool, uint64_t bytes) {
+bool IsWorthRestoring(const JobEntry& job, const JobRun& run, uint64_t bytes) {
   const uint64_t requests = 2 + bytes / wire::kRestoreReadBytes;
-  return requests < job.reduces.size() - pool.completed_count(Phase::kReduce);
+  return run.copies.restores_all ||
+         requests < job.reduces.size() - run.pool.completed_count(Phase::kReduce);
 }
 
 struct RestoreTarget {
@@ -135,8 +136,8 @@ bool MapOutputs::OrderRestores(const JobEntry& job) {
   JobRun& run = core_.RunOf(job.id);
   CopyState& copies = run.copies;
   // Before the reduces, a restored file could be lost again without having been read.
-  const bool is_time = !core_.recovery.settling() &&
-                       (run.pool.maps_done() || run.pool.attempt_count(Phase::kReduce) > 0);
+  const bool is_time = !core_.recovery.settling() && (copies.restores_all || run.pool.maps_done() ||
+                                                      run.pool.attempt_count(Phase::kReduce) > 0);
   for (; !copies.unserved.empty(); copies.unserved.erase(copies.unserved.begin())) {
     const std::string& copy = copies.unserved.begin()->first;
     std::set<uint32_t>& indexes = copies.unserved.begin()->second;
@@ -152,7 +153,7 @@ bool MapOutputs::OrderRestores(const JobEntry& job) {
       maps.push_back(map.completion->attempt);
       bytes += std::get<wire::MapResult>(map.completion->result).output_bytes;
     }
-    if (maps.empty() || copies.suspect.contains(copy) || !IsWorthRestoring(job, run.pool, bytes))
+    if (maps.empty() || copies.suspect.contains(copy) || !IsWorthRestoring(job, run, bytes))
       continue;
     if (copies.tries[copy] >= kMaxRestoreTries) {
       copies.postponed[copy].merge(indexes);

@@ -69,8 +69,8 @@ bool MapOutputs::FreeScratchSpace(Worker& worker) {
   return IsFreeingScratch(worker);
 }
 
-// An error names its file, which distinguishes a full output directory from full scratch space. A
-// full output is not excused, because its retries last much longer than an eviction.
+// An error names its file, which distinguishes a full output directory from full scratch space.
+// An eviction for the output excuses no attempt, because the retries last much longer than it.
 bool MapOutputs::OnDiskFull(Worker& worker, const JobEntry& job, const wire::Failure& failure) {
   if (job.stage != JobStage::kActive && !job.success) return false;
   const std::string& output = job.spec.config.writing.output_dir;
@@ -78,14 +78,27 @@ bool MapOutputs::OnDiskFull(Worker& worker, const JobEntry& job, const wire::Fai
     return failure.message.find(output + end) != std::string::npos;
   };
   if (output.empty() || !(names("/") || names(":"))) return FreeScratchSpace(worker);
+  bool is_postponed = false;
   for (const JobId id : core_.active) {
     const JobEntry& other = core_.JobOf(id);
     // Files may also be unrecorded: those of an earlier leader, or that ended after an eviction.
     const bool may_have_copies = id == job.id ? !job.map_only() : other.maps_copied > 0;
     // Quotas belong to users, so the copies of another user may free nothing.
-    if (may_have_copies && other.owner == job.owner) OrderEviction(worker, other, output);
+    if (!may_have_copies || other.owner != job.owner) continue;
+    CopyState& copies = core_.RunOf(id).copies;
+    // First rescue the outputs that are only in copies. The next failure evicts.
+    if (other.needs_map_outputs() && other.maps_copied > 0) {
+      if (!std::exchange(copies.restores_all, true)) {
+        for (uint32_t map = 0; map < other.maps.size(); ++map) QueueRestore(other, map);
+      }
+      if (OrderRestores(other)) {
+        is_postponed = true;
+        continue;
+      }
+    }
+    OrderEviction(worker, other, output);
   }
-  return false;
+  return is_postponed;
 }
 
 // Only the worker can tell whether the copies share their space with `full_dir`.

@@ -82,8 +82,9 @@ bool ShareSpace(const std::string& copies, std::string full) {
 }
 
 bool WouldEvictionHelp(const wire::TaskHello& hello, const wire::CopyOrder& order) {
-  const CopyPlace place = CopyPlace::Of(order.maps.front().task.job, order.config);
-  const auto shares = [&place](const std::string& full) { return ShareSpace(place.folder, full); };
+  const std::string& copy_dir = order.config.shuffle.copy_dir;
+  const std::string& place = copy_dir.empty() ? order.config.writing.output_dir : copy_dir;
+  const auto shares = [&place](const std::string& full) { return ShareSpace(place, full); };
   return order.full_dir.empty() ? std::ranges::any_of(hello.scratch_dirs, shares)
                                 : shares(order.full_dir);
 }

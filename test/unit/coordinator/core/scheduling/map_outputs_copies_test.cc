@@ -104,6 +104,19 @@ TEST_F(MapCopiesTest, EvictedCopies_AreDroppedAndNotMadeAgain) {
   EXPECT_EQ(Say("report a"), "a< ok\n");
 }
 
+TEST_F(MapCopiesTest, OnlyCopyOfAMap_IsRestoredBeforeItIsEvicted) {
+  BeginWithCopy();
+  Say("report a leaving");
+  const auto fill_output = [this] {
+    return Say(StrCat("report b failed=", TakeReduce("b"), ":disk_full text=/out/part"));
+  };
+  EXPECT_THAT(fill_output(), testing::EndsWith(" restore 1-1 as 1-2\n"));
+  Say("report b copied=1-2");
+  Say("advance 1s");
+  EXPECT_THAT(fill_output(), HasSubstr("evict as 1-3"));
+  EXPECT_THAT(Say("report b copied=1-3 evicted"), Not(HasSubstr("MapOutputLost")));
+}
+
 TEST_F(MapCopiesTest, Off_CopiesNothingBeforeAWorkerLeaves) {
   Begin("maps=2 reducers=1 copy_maps=off");
   RunMap("a", "j1-m0.0");
