@@ -12,6 +12,7 @@ from pathlib import Path
 
 import churn_rows
 import coordinator_rows
+import copy_rows
 import scratch_rows
 import segment_rows
 import sort_rows
@@ -29,6 +30,7 @@ ROWS = {
     "store_plan": store_rows.store_plan,
     "store_small": store_rows.store_small,
     "store_stalls": store_rows.store_stalls,
+    "store_copies": copy_rows.store_copies,
     "store_tls": store_rows.store_tls,
     "store_parquet": store_rows.store_parquet,
     "store_commit": store_rows.store_commit,

@@ -52,6 +52,7 @@ class Settings:
 # seconds to start a worker.
 OF_ROW = {
     "churn": "limit_s=75",
+    "store_copies": "tasks=200",
     "store_stalls": "small_objects=2000",
     "wide_peers": "workers=2 tasks=200 wide_mb=100 limit_s=60",
     "churn_peers": "workers=2 life_s=20 notice_s=2 phase_s=15 limit_s=60",

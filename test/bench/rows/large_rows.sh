@@ -3,7 +3,7 @@
 # in test/bench/large do the work.
 
 declare -A large_groups=(
-  [large]='wide churn segment_cost slow_disk store_plan store_small store_parquet store_commit even_parts big_sort store_stalls store_tls scratch_peak'
+  [large]='wide churn segment_cost slow_disk store_plan store_small store_parquet store_commit even_parts big_sort store_stalls store_tls scratch_peak store_copies'
   [large_peers]='wide_peers churn_peers store_peers'
 )
 read -ra large_row_names <<<"${large_groups[large]} ${large_groups[large_peers]} largest_job"
@@ -87,6 +87,7 @@ row_store_small() { ! need_store store_small || large_row store_small; }
 row_store_commit() { ! need_store store_commit || large_row store_commit; }
 row_store_stalls() { ! need_store store_stalls || large_row store_stalls; }
 row_store_tls() { ! need_store store_tls || large_row store_tls; }
+row_store_copies() { ! need_store store_copies || large_row store_copies; }
 row_scratch_peak() { large_row scratch_peak; }
 row_even_parts() { large_row even_parts; }
 row_big_sort() { large_row big_sort; }

@@ -1,6 +1,7 @@
 mr_system_test(aftermath 180)
 mr_system_test(backup 180 MAIN straggling_reduce)
 mr_system_test(copies 180 MAIN sigterm drain_then_kill)
+mr_system_test(copy_tier 180 MAIN restore)
 mr_system_test(daemon 120 MAIN configuration_file)
 mr_system_test(group 180 MAIN job_and_status leader_is_killed)
 mr_system_test(identity 180)
