@@ -110,7 +110,7 @@ class SavedOutputs(unittest.TestCase):
 
     def test_all_restart(self):
         coordinator = self.coordinator()
-        worker = self.worker("a")
+        worker = self.worker("a", "--drain-timeout 100ms")
         self.begin(until="map")
         crash(coordinator)
         Path("map").touch()

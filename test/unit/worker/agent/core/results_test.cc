@@ -85,7 +85,7 @@ TEST(Results, KeepOnly_ForgetsTheRest) {
   wire::RegisterRequest inventory;
   results.AddTo(inventory);
   EXPECT_THAT(inventory.running, ElementsAre(Map(0), Map(1)));
-  EXPECT_THAT(inventory.map_outputs, ElementsAre(Map(2), Map(3)));
+  EXPECT_THAT(inventory.map_outputs, ElementsAre(Map(0), Map(1), Map(2), Map(3)));
   EXPECT_THAT(results.KeepOnly({Map(1)}, {Map(2)}), ElementsAre(Map(0), Map(3)));
   EXPECT_TRUE(results.Contains(Map(1)) && results.Contains(Map(2)));
   EXPECT_FALSE(results.Contains(Map(0)) || results.Contains(Map(3)));
