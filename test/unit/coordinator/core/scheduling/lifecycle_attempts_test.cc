@@ -102,6 +102,7 @@ TEST(Lifecycle, OnOutcome_FailedFetches_CountOnlyIfTheHolderLives) {
       const AttemptId map = parts.Ask(holder).value();
       parts.Succeed(map);
       parts.Advance(std::chrono::seconds(5));
+      parts.worker(holder).lease_until = parts.core.now.mono + parts.core.options.lease;
       parts.core.RunOf(job).pool.ReleaseDelayed(parts.core.now.mono);
       wire::AttemptOutcome outcome;
       outcome.attempt = parts.Ask(holder).value();
