@@ -70,6 +70,8 @@ void MapOutputs::OnCopyUnread(const Worker& reader, const JobEntry& job,
     for (auto& [worker, each] : copies.failed_readers) each.is_paused = false;
     why = StrCat("no worker could read it for ", ToMs(limit) / 1000, " s: ", why);
   }
+  // A worker may still bring these outputs to the new leader. A later reduce reports them again.
+  if (core_.recovery.Awaits(job.id)) return;
   std::set<std::string> names = {failure.failed_copy};
   for (const AttemptId& other : failure.also_lost) {
     const TaskEntry* map = job.Find(other.task);

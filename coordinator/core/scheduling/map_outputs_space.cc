@@ -73,6 +73,8 @@ bool MapOutputs::FreeScratchSpace(Worker& worker) {
 // An eviction for the output excuses no attempt, because the retries last much longer than it.
 bool MapOutputs::OnDiskFull(Worker& worker, const JobEntry& job, const wire::Failure& failure) {
   if (job.stage != JobStage::kActive && !job.success) return false;
+  // An eviction would lose the outputs whose workers have yet to find the new leader.
+  if (job.maps_copied > 0 && core_.recovery.Awaits(job.id)) return true;
   const std::string& output = job.spec.config.writing.output_dir;
   const auto names = [&](const char* end) {
     return failure.message.find(output + end) != std::string::npos;

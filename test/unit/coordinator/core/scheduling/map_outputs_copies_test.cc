@@ -307,6 +307,16 @@ TEST_F(MapCopiesTest, FinishTaskOfANewLeader_EvictsCopies) {
   EXPECT_EQ(Say("report b copied=2-1 evicted"), "b< ok\n");
 }
 
+TEST_F(MapCopiesTest, BadCopy_WhileItsWorkerMayReturn_CostsNoMap) {
+  BeginWithCopy();
+  Say("restart");
+  Say("register b minor=3");
+  Say("advance 3s");
+  ASSERT_EQ(TakeReduce("b"), "j1-r0.0");
+  EXPECT_THAT(Say("report b fetch=j1-r0.0:j1-m0.0@1 copy=1-1 damaged"),
+              AllOf(HasSubstr("recorded"), Not(HasSubstr("MapOutputLost"))));
+}
+
 TEST_F(MapCopiesTest, Restart_DoesNotWaitForTheWorkerOfACopy_ButPrefersIt) {
   BeginWithCopy();
   Say("restart");
