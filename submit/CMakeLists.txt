@@ -47,7 +47,7 @@ mr_room(mr_submit_request
   PRIVATE mr_sdk)
 
 mr_room(mr_submit_views
-  SOURCES views/byte_progress.cc views/console.cc views/counter_text.cc views/export_file.cc views/hot_key_text.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/pipeline_view.cc views/planning_progress.cc views/progress.cc views/redaction.cc views/report.cc views/saved_job.cc views/stack_text.cc
+  SOURCES views/byte_progress.cc views/console.cc views/counter_text.cc views/export_file.cc views/hot_key_text.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/pipeline_view.cc views/planning_progress.cc views/progress.cc views/redaction.cc views/report.cc views/report_kept.cc views/saved_job.cc views/stack_text.cc
           views/table.cc views/top_screen.cc views/top_workers.cc views/trace.cc
   DEPS mr_submit_request mr_common_api mr_common_charts mr_common_codec mr_common_json mr_common_parts
   PRIVATE mr_common_gzip)

@@ -69,17 +69,19 @@ Status WriteNoteOfJob(Env& env, const std::string& out, JobId job, std::string_v
   return holder && holder->nonce == job.nonce ? Status() : RemoveNote(env, path);
 }
 
-wire::JobConfig WithoutSecrets(wire::JobConfig config) {
+wire::JobConfig AsNoted(wire::JobConfig config) {
   for (auto& [name, value] : config.code.environment) value = Sha256Hex(value);
   for (auto& [name, value] : config.code.params) {
     if (name != wire::kHotKeysParam && name != wire::kFindHotParam) value = Sha256Hex(value);
   }
   config.stores = {};
+  // Tasks see the coordinator's choice instead of the user's, and each run names its own codec.
+  config.shuffle.shuffle_codec = wire::Compression::kAuto;
   return config;
 }
 
 std::string FormatJobNote(const wire::JobConfig& config) {
-  const std::string encoded = wire::Encode(WithoutSecrets(config));
+  const std::string encoded = wire::Encode(AsNoted(config));
   return StrCat(Sha256Hex(encoded), "\n", encoded);
 }
 

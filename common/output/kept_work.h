@@ -51,8 +51,9 @@ Status RemoveNote(Env& env, const std::string& path);  // succeeds if it is miss
 Status WriteNoteOfJob(Env& env, const std::string& out, JobId job, std::string_view name,
                       std::string_view text);
 
-// Replaces the values of parameters and variables by digests, and drops the settings of stores.
-wire::JobConfig WithoutSecrets(wire::JobConfig config);
+// The configuration as a note has it, without secrets: the values of parameters and variables are
+// digests, and the settings of stores are dropped.
+wire::JobConfig AsNoted(wire::JobConfig config);
 std::string FormatJobNote(const wire::JobConfig& config);
 // None if the note in `directory` is missing or damaged.
 std::optional<wire::JobConfig> ReadJobNote(Env& env, const std::string& directory);

@@ -194,7 +194,11 @@ class Salvager {
     MR_ASSIGN_OR_RETURN(const std::string text, ReadNote(env_, InKept(note)));
     const size_t end = text.find('\n');
     MR_ASSIGN_OR_RETURN(const std::string path, copies_.PathOf(text.substr(0, end)));
-    MR_ASSIGN_OR_RETURN(const bool is_gone, RemoveNoteIfGone(note, path));
+    // A --copy-dir may not be mounted here, so only an eviction proves that its copies are gone.
+    const std::optional<CopyPlace> outside = CopyPlace::At(ParentPath(path));
+    const std::string proof =
+        outside ? InKept(StrCat(JobFileName(outside->job), kCopyDirSuffix)) : path;
+    MR_ASSIGN_OR_RETURN(const bool is_gone, RemoveNoteIfGone(note, proof));
     const std::optional<wire::EarlierOutput> map = wire::ParseSealedResult(text.substr(end + 1));
     if (map && !is_gone && !path.starts_with(kept_)) bytes_elsewhere_ += map->result.output_bytes;
     return {};

@@ -111,7 +111,7 @@ KeptPlan::KeptPlan(const RunSite& site, const RunOptions& options, const JobInpu
   FindKeptWork(config);
   earlier_ = kept_;
   if (site.like && config.resume_from.value != 0) {
-    earlier_ = WithoutSecrets(site.like->spec.config);
+    earlier_ = AsNoted(site.like->spec.config);
     // These jobs have no map outputs on this cluster.
     if (site.local || site.like->id.local() || wire::BroadcastOf(*earlier_))
       config.resume_from = {};
@@ -151,7 +151,7 @@ void KeptPlan::FindFailedJob(wire::JobConfig& config) {
   const Result<wire::JobConfig> failed = FetchConfig(*site_.cluster, best.second);
   if (!failed || !MayContinue(*failed, config, options_.resume)) return;
   config.resume_from = best.second;
-  if (!earlier_) earlier_ = WithoutSecrets(*failed);
+  if (!earlier_) earlier_ = AsNoted(*failed);
 }
 
 bool KeptPlan::Follow(wire::JobConfig& config) const {
@@ -178,7 +178,7 @@ bool KeptPlan::Follow(wire::JobConfig& config) const {
 
 void KeptPlan::ContinueKeptWork(wire::JobConfig& config) const {
   if (!kept_) return;
-  const wire::JobConfig own = WithoutSecrets(config);
+  const wire::JobConfig own = AsNoted(config);
   const bool is_proven_by_name = kept_->plan.keep.parts.empty();  // see JobOfKeptName()
   const std::string parts_differ = is_proven_by_name ? "" : WhyPartsDiffer(*kept_, own);
   const std::string maps_differ = is_proven_by_name ? "" : WhyMapsDiffer(*kept_, own);
@@ -203,7 +203,7 @@ void KeptPlan::Conclude(wire::JobConfig& config) const {
   Follow(config);
   // Another sample may give other cuts, but any cuts give a sorted output.
   if (earlier_ && !config.plan.range_bounds.empty()) {
-    wire::JobConfig same_cuts = WithoutSecrets(config);
+    wire::JobConfig same_cuts = AsNoted(config);
     same_cuts.plan.range_bounds = earlier_->plan.range_bounds;
     if (WhyMapsDiffer(*earlier_, same_cuts).empty())
       config.plan.range_bounds = earlier_->plan.range_bounds;
@@ -220,8 +220,13 @@ void KeptPlan::Conclude(wire::JobConfig& config) const {
   keep.replaces = names_.size() > (keep.continues ? 1 : 0);
   config.plan.kept_plugin = config.code.plugin_sha256;
   if (KeepsFilesAtOnce(config)) config.plan.kept_name = keep.name;
-  if (options_.resume && !kept_ && config.resume_from.value == 0 &&
-      !config.labels.contains(kRecipeLabel)) {
+  const bool may_reuse = options_.resume || config.labels.contains(kRecipeLabel);
+  if (keep.replaces && !kept_) {
+    site_.in.console.Note(StrCat(site_.context,
+                                 "this job discards the finished tasks of an earlier one",
+                                 may_reuse ? "" : "; --resume would reuse them"));
+  } else if (options_.resume && !kept_ && config.resume_from.value == 0 &&
+             !config.labels.contains(kRecipeLabel)) {
     site_.in.console.Note(StrCat("no finished task of this job is kept in ",
                                  Printable(options_.output, 4096), ". Every task runs"));
   }

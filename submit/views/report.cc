@@ -7,9 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/counter_values.h"
 #include "common/base/limits.h"
-#include "common/base/location.h"
 #include "common/base/strings.h"
-#include "common/output/kept_work.h"
 #include "common/output/labels.h"
 #include "common/web/charts/histogram.h"
 #include "common/wire/engine_counters.h"
@@ -560,27 +558,6 @@ std::string PausedReport(const wire::JobView& job, const ReportContext& context)
   return text + StrCat("\n", Label("resume"), program, " set ", id,
                        " plugin=NEW.so    after a fix\n", Label("kill"), program, " kill ", id,
                        "\n");
-}
-
-KeptReport FindKeptReport(Env& env, const wire::JobView& job, bool asks_stores) {
-  KeptReport kept{.needs_resume = !job.labels.contains(kRecipeLabel)};
-  if (!wire::IsEnded(job.state) || job.state == wire::JobState::kSucceeded ||
-      job.output_dir.empty())
-    return kept;
-  kept.is_known = job.left_behind.empty() && (asks_stores || IsLocalPath(job.output_dir));
-  if (!kept.is_known) return kept;
-  for (const std::string& name : ListKeptWork(env, job.output_dir)) {
-    kept.tasks += CountKeptTasks(env, job.output_dir, name).total();
-    kept.bytes += KeptBytes(env, job.output_dir, name);
-  }
-  return kept;
-}
-
-std::string DescribeKept(const wire::JobView& job, const KeptReport& kept) {
-  return StrCat("kept ", FormatCounted(kept.tasks, "finished task"), "; the same command",
-                kept.needs_resume ? " with --resume" : "",
-                " runs only the others. To remove what is kept (", FormatSize(kept.bytes),
-                "): mrsubmit gc ", OutputOf(job));
 }
 
 std::string KilledReport(const wire::JobView& job, const ReportContext& context) {

@@ -17,6 +17,7 @@ struct KeptReport {
   uint64_t tasks = 0;
   uint64_t bytes = 0;
   bool needs_resume = false;  // the job has no recipe, so its command alone would start afresh
+  uint64_t lost_maps = 0;     // finished, but with an output neither on a worker nor in a copy
   bool is_known = true;
   bool is_nothing() const { return is_known && tasks == 0; }
 };

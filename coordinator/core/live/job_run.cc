@@ -43,10 +43,17 @@ void ToggleInDigests(const JobEntry& job, const Completion& map, std::vector<uin
   const auto& result = std::get<wire::MapResult>(map.result);
   const std::vector<uint64_t> records = result.partition_records.Values();
   const size_t bands = std::min(records.size(), result.partition_digests.size());
+  // The digests ignore the order of records, so the versions of the inputs count too.
+  uint64_t input = map.attempt.task.index;
+  const wire::MapWork work = job.plan[map.attempt.task.index];
+  for (const wire::Split& split : work.splits) {
+    const wire::InputFile& file = split.file;
+    input = Hash64(file.path, Hash64(file.etag, input) + file.size_bytes);
+    input += static_cast<uint64_t>(file.mtime_ns) + file.sample_hash;
+  }
   digests.resize(std::max(digests.size(), bands));
   for (size_t band = 0; band < bands; ++band) {
-    const std::array<uint64_t, 3> words{map.attempt.task.index, records[band],
-                                        result.partition_digests[band]};
+    const std::array<uint64_t, 3> words{input, records[band], result.partition_digests[band]};
     digests[band] ^= Hash64({reinterpret_cast<const char*>(words.data()), sizeof words});
   }
 }

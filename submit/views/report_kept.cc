@@ -1,0 +1,39 @@
+// The part of report.h that tells what a failed job has kept.
+#include "common/base/location.h"
+#include "common/base/strings.h"
+#include "common/output/kept_work.h"
+#include "common/output/labels.h"
+#include "submit/views/progress.h"
+#include "submit/views/report.h"
+
+namespace mr::submit {
+
+KeptReport FindKeptReport(Env& env, const wire::JobView& job, bool asks_stores) {
+  KeptReport kept{.needs_resume = !job.labels.contains(kRecipeLabel)};
+  if (!wire::IsEnded(job.state) || job.state == wire::JobState::kSucceeded ||
+      job.output_dir.empty())
+    return kept;
+  kept.is_known = job.left_behind.empty() && (asks_stores || IsLocalPath(job.output_dir));
+  if (!kept.is_known) return kept;
+  uint64_t saved_maps = job.id.local() ? 0 : job.kept_maps;
+  for (const std::string& name : ListKeptWork(env, job.output_dir)) {
+    const KeptTasks tasks = CountKeptTasks(env, job.output_dir, name);
+    kept.tasks += tasks.total();
+    saved_maps += tasks.in_copies;
+    kept.bytes += KeptBytes(env, job.output_dir, name);
+  }
+  if (job.reduce.total > 0 && saved_maps < job.map.done) kept.lost_maps = job.map.done - saved_maps;
+  return kept;
+}
+
+std::string DescribeKept(const wire::JobView& job, const KeptReport& kept) {
+  const std::string lost =
+      StrCat(", including ", FormatCounted(kept.lost_maps, "finished map task"),
+             " whose output is gone (see --copy-maps)");
+  return StrCat("kept ", FormatCounted(kept.tasks, "finished task"), "; the same command",
+                kept.needs_resume ? " with --resume" : "", " runs only the others",
+                kept.lost_maps > 0 ? lost : "", ". To remove what is kept (",
+                FormatSize(kept.bytes), "): mrsubmit gc ", OutputOf(job));
+}
+
+}  // namespace mr::submit
