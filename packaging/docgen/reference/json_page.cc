@@ -206,12 +206,17 @@ std::vector<JsonExample> JobExamples() {
                       submit::TaskFailedJson(failed, failed.ended_unix_ms)),
         submit::FindingJson(failed, sample::Explanation().findings.at(0), failed.ended_unix_ms),
         CurrentFields(JsonKind::kResultLine,
-                      submit::ResultJson(failed, submit::kExitFailed, failed.ended_unix_ms))},
+                      submit::ResultJson(failed, submit::kExitFailed, failed.ended_unix_ms,
+                                         {.tasks = 3, .bytes = 48'000'000, .needs_resume = true}))},
        {{"page",
          "the job's web page; `null` if the coordinator has none. A job of a pipeline or chain "
          "also has `pipeline_page`, the page of its run"},
         {"eta_s", "seconds until the end; `null` if that cannot be estimated"},
         {"rows_per_s", "how fast the maps read rows or lines; `null` if that is unknown"},
+        {"kept",
+         "[finished tasks](../guide/pipelines.md#finished-tasks-are-kept) in the output directory; "
+         "absent if there are none"},
+        {"needs_resume", "to continue, add `--resume` to the command"},
         {"message", "a new entry of the job's `warnings`"},
         {"exit_code", "of `mrsubmit`; see [exit codes](exit-codes.md)"}}},
       {"`mrsubmit make`",

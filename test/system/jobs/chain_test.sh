@@ -251,8 +251,8 @@ case_resume_reuses_finished_maps() {
   expect 0 mr run --like j1 --resume "$plugins/mendable_fixed.so" -o second
   says 'nothing from j1 can be reused: .*Every task runs'
   same <(sorted_parts out) <(sorted_parts second)
-  expect 2 mr run --resume "$plugins/mendable_fixed.so" a.txt -o third
-  says '--like'
+  expect 0 mr run --resume "$plugins/mendable_fixed.so" a.txt -o third
+  says 'no finished task of this job is kept in third'
   stop_cluster
 }
 

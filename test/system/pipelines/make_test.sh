@@ -121,7 +121,6 @@ case_wrong_options_are_refused() {
   expect 2 here --until nothing
   expect 2 here --until left --force right
   expect 2 here --until left --clean
-  expect 2 here --resume
   expect 2 here --work out/mine
   expect 2 here --then wordcount
   [[ ! -e out ]] || fail "a refused command left traces: $(find out)"

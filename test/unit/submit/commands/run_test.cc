@@ -22,9 +22,7 @@ class RunCommandTest : public CommandTest {
 
 TEST_F(RunCommandTest, Contradictions_AreUsageErrors) {
   EXPECT_EQ(RunWith({}), accepted_);
-  EXPECT_EQ(
-      RunWith({"--resume"}),
-      BadUsage("run", "--resume needs --like JOB: the job whose finished map tasks to reuse"));
+  EXPECT_EQ(RunWith({"--resume"}), accepted_);
   EXPECT_EQ(
       RunWith({"--outage-timeout", "soon"}),
       BadUsage("run",
