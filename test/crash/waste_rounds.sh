@@ -60,7 +60,7 @@ resume_on_new_cluster() {
   rm -rf "$work/state" "$work"/scratch-* "$work/hold"
   start_coordinator
   start_worker c
-  submit_counted --resume "$@"
+  submit_counted --resume
 }
 
 round_restart_on_disk() {

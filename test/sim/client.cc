@@ -246,9 +246,9 @@ bool Cluster::AllEnded() const {
   const bool heard = std::all_of(wanted_.begin(), wanted_.end(), [](const Wanted& job) {
     return job.ended.has_value() || job.forgotten;
   });
-  if (!heard || !options_.forgets) return heard;
+  if (!heard || coordinator_->core() == nullptr) return false;
+  if (!options_.forgets) return true;
   // A late duplicate of a submission may have created a job that no client watches.
-  if (coordinator_->core() == nullptr) return false;
   const wire::ClusterResponse cluster = coordinator_->core()->ClusterView();
   return cluster.jobs_running + cluster.jobs_queued == 0;
 }

@@ -11,7 +11,7 @@
 namespace mr::sim {
 namespace {
 
-// How long a job waits for a busy or drained worker that has kept a map output for it.
+// How long a job waits for a busy worker that has kept a map output for it.
 constexpr Duration kResumePatience = std::chrono::seconds(30);
 // How long a job waits at least for copies that its workers cannot read.
 constexpr Duration kCopyPatience = std::chrono::seconds(30);
@@ -41,7 +41,7 @@ WasteCheck::WasteCheck(World& world, const Options& options)
 
 void WasteCheck::OnRecord(const wire::Record& record) {
   if (const auto* map = std::get_if<wire::MapCompleted>(&record.body)) {
-    unacknowledged_.insert(map->attempt);
+    OnMapRecorded(map->attempt);
   } else if (const auto* reduce = std::get_if<wire::ReduceCommitted>(&record.body)) {
     unacknowledged_.insert(reduce->attempt);
   } else if (const auto* copied = std::get_if<wire::MapsCopied>(&record.body)) {
@@ -55,14 +55,24 @@ void WasteCheck::OnRecord(const wire::Record& record) {
                              absences_.Uptime()};
   } else if (const auto* changed = std::get_if<wire::JobChanged>(&record.body)) {
     if (changed->plugin_sha256) jobs_.at(changed->job).keeps_work = false;
+  } else if (const auto* mark = std::get_if<wire::WorkerChanged>(&record.body)) {
+    Duration& until = drained_until_[mark->worker];
+    until = mark->drained ? Duration::max() : std::min(until, absences_.Uptime());
   } else if (const auto* finishing = std::get_if<wire::JobFinishing>(&record.body)) {
     jobs_.at(finishing->job).stopped = absences_.Uptime();
   }
 }
 
+void WasteCheck::OnMapRecorded(const AttemptId& map) {
+  const auto output = outputs_.find(AuthorOf(map));
+  if (output != outputs_.end() && std::exchange(output->second.name, map) != map)
+    output->second.is_deleted = false;
+  unacknowledged_.insert(map);
+}
+
 void WasteCheck::OnAnswer(const wire::Response& response) {
-  const auto* report = std::get_if<wire::ReportResponse>(&response.body);
-  if (std::holds_alternative<wire::RegisterResponse>(response.body) && response.epoch > epoch_) {
+  const auto* session = std::get_if<wire::RegisterResponse>(&response.body);
+  if (session != nullptr && response.epoch > epoch_) {
     epoch_ = response.epoch;
     for (const AttemptId& attempt : std::exchange(unacknowledged_, {}))
       finished_[attempt.task] = attempt;
@@ -70,9 +80,14 @@ void WasteCheck::OnAnswer(const wire::Response& response) {
     if (options_.forgets) finished_.clear();
   }
   if (response.epoch != epoch_) return;
-  if (report != nullptr) {
+  const auto acknowledge = [this](const AttemptId& attempt) {
+    if (unacknowledged_.erase(attempt) > 0) finished_[attempt.task] = attempt;
+  };
+  if (session != nullptr) {  // the worker may have brought lost outputs back
+    std::ranges::for_each(session->keep_outputs, acknowledge);
+  } else if (const auto* report = std::get_if<wire::ReportResponse>(&response.body)) {
     for (const AttemptId& attempt : report->recorded) {
-      if (unacknowledged_.erase(attempt) > 0) finished_[attempt.task] = attempt;
+      acknowledge(attempt);
       unreachable_.erase(attempt);
     }
   } else if (const auto* work = std::get_if<wire::WorkResponse>(&response.body)) {
@@ -126,13 +141,22 @@ std::string WasteCheck::FindReplica(const AttemptId& finished, JobId job) const 
 
 // Whether the file belongs to a failed job, and need no longer be kept or waited for.
 bool WasteCheck::HasExpired(const MapOutput& output) const {
-  const std::optional<Duration> stopped = jobs_.at(output.job).stopped;
+  const std::optional<Duration> stopped = jobs_.at(output.name.task.job).stopped;
   if (!stopped) return false;
   const Duration now = absences_.Uptime();
-  return has_collected_ || now - *stopped >= options_.keep_failed ||
-         std::ranges::any_of(jobs_, [&](const auto& job) {
-           return job.second.resumes == output.job && now - job.second.submitted >= kResumePatience;
+  return has_collected_ || HasRefusedTasks(output.host, *stopped) ||
+         now - *stopped >= options_.keep_failed || std::ranges::any_of(jobs_, [&](const auto& job) {
+           return job.second.resumes == output.name.task.job &&
+                  now - job.second.submitted >= kResumePatience;
          });
+}
+
+// Only a task can adopt a kept file, and a worker that is drained or stopping must get none.
+bool WasteCheck::HasRefusedTasks(HostId host, Duration since) const {
+  const auto stopping = stopping_at_.find(host);
+  const auto drained = drained_until_.find(StrCat("w", host));
+  return (stopping != stopping_at_.end() && stopping->second >= since) ||
+         (drained != drained_until_.end() && drained->second >= since);
 }
 
 // Whether a map has had to run again, and has written other records than the reduce has read.
@@ -164,13 +188,12 @@ void WasteCheck::OnExecuted(const AttemptId& attempt) {
 void WasteCheck::OnMapOutput(const AttemptId& map, HostId host, uint64_t digest) {
   const bool is_unreachable = std::ranges::any_of(
       unreachable_, [host](const auto& failure) { return failure.second == host; });
-  outputs_[map] = {.digest = digest, .host = host, .job = map.task.job, .is_lost = is_unreachable};
+  outputs_[map] = {.digest = digest, .host = host, .name = map, .is_lost = is_unreachable};
 }
 
 void WasteCheck::OnAdopted(const AttemptId& attempt, const AttemptId& earlier, Source source) {
   authors_[attempt] = AuthorOf(earlier);
   ++counts_[kAdoptions[static_cast<size_t>(source)]];
-  if (source == Source::kWorker) outputs_.at(AuthorOf(earlier)).job = attempt.task.job;
   // The copy takes the place of a file that a worker has kept.
   if (source == Source::kCopy) outputs_.at(AuthorOf(earlier)).is_lost = true;
 }
@@ -193,7 +216,7 @@ void WasteCheck::OnDestroyed(const AttemptId& map, HostId host) {
 
 void WasteCheck::OnDeleted(const AttemptId& map, HostId host) {
   MapOutput& output = outputs_.at(AuthorOf(map));
-  if (output.host != host) return;
+  if (output.host != host || output.name != map) return;
   output.is_deleted = true;
   if (absences_.IsAbsent(host) || HasExpired(output) ||
       (output.may_release && !output.copies.empty()))
@@ -211,7 +234,7 @@ void WasteCheck::OnServed(const AttemptId& map, HostId host) {
   if (output.restored_on.erase(host) == 0) return;
   ++counts_[kRestoredOutputs];
   output.host = host;
-  output.job = map.task.job;
+  output.name = map;
   output.is_lost = output.is_deleted = false;
 }
 
@@ -227,7 +250,7 @@ void WasteCheck::OnScratchFull(HostId host) {
   for (auto& [map, output] : outputs_) {
     if (output.host != host || output.is_deleted) continue;
     output.may_release = true;
-    if (jobs_.at(output.job).stopped) output.is_lost = true;
+    if (jobs_.at(output.name.task.job).stopped) output.is_lost = true;
   }
 }
 

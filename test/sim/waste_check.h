@@ -56,6 +56,7 @@ class WasteCheck {
   void OnServed(const AttemptId& map, HostId host);
   // The reduce has used up its tries, because `host` was frozen or a link to it was cut.
   void OnUnreachable(HostId host, const AttemptId& reduce);
+  void OnStopping(HostId host) { stopping_at_[host] = absences_.Uptime(); }
   void OnScratchFull(HostId host);
   void OnCopyDestroyed(const std::string& full_name) { lost_copies_.insert(full_name); }
   void OnCopiesUnreachable(JobId job);
@@ -68,7 +69,7 @@ class WasteCheck {
     uint64_t digest = 0;
     HostId host = 0;
     // These four describe the file on that host.
-    JobId job;  // whose name it has
+    AttemptId name;  // a further link counts once its attempt is recorded
     bool is_lost = false;
     bool is_deleted = false;
     bool may_release = false;           // a copy may replace it
@@ -85,6 +86,7 @@ class WasteCheck {
   };
 
   AttemptId AuthorOf(const AttemptId& attempt) const;
+  void OnMapRecorded(const AttemptId& map);
   void OnAssigned(const AttemptId& attempt);
   void OnCopiesDropped(const AttemptId& map);
   void AllowRerun(const TaskId& task);
@@ -92,6 +94,7 @@ class WasteCheck {
   // Describes a replica that makes another run in `job` unnecessary; empty if there is none.
   std::string FindReplica(const AttemptId& finished, JobId job) const;
   bool HasExpired(const MapOutput& output) const;
+  bool HasRefusedTasks(HostId host, Duration since) const;
   bool IsStale(const AttemptId& reduce, JobId job) const;
 
   World& world_;
@@ -110,6 +113,8 @@ class WasteCheck {
   std::set<TaskId> repeated_;                        // tasks that have had a reason to run again
   std::map<AttemptId, HostId> unreachable_;          // by the reduce that has yet to report it
   std::set<std::string> lost_copies_;
+  std::map<HostId, Duration> stopping_at_;
+  std::map<std::string, Duration> drained_until_;  // by the worker's name
   Counts counts_;
   bool has_collected_ = false;
 };

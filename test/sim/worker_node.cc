@@ -223,6 +223,7 @@ void WorkerNode::KillOneTask() {
 void WorkerNode::NoteRequest(const worker::SendRequest& request) {
   const auto* report = std::get_if<wire::ReportRequest>(&request.body);
   if (report != nullptr && LacksScratchSpace(*report)) around_.waste().OnScratchFull(host_);
+  if (report != nullptr && stopping_) around_.waste().OnStopping(host_);
   if (request.channel != worker::Channel::kReport || request.request_id == open_report_.request_id)
     return;
   Absences& absences = around_.waste().absences();

@@ -80,7 +80,6 @@ bool WorkerNode::TakeOver(uint32_t slot) {
                      ToString(found->first), " wrote"));
   run_files_[assignment.attempt] = {found->second.is_damaged, found->second.is_in_memory};
   around_.waste().OnAdopted(assignment.attempt, found->first, WasteCheck::Source::kWorker);
-  run_files_.erase(found);
   wire::MapResult result = assignment.earlier->result;
   result.copy.clear();
   Succeed(slot, std::move(result));
