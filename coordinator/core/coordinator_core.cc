@@ -158,6 +158,8 @@ void CoordinatorCore::ForgiveStall() {
   if (core_.now.mono - last <= half) return;
   sessions_.ExtendLeases(half);
   clients_.ExtendTies(half);
+  core_.recovery.ForgiveStall(last, core_.now.mono + half);
+  for (const JobId job : core_.active) core_.AwaitKeptOutputs(job);
 }
 
 void CoordinatorCore::LookAfterJobs() {

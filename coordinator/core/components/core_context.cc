@@ -39,6 +39,24 @@ CoreContext::CoreContext(CoreOptions given, Now at, State recovered)
     if (page.uses == 0) uploads.Uploaded(sha256, now.mono);
   }
   recovery.Begin(active, options, now.mono);
+  for (const JobId job : active) AwaitKeptOutputs(job);
+}
+
+void CoreContext::AwaitKeptOutputs(JobId id) {
+  const JobEntry& job = JobOf(id);
+  const JobEntry* earlier = state_.Find(job.spec.config.resume_from);
+  if (earlier == nullptr || earlier->submitted_event.epoch == options.epoch || job.map_only() ||
+      now.mono >= recovery.return_by() || options.keep_failed <= Duration{0})
+    return;
+  TaskPool& pool = RunOf(id).pool;
+  for (uint32_t i = 0; i < std::min(job.maps.size(), earlier->maps.size()); ++i) {
+    const TaskId map{id, Phase::kMap, i};
+    if (earlier->maps[i].Latest() == nullptr || takeovers.SourceOf(map) != nullptr ||
+        pool.At(map).state != wire::TaskState::kPending)
+      continue;
+    pool.Release(map);
+    pool.Delay(map, recovery.return_by());
+  }
 }
 
 void CoreContext::RecoverJob(const JobEntry& job) {

@@ -86,6 +86,9 @@ struct CoreContext {
   // Neither a member of the coordinator nor a worker is too old for copies of map outputs. Once the
   // job has copies, old workers get none of its tasks.
   bool CanCopy(const JobEntry& job) const;
+  // After a restart, delays the maps whose outputs a worker may have kept for this job, until that
+  // worker registers or is overdue.
+  void AwaitKeptOutputs(JobId id);
 
   // ---- replies
   void Answer(const Asker& asker, wire::ResponseBody body);

@@ -170,10 +170,17 @@ bool MayAdopt(const State& state, uint64_t epoch, const AttemptId& id) {
 
 void Recovery::Begin(std::set<JobId> jobs, const CoreOptions& options, Time now) {
   CHECK(!recover_by_) << "a life recovers once, at its start";
+  return_by_ = now + options.lease;
   if (jobs.empty()) return;
   jobs_ = std::move(jobs);
   settle_by_ = now + std::min(options.settle, options.lease);
-  recover_by_ = now + options.lease;
+  recover_by_ = return_by_;
+}
+
+void Recovery::ForgiveStall(Time since, Time until) {
+  if (since >= return_by_) return;
+  return_by_ = std::max(return_by_, until);
+  if (recover_by_) recover_by_ = return_by_;
 }
 
 void Recovery::CountWorkers(uint32_t alive, uint32_t expected, Time now) {

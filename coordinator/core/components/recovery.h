@@ -36,6 +36,12 @@ class Recovery {
   // If as many workers are alive as expected, the cluster has settled. `expected`: 0 = unknown.
   void CountWorkers(uint32_t alive, uint32_t expected, Time now);
 
+  // The coordinator has stalled from `since` on. If workers could still return then, they have at
+  // least until `until`.
+  void ForgiveStall(Time since, Time until);
+
+  // Until when workers may return, even if no job was active at the start.
+  Time return_by() const { return return_by_; }
   bool settling() const { return settle_by_.has_value(); }
   // Workers that have attempts or outputs of the job may still return.
   bool Awaits(JobId job) const { return jobs_.contains(job); }
@@ -57,7 +63,8 @@ class Recovery {
   std::set<JobId> jobs_;
   std::set<JobId> committing_;
   std::optional<Time> settle_by_;
-  std::optional<Time> recover_by_;
+  Time return_by_{};
+  std::optional<Time> recover_by_;  // return_by_, while jobs wait
 };
 
 }  // namespace mr::coordinator

@@ -64,6 +64,7 @@ JobId Lifecycle::Create(const Asker& asker, const wire::SubmitJobRequest& reques
   for (const std::string& page : request.input_pages) core_.uploads.Submitted(page);
   DCHECK(reusable.maps.empty() || !job.map_only()) << ToString(id) << " has no map outputs";
   core_.takeovers.Reserve(id, reusable.maps, run->second.pool, now);
+  core_.AwaitKeptOutputs(id);
   return id;
 }
 

@@ -126,6 +126,28 @@ TEST(CoordinatorCore, Stalled_HearsItsWorkersBeforeBuryingThem) {
   EXPECT_FALSE(script.core().ClusterView().workers.at(0).alive);
 }
 
+TEST(CoordinatorCore, StalledAfterARestart_StillWaitsForMapOutputs) {
+  Script script;
+  RunAll(script, {"plugin", "submit maps=1 reducers=1", "register w1", "work w1",
+                  "report w1 done=j1-m0.0", "restart"});
+  ManualClock clock;
+  clock.Advance(std::chrono::seconds(60));
+  EXPECT_TRUE(script.core().Step(clock.Read(), Tick{}).records.empty());
+  clock.Advance(std::chrono::seconds(5));
+  EXPECT_FALSE(script.core().Step(clock.Read(), Tick{}).records.empty()) << "the output is lost";
+}
+
+TEST(CoordinatorCore, ResumeAfterARestart_WaitsOneLeaseForKeptOutputs) {
+  Script script;
+  RunAll(script, {"plugin", "submit maps=1 reducers=1", "register w1", "work w1",
+                  "report w1 done=j1-m0.0", "kill j1", "work w1", "report w1 done=j1-c0.0",
+                  "restart", "submit maps=1 reducers=1 resume=j1", "register w2"});
+  EXPECT_THAT(RunAll(script, {"advance 9s", "report w2", "work w2 hold=0s"}),
+              testing::Not(testing::HasSubstr("j2-m0")));
+  EXPECT_THAT(RunAll(script, {"advance 2s", "work w2 hold=0s"}),
+              testing::HasSubstr("assigned j2-m0.0"));
+}
+
 TEST(CoordinatorCore, StaleEpoch_IsFenced) {
   Script script;
   script.Run("register w1");

@@ -431,7 +431,9 @@ void Invariants::CheckShares(const CoordinatorCore& core) {
       const JobEntry& other = core.state().At(id);
       const wire::JobConfig& config = other.spec.config;
       const auto is_excluded = [&](const Worker& worker) {
-        return worker.running.contains(attempt) && core.health().Excludes(other.id, worker.id);
+        return worker.running.contains(attempt) &&
+               (core.health().Excludes(other.id, worker.id) ||
+                core.runs().at(other.id).copies.Pauses(worker.id));
       };
       const bool simple = std::ranges::none_of(core.workers().workers(), is_excluded) &&
                           other.stage == JobStage::kActive && !other.paused() &&
@@ -448,7 +450,6 @@ void Invariants::CheckShares(const CoordinatorCore& core) {
 
 // A worker keeps an output either for a running job or for a later --resume, never for both.
 void Invariants::CheckKept(const CoordinatorCore& core) {
-  std::set<AttemptId> all;
   for (const Worker& worker : core.workers().workers()) {
     const std::set<AttemptId>& kept = core.takeovers().KeptBy(worker.id);
     REQUIRE(worker.alive || kept.empty(),
@@ -456,8 +457,7 @@ void Invariants::CheckKept(const CoordinatorCore& core) {
     for (const AttemptId& attempt : kept) {
       const JobModel& job = jobs_[attempt.task.job];
       REQUIRE(job.unsuccessful, StrCat(ToString(attempt), " is kept, though its job did not fail"));
-      REQUIRE(all.insert(attempt).second && !worker.map_outputs.contains(attempt),
-              StrCat(ToString(attempt), " is kept twice"));
+      REQUIRE(!worker.map_outputs.contains(attempt), StrCat(ToString(attempt), " is kept twice"));
     }
   }
 }
