@@ -109,6 +109,7 @@ struct Worker {
   uint64_t report_client = 0, report_request = 0;
   uint64_t work_client = 0, work_request = 0;
   uint64_t replaced_client = 0;  // register_client of the process before this one
+  uint64_t doubted_client = 0, doubted_request = 0;  // a registration that must be repeated
 
   WorkerRef ref() const { return {id, session}; }
   // The endpoint that serves its map outputs, without the number of the server.

@@ -100,12 +100,11 @@ void WorkerSessions::ClaimName(const Asker& asker, const std::string& name) {
 
 // A name belongs to one process. A second one is refused until the first has ended or been silent
 // for half its lease. Only one process can have the lock of a scratch directory, so a second one
-// with the same directory shows that the first has ended. A late request of the first shows nothing.
+// with the same directory shows that the first has ended.
 Status WorkerSessions::CheckNameIsFree(const Asker& asker, const Worker& worker,
                                        const std::string& scratch_id) const {
   const bool fresh = worker.alive && core_.now.mono < worker.lease_until - core_.options.lease / 2;
-  const bool has_its_scratch = !scratch_id.empty() && scratch_id == worker.info.scratch_id &&
-                               asker.client != worker.replaced_client;
+  const bool has_its_scratch = !scratch_id.empty() && scratch_id == worker.info.scratch_id;
   if (!fresh || has_its_scratch || asker.client == worker.register_client) return {};
   return Fail(worker.draining ? ErrorCode::kUnavailable : ErrorCode::kAlreadyExists,
               StrCat("another worker process is registered as '", Printable(worker.info.name),
@@ -123,6 +122,8 @@ void WorkerSessions::Handle(const Asker& asker, const wire::RegisterRequest& req
   Worker& worker = **found;
   if (Status free = CheckNameIsFree(asker, worker, request.scratch_id); !free)
     return core_.AnswerError(asker, free.error());
+  if (Status lives = CheckSenderLives(asker, worker, request); !lives)
+    return core_.AnswerError(asker, lives.error());
   const bool newcomer = worker.session.value == 0;
   // A late copy of the registration that made the present session must not end it.
   const bool copy = worker.alive && asker.client == worker.register_client &&

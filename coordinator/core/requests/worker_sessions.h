@@ -69,6 +69,7 @@ class WorkerSessions {
   void ReleaseNames();
 
   // ---- worker_sessions_inventory.cc
+  Status CheckSenderLives(const Asker& asker, Worker& worker, const wire::RegisterRequest& request);
   void LoseEarlierName(const Worker& worker, const wire::RegisterRequest& request);
   void OnInventory(Worker& worker, const wire::RegisterRequest& request);
   wire::RegisterResponse DescribeSession(const Worker& worker) const;

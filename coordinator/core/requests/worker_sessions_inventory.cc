@@ -6,6 +6,20 @@
 
 namespace mr::coordinator {
 
+// The registration of a dead process may arrive after that of its successor. If it would cost map
+// outputs, the sender must ask again, which only a live process does.
+Status WorkerSessions::CheckSenderLives(const Asker& asker, Worker& worker,
+                                        const wire::RegisterRequest& request) {
+  const bool may_be_late = worker.returned_at || asker.client == worker.replaced_client;
+  if (!may_be_late || asker.client == worker.register_client) return {};
+  if (asker.client == worker.doubted_client && asker.request_id > worker.doubted_request) return {};
+  const std::set<AttemptId> offered(request.map_outputs.begin(), request.map_outputs.end());
+  if (std::ranges::includes(offered, worker.map_outputs)) return {};
+  worker.doubted_client = asker.client;
+  worker.doubted_request = asker.request_id;
+  return Fail(ErrorCode::kUnavailable, "this registration may be outdated; register again");
+}
+
 // A restarted worker may have another name, as in a new container. It has the lock of the scratch
 // directory, so the process that had its outputs has ended.
 void WorkerSessions::LoseEarlierName(const Worker& worker, const wire::RegisterRequest& request) {

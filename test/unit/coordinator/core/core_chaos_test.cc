@@ -335,7 +335,8 @@ class ChaosCluster {
   void Hear(SimWorker& worker, const wire::ResponseBody& body) {
     if (const auto* error = std::get_if<wire::ErrorResponse>(&body)) {
       // Its previous process was killed a moment ago and still counts as alive.
-      const bool name_in_use = error->code == ErrorCode::kAlreadyExists && !worker.registered;
+      const bool name_in_use = !worker.registered && (error->code == ErrorCode::kAlreadyExists ||
+                                                      error->code == ErrorCode::kUnavailable);
       EXPECT_TRUE(error->code == ErrorCode::kFenced || name_in_use) << error->text;
       worker.registered = false;
     } else if (const auto* session = std::get_if<wire::RegisterResponse>(&body)) {
