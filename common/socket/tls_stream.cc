@@ -80,6 +80,11 @@ std::string Reason() {
   return text == nullptr ? "the other side has closed the connection" : text;
 }
 
+// The library would reset every slot of its queue, even if there is no error.
+void ClearTlsErrors() {
+  if (Ssl().ERR_peek_error() != 0) Ssl().ERR_clear_error();
+}
+
 struct FreeSsl {
   void operator()(SSL* ssl) const { Ssl().SSL_free(ssl); }
 };
@@ -250,7 +255,7 @@ Result<size_t> Tls::Pause(int result) {
 Result<size_t> Tls::Read(std::span<char> place) {
   size_t done = 0;
   int result = 1;
-  Ssl().ERR_clear_error();
+  ClearTlsErrors();
   while (done < place.size()) {
     size_t got = 0;
     result = Ssl().SSL_read_ex(ssl_.get(), place.data() + done, place.size() - done, &got);
@@ -267,7 +272,7 @@ Result<size_t> Tls::Write(std::string_view bytes) {
     MR_ASSIGN_OR_RETURN(const bool flushed, Flush());
     if (!flushed || done == bytes.size()) return done;
     const std::string_view batch = bytes.substr(done, kBatchBytes);
-    Ssl().ERR_clear_error();
+    ClearTlsErrors();
     size_t taken = 0;
     const int result = Ssl().SSL_write_ex(ssl_.get(), batch.data(), batch.size(), &taken);
     if (result != 1) return Pause(result);

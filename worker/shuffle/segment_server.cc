@@ -29,8 +29,8 @@ namespace {
 
 constexpr size_t kMaxOpenRuns = 16'384;
 constexpr size_t kMaxPeers = 8192;
-constexpr size_t kPeersWithBuffers = 64;  // with more, the idle ones give up their buffers
-constexpr size_t kThreadsForDisks = 32;   // the limit, unless there are more cores
+constexpr size_t kPeersWithBuffers = 8;  // with more, the idle ones give up their buffers
+constexpr size_t kThreadsForDisks = 32;  // the limit, unless there are more cores
 // Another thread starts only if each has worked for so long lately. A small job never gets there.
 constexpr Duration kBusyBeforeGrowth = std::chrono::milliseconds(20);
 constexpr Duration kAskWithin = std::chrono::seconds(10);
