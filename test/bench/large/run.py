@@ -24,6 +24,7 @@ from settings import settings_of
 
 ROWS = {
     "wide": sort_rows.wide,
+    "many_workers": sort_rows.many_workers,
     "churn": churn_rows.churn,
     "segment_cost": segment_rows.segment_cost,
     "slow_disk": segment_rows.slow_disk,

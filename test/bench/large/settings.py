@@ -14,6 +14,7 @@ class Settings:
     tasks: int = 1000
     few_tasks: int = 20
     wide_mb: int = 200
+    many_workers: int = 60  # compared with `workers`
 
     # How long a worker works, and how long it has after its signal.
     life_s: float = 6
@@ -51,6 +52,7 @@ class Settings:
 # Where a row differs from the defaults. The peers need minutes for Millrace's sizes, and several
 # seconds to start a worker.
 OF_ROW = {
+    "many_workers": "workers=6 tasks=240 wide_mb=100",
     "churn": "limit_s=75",
     "store_copies": "tasks=200",
     "store_stalls": "small_objects=2000",
@@ -61,7 +63,7 @@ OF_ROW = {
 QUICK = (
     "tasks=50 few_tasks=5 wide_mb=10 phase_s=2 large_objects=20 small_objects=50 parquet_files=2 "
     "committed_parts=20 sorted_parts=100 sort_mb=10 big_sort_mb=50 stall_seeds=1 transfer_mb=10 "
-    "segment_outputs=70 segment_reduces=100 disk_delay_ms=1 "
+    "segment_outputs=70 segment_reduces=100 disk_delay_ms=1 many_workers=8 "
     "job_inputs=1000 job_maps=1000 job_reduces=100 simulated_workers=20"
 )
 

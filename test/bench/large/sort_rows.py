@@ -1,7 +1,9 @@
-"""The rows that sort 100-byte records: wide, wide_peers, even_parts and big_sort."""
+"""The rows that sort 100-byte records: wide, many_workers, wide_peers, even_parts and big_sort."""
 
 import functools
+import os
 import shutil
+import signal
 from pathlib import Path
 
 from clusters import Cluster, Job, JobFailed, Millrace, running
@@ -51,6 +53,32 @@ def wide(bench: Bench) -> None:
         few_s, many_s = (wide_cpu_seconds(bench, records, tasks, tls) for tasks in (few, many))
         work = f"CPU time, {many} x {many} tasks" + (", TLS" if tls else "")
         figure(work, "s", many_s, f"{few} x {few} tasks", few_s)
+
+
+def workers_cpu_seconds(bench: Bench, records: Path, workers: int) -> float:
+    """The CPU time of workers that start, sort and stop, including their task processes."""
+    cluster = Millrace(bench.work / "cluster")
+    output = cluster.directory / "out"
+    with running(cluster, workers):
+        sort(cluster, output, records, bench.settings.tasks, bench.settings)
+        # A child's time is added when it is reaped, and only the workers are reaped here.
+        before = os.times()
+        for worker in cluster.workers:
+            worker.send_signal(signal.SIGINT)
+        for worker in cluster.workers:
+            worker.wait(bench.settings.limit_s)
+        after = os.times()
+    check_sorted(output, records.parent)
+    shutil.rmtree(cluster.directory)
+    user_s = after.children_user - before.children_user
+    return user_s + after.children_system - before.children_system
+
+
+def many_workers(bench: Bench) -> None:
+    many, few = bench.settings.many_workers, bench.settings.workers
+    records = generate_records(bench.work / "in", bench.settings.wide_mb * MB)
+    few_s, many_s = (workers_cpu_seconds(bench, records, workers) for workers in (few, many))
+    figure(f"CPU time of {many} workers", "s", many_s, f"{few} workers", few_s)
 
 
 def wide_peers(bench: Bench) -> None:

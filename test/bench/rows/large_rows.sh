@@ -3,7 +3,7 @@
 # in test/bench/large do the work.
 
 declare -A large_groups=(
-  [large]='wide churn segment_cost slow_disk store_plan store_small store_parquet store_commit even_parts big_sort store_stalls store_tls scratch_peak store_copies'
+  [large]='wide churn segment_cost slow_disk store_plan store_small store_parquet store_commit even_parts big_sort store_stalls store_tls scratch_peak store_copies many_workers'
   [large_peers]='wide_peers churn_peers store_peers'
 )
 read -ra large_row_names <<<"${large_groups[large]} ${large_groups[large_peers]} largest_job"
@@ -79,6 +79,7 @@ give_peers() {
 }
 
 row_wide() { large_row wide; }
+row_many_workers() { large_row many_workers; }
 row_churn() { large_row churn; }
 row_segment_cost() { large_row segment_cost; }
 row_slow_disk() { large_row slow_disk; }
