@@ -7,7 +7,7 @@
 #include <memory>
 #include <memory_resource>
 #include <optional>
-#include <set>
+#include <unordered_set>
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
@@ -339,7 +339,7 @@ class Fetch {
   LocalSegments local_;
   ConnectionPool connections_;  // unless the options have a pool
   CopyFiles copies_;            // likewise
-  std::set<std::string> endpoints_;
+  std::unordered_set<std::string> endpoints_;
   std::pmr::monotonic_buffer_resource source_memory_;  // saves an allocation for each map
   std::pmr::map<uint32_t, FetchedSource> sources_{&source_memory_};  // by map
   bool complete_ = false;                                            // all maps are done
