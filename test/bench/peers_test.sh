@@ -127,11 +127,11 @@ large_python() { PYTHONPATH=$source_dir/test/bench/large:$source_dir/test/bench/
 
 # All rows that need nothing from the network, and the page that is written from their results.
 case_large_rows() {
-  local rows=(wide churn segment_cost slow_disk store_plan store_small store_commit even_parts big_sort largest_job) row
+  local rows=(wide churn segment_cost slow_disk store_plan store_small store_commit store_tls even_parts big_sort largest_job) row
   expect 0 large_bench --runs 1 --set tasks=40 --json large.json shuffle "${rows[@]}"
   ! grep -q 'no MinIO' out.txt || skip 'there is no MinIO'
   # The page without its figures, and without the tables of the other rows.
-  sed -E '/<!-- bench: (.*_peers|store_parquet) -->/,/<!-- end -->/d; /<!-- bench:/,/<!-- end -->/{/^[|]/d}' "$source_dir/docs/design/scale.md" >page.md
+  sed -E '/<!-- bench: (.*_peers|store_parquet|store_stalls|store_copies|scratch_peak) -->/,/<!-- end -->/d; /<!-- bench:/,/<!-- end -->/{/^[|]/d}' "$source_dir/docs/design/scale.md" >page.md
   expect 0 large_python "$source_dir/test/bench/large/page.py" page.md large.json
   for row in "${rows[@]}"; do
     grep -A4 "bench: $row -->" page.md | grep -qE '^\| [^|]+ \| [0-9]' || fail "the page has no figure of $row"
@@ -181,6 +181,11 @@ table = page.block({}, "steps")
 assert "| listing | inputs × 1.00 ms | **100 s, 12.5 %** | 100 s, 0.5 % |" in table, table
 assert "| coordinator: reduces | reduces × 5.00 ms | 50.0 s, 6.2 % |" in table, table
 assert "| commit | reduces × 1.00 ms | 10.0 s, 1.2 % |" in table, table
+assert "(1.00 ms + 1.00 ms) / 16 cores | 62.5 ms, 0.0 % | 0 s, 0.0 % |" in page.block({}, "tasks")
+table = page.block({}, "copy_costs")
+assert "| drain one worker | 500 GB | 30,000 | 400 s | 500 ms |" in table, table
+assert "| restore its outputs | 500 GB | 60,000 | 2.40 s | 3.00 ms |" in table, table
+assert "| **peak, at most** | 1,014 GB | 10,058 GB |" in page.block({}, "scratch")
 
 lines = [{"work": work, "unit": "s", "ours": 1, "peer_name": name, "peer": 2, "ratio": 0.5}
          for work, name in [("a", "Peer"), ("b", "Peer (failed)"), ("b", "Other")]]
@@ -192,7 +197,7 @@ PYTHON
 
 case_real_clusters() {
   [[ -n $full ]] || skip 'it installs Spark and Dask; set MR_FULL'
-  expect 0 large_bench --cache "$build_dir/bench-cache" --set phase_s=15 store_parquet large_peers
+  expect 0 large_bench --cache "$build_dir/bench-cache" --set phase_s=15 store_parquet store_stalls store_copies scratch_peak large_peers
   ! grep -q 'is left out' out.txt || skip "$(grep 'is left out' out.txt)"
   ! grep -E '^(wide|store)_peers .*(not ended|failed)' out.txt || fail "a peer has no result: $(cat err.txt)"
   [[ $(grep -c '^churn_peers .* Spark ' out.txt) -ge 4 ]] || fail "Spark's figures are missing: $(cat out.txt)"

@@ -2,10 +2,11 @@
 
 RESULTS are files of `scripts/bench --json`. A row in a later file replaces that in an earlier one.
 In PAGE, the text between `<!-- bench: NAME -->` and `<!-- end -->` is replaced. NAME is a row of
-scripts/bench, or a table of the calculation: `steps` or `tasks`.
+scripts/bench, or a table of the calculation: `steps`, `tasks`, `copy_costs` or `scratch`.
 """
 
 import json
+import math
 import re
 import sys
 from collections.abc import Iterable
@@ -27,6 +28,11 @@ HEARTBEATS_PER_S = 2
 SAMPLED_PLACES = 65_536  # the most that submit/request/sample_plan.cc allows
 SHUFFLE_ROW_GB = 1000 * 2**20 / 1e9
 BOUND = 0.1
+# The sizes of a part of an upload, of one read of a restore, and of the largest merged run.
+UPLOAD_PART_GB = 16 * 2**20 / 1e9
+RESTORE_READ_GB = 8 * 2**20 / 1e9
+MERGED_RUN_GB = 8 * 2**30 / 1e9
+MERGED_OUTPUTS = 64
 
 
 @dataclass(frozen=True)
@@ -139,16 +145,72 @@ def serial_steps(results: Results, sort: Sort) -> list[tuple[str, str, float]]:
     ]
 
 
-def task_step(results: Results, sort: Sort) -> tuple[str, str, float]:
+def https_costs(results: Results) -> tuple[float, float]:
+    """Returns the CPU seconds per GB read from the store, and per GB written to it."""
+    return (
+        cost(results, "store_tls", "CPU time per GB read"),
+        cost(results, "store_tls", "CPU time per GB written"),
+    )
+
+
+def task_steps(results: Results, sort: Sort) -> list[tuple[str, str, float]]:
     per_gb = cost(results, "big_sort", "CPU time per GB")
     segment = cost(results, "segment_cost", "CPU time per segment")
     formula = f"(its GB × {show(per_gb)} + its segments × {show(segment)}) / {CORES} cores"
-    return "a machine's tasks", formula, (sort.gb * per_gb + sort.segments * segment) / CORES
+    tasks_s = (sort.gb * per_gb + sort.segments * segment) / CORES
+    read, written = https_costs(results)
+    https_s = sort.gb * (read + written) / CORES if sort.machines > 1 else 0
+    return [
+        ("a machine's tasks", formula, tasks_s),
+        (
+            "input and output over HTTPS",
+            f"its GB × ({show(read)} + {show(written)}) / {CORES} cores",
+            https_s,
+        ),
+        ("both", "their sum", tasks_s + https_s),
+    ]
+
+
+def copy_table(results: Results, sort: Sort) -> str:
+    """Assumes that each map output is large enough to be copied to a file of its own."""
+    file_gb, files_of_worker = sort.total_gb / MAPS, MAPS // sort.machines
+    read, written = https_costs(results)
+
+    def line(name: str, files: int, machines: int, request_gb: float, cpu_s: float) -> list[str]:
+        requests = files * math.ceil(file_gb / request_gb)
+        busiest_gb = math.ceil(files / machines) * file_gb
+        times = busiest_gb / NETWORK_GB_PER_S, busiest_gb * cpu_s
+        return [name, show(files * file_gb, "GB"), f"{requests:,}", *map(show, times)]
+
+    return markdown(
+        ["work", "data", "requests with data", "a machine's link", "a machine's CPU time"],
+        [
+            line("drain one worker", files_of_worker, 1, UPLOAD_PART_GB, written),
+            line("restore its outputs", files_of_worker, sort.machines - 1, RESTORE_READ_GB, read),
+            line("copy everything", MAPS, sort.machines, UPLOAD_PART_GB, written),
+            line("restore everything", MAPS, sort.machines, RESTORE_READ_GB, read),
+        ],
+    )
 
 
 def reduce_scratch(part: float, machines: int) -> float:
     """Bounds a reduce's files: fetched segments, and the input and output of a merge pass."""
     return part * (1 - 1 / machines) + 2 * part
+
+
+def scratch_table() -> str:
+    sizes = {
+        "map outputs": [sort.gb for sort in SORTS],
+        f"{DISKS} merged runs being written": [
+            DISKS * min(MERGED_RUN_GB, MERGED_OUTPUTS * sort.total_gb / MAPS) for sort in SORTS
+        ],
+        f"files of {CORES} running reduces": [
+            CORES * reduce_scratch(sort.total_gb / REDUCES, sort.machines) for sort in SORTS
+        ],
+    }
+    sizes["**peak, at most**"] = [sum(column) for column in zip(*sizes.values())]
+    lines = ([name, *(show(gb, "GB") for gb in row)] for name, row in sizes.items())
+    return markdown(["on each machine", *(sort.title for sort in SORTS)], lines)
 
 
 def show(value: float, unit: str = "s") -> str:
@@ -210,7 +272,11 @@ def block(results: Results, name: str) -> str:
     if name == "steps":
         return step_table([serial_steps(results, sort) for sort in SORTS], BOUND)
     if name == "tasks":
-        return step_table([[task_step(results, sort)] for sort in SORTS], 1)
+        return step_table([task_steps(results, sort) for sort in SORTS], 1)
+    if name == "copy_costs":
+        return copy_table(results, SORTS[0])
+    if name == "scratch":
+        return scratch_table()
     if name not in results:
         raise MissingFigure(f"the results lack it; run scripts/bench --json FILE {name}")
     return peer_table(results[name]) if name.endswith("_peers") else measured_table(results[name])
