@@ -127,7 +127,7 @@ large_python() { PYTHONPATH=$source_dir/test/bench/large:$source_dir/test/bench/
 
 # All rows that need nothing from the network, and the page that is written from their results.
 case_large_rows() {
-  local rows=(wide churn segment_cost slow_disk store_plan store_small store_commit store_tls even_parts big_sort largest_job) row
+  local rows=(wide churn segment_cost slow_disk store_plan store_small store_commit store_tls even_parts big_sort largest_job local_plan) row
   expect 0 large_bench --runs 1 --set tasks=40 --json large.json shuffle "${rows[@]}"
   ! grep -q 'no MinIO' out.txt || skip 'there is no MinIO'
   # The page without its figures, and without the tables of the other rows.

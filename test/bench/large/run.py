@@ -13,6 +13,7 @@ from pathlib import Path
 import churn_rows
 import coordinator_rows
 import copy_rows
+import planning_rows
 import scratch_rows
 import segment_rows
 import sort_rows
@@ -39,6 +40,7 @@ ROWS = {
     "big_sort": sort_rows.big_sort,
     "scratch_peak": scratch_rows.scratch_peak,
     "largest_job": coordinator_rows.largest_job,
+    "local_plan": planning_rows.local_plan,
     "wide_peers": sort_rows.wide_peers,
     "churn_peers": churn_rows.churn_peers,
     "store_peers": store_rows.store_peers,

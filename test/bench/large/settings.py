@@ -42,6 +42,8 @@ class Settings:
     big_sort_mb: int = 10_000
     memory_mib: int = 2048  # of all workers together, in the big sort
 
+    local_files: int = 1_000_000
+
     # In largest_job. page.py scales the costs that grow with the number of maps.
     job_inputs: int = 100_000
     job_maps: int = 20_000
@@ -64,7 +66,7 @@ QUICK = (
     "tasks=50 few_tasks=5 wide_mb=10 phase_s=2 large_objects=20 small_objects=50 parquet_files=2 "
     "committed_parts=20 sorted_parts=100 sort_mb=10 big_sort_mb=50 stall_seeds=1 transfer_mb=10 "
     "segment_outputs=70 segment_reduces=100 disk_delay_ms=1 many_workers=8 "
-    "job_inputs=1000 job_maps=1000 job_reduces=100 simulated_workers=20"
+    "job_inputs=1000 job_maps=1000 job_reduces=100 simulated_workers=20 local_files=100"
 )
 
 

@@ -6,7 +6,7 @@ declare -A large_groups=(
   [large]='wide churn segment_cost slow_disk store_plan store_small store_parquet store_commit even_parts big_sort store_stalls store_tls scratch_peak store_copies many_workers'
   [large_peers]='wide_peers churn_peers store_peers'
 )
-read -ra large_row_names <<<"${large_groups[large]} ${large_groups[large_peers]} largest_job"
+read -ra large_row_names <<<"${large_groups[large]} ${large_groups[large_peers]} largest_job local_plan"
 for i in "${!large_row_names[@]}"; do row_ids["${large_row_names[i]}"]=L$((i + 1)); done
 failed_rows=()
 
@@ -92,6 +92,7 @@ row_store_copies() { ! need_store store_copies || large_row store_copies; }
 row_scratch_peak() { large_row scratch_peak; }
 row_even_parts() { large_row even_parts; }
 row_big_sort() { large_row big_sort; }
+row_local_plan() { large_row local_plan; }
 row_largest_job() { large_row largest_job; }
 
 row_store_parquet() {
