@@ -35,8 +35,9 @@ Result<std::string> KeepReplays(Cluster& cluster, const KeptRun& run, JobId job)
     std::move(page.attempts.begin(), page.attempts.end(), std::back_inserter(all.attempts));
     request.offset = page.next;
   } while (request.offset > 0);
-  MR_RETURN_IF_ERROR(run.WriteAnswer(all));
-  return all.config.code.plugin_sha256;
+  std::string plugin_sha256 = all.config.code.plugin_sha256;
+  MR_RETURN_IF_ERROR(run.WriteAnswer(std::move(all)));
+  return plugin_sha256;
 }
 
 // `mrsubmit set` may have given a paused job another plugin.
