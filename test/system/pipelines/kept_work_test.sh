@@ -133,10 +133,10 @@ case_attach_knows_that_work_is_kept() {
   prepare
   start_coordinator
   start_worker w1
-  allow 0
+  allow 1
   expect 0 mr "${job[@]}" -o out --detach
   expect 1 mr attach "$(cat out.txt)"
-  says 'the job published nothing in '
+  says 'kept 1 finished task;'
   stop_cluster
 }
 

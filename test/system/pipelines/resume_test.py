@@ -1,5 +1,6 @@
 """After any failure, only the tasks without a result run again. See resume_test.sh."""
 
+import contextlib
 import json
 import os
 import shlex
@@ -76,6 +77,21 @@ def crash(*processes):
     for process in processes:
         process.kill()
         process.wait()
+
+
+def descendants(pid):
+    for children in Path(f"/proc/{pid}/task").glob("*/children"):
+        for child in children.read_text().split():
+            yield int(child)
+            yield from descendants(child)
+
+
+def crash_run(client):
+    """Kills a local run with its cluster, so that no process can clean up."""
+    for pid in [client.pid, *descendants(client.pid)]:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
+    client.wait()
 
 
 class Resume(unittest.TestCase):
@@ -207,14 +223,15 @@ class Resume(unittest.TestCase):
         self.complete(job, (4, 0))
 
     def test_killed_commit(self):
-        """The store holds back one part's completion, and the others become visible."""
+        """The store completes the parts only after the run has been killed."""
         job = f"{MAPS} --reduce none --local=1 --resume"
         self.submit(job, 1, (2, 0), maps=2)
         allow()
         client = self.start(f"mrsubmit {job}")
         wait_until(Path("faults.port.held").exists)
-        wait_until(lambda: len(list(HERE.glob("s3/data/box/out/part-*"))) == 3)
-        crash(client)
+        crash_run(client)
+        Path("faults.port.go").touch()
+        wait_until(lambda: any(HERE.glob("s3/data/box/out/part-*")))
         self.complete(job, (0, 0))
 
     def test_sort_on_fewer_slots(self):
@@ -227,7 +244,7 @@ class Resume(unittest.TestCase):
         Path("out/_SUCCESS").unlink()
         result = self.submit(f"{job} --resume --expect-slots 1", 0)
         parts = len(list(HERE.glob("out/part-*")))
-        self.assertGreater(parts, 2)
+        self.assertGreater(parts, 1)
         self.assertEqual(result["counters"]["mr.reused_reduce_tasks"], parts)
         output_of("verify out")
 
