@@ -141,6 +141,7 @@ case_killed_job() {
   wait_for 20 'there are copies' has_copies_in spare
   expect 0 mr kill "$job"
   expect 3 mr wait "$job"
+  [[ ! -e out ]] || expect 0 mr gc out  # they may be kept for --resume
   wait_for 20 'the copies are removed' rmdir spare
   stop_cluster
 }
@@ -152,6 +153,7 @@ case_failed_job() {
   expect 1 mr stream in.txt -o out --copy-maps on --max-attempts 1 --task-timeout 30s --map cat \
     --reduce "until ls $work/out/.millrace/j*/copies/*; do sleep 0.05; done; touch $work/seen; false"
   [[ -e seen ]] || fail 'there were no copies'
+  [[ ! -e out ]] || expect 0 mr gc out  # they may be kept for --resume
   wait_for 20 'nothing is left' test ! -e out/.millrace
   stop_cluster
 }

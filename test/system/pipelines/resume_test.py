@@ -123,7 +123,8 @@ class Resume(unittest.TestCase):
         command = ["mrsubmit", "--json", *shlex.split(words)]
         done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False, timeout=90)
         self.assertEqual((done.returncode, calls()), (exit_code, ran or calls()), done.stdout)
-        return [line for line in map(json.loads, done.stdout.splitlines()) if "counters" in line][-1]
+        lines = map(json.loads, done.stdout.splitlines())
+        return [line for line in lines if "counters" in line][-1]
 
     def complete(self, words, ran):
         result = self.submit(words, 0, ran)
@@ -145,7 +146,7 @@ class Resume(unittest.TestCase):
         self.submit(job, 1, (3, 0), maps=3)
         (note,) = HERE.glob("out/.millrace/kept/*/job")
         self.assertNotIn(b"top-secret", note.read_bytes())
-        Path("in/0").touch()
+        Path("in/2").touch()  # the largest files run first, so its task is kept
         self.complete(f"run --like last --local=1 --resume -o {OUT} --env KEY=top-secret", (2, 0))
 
     def test_nothing_stale_is_reused(self):
@@ -190,6 +191,15 @@ class Resume(unittest.TestCase):
         self.submit(again, 1, (2, 1), reduces=1)
         self.submit(again, 1, (0, 1), reduces=1)
         self.complete(f"{job} --resume", (0, 2))
+
+    def test_dead_worker(self):
+        _, worker = self.cluster("a")
+        self.submit(f"{CLUSTER} {JOB}", 1, (4, 0), reduces=0)
+        status = f"{CLUSTER} --json status j1"
+        wait_until(lambda: json.loads(output_of(status))["kept_maps"] == 4)
+        crash(worker)
+        time.sleep(1)  # five heartbeats, but less than its lease
+        self.assertEqual(json.loads(output_of(status))["kept_maps"], 0)
 
     def lose_cluster(self, job):
         Path("salt").touch()
@@ -245,7 +255,7 @@ class Resume(unittest.TestCase):
         result = self.submit(f"{job} --resume --expect-slots 1", 0)
         parts = len(list(HERE.glob("out/part-*")))
         self.assertGreater(parts, 1)
-        self.assertEqual(result["counters"]["mr.reused_reduce_tasks"], parts)
+        self.assertEqual(result["counters"]["engine"]["reused_reduce_tasks"], parts)
         output_of("verify out")
 
     def test_chain(self):

@@ -21,6 +21,7 @@ case_changed_inputs() { run_test changed_inputs; }
 case_random_keys() { run_test random_keys; }
 case_signals() { run_test signals; }
 case_same_cluster() { run_test same_cluster; }
+case_dead_worker() { run_test dead_worker; }
 case_new_cluster() { run_test new_cluster; }
 case_copy_dir() { run_test copy_dir; }
 case_failed_commit() { run_test failed_commit; }

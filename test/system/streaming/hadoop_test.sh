@@ -88,7 +88,7 @@ case_files_of_tasks() {
   says 'no subdirectories'
   expect 1 "${job[@]}" "sh -c 'cat >$place/_SUCCESS'" -output out -numReduceTasks 0 --max-attempts 1
   says 'cannot name a file of the output'
-  [[ ! -e out ]] || fail "failed jobs have left $(ls -A out)"
+  [[ ! -e out || -z $(ls out) ]] || fail "failed jobs have left $(ls -A out)"
 }
 
 case_groups_of_lines_stay_whole_in_fewer_tasks() {
