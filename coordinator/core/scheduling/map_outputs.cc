@@ -239,17 +239,19 @@ void MapOutputs::DropExpired() {
 }
 
 void MapOutputs::DropEarlier(const TaskId& map) {
-  // An aborted attempt may not have touched the output. But its worker may also abort every one.
+  // The output outlives an aborted attempt. But its worker may abort every one.
   constexpr size_t kTakeoverTriesMax = 3;
   const Takeovers::Source* source = core_.takeovers.SourceOf(map);
   if (source == nullptr) return;
   const TaskEntry& entry = core_.state().At(map);
-  if (!entry.completion && entry.failures.empty() &&
-      core_.TaskOf(map).attempts.size() < kTakeoverTriesMax &&
-      core_.takeovers.KeptBy(source->holder).contains(source->attempt)) {
+  if (!entry.completion) {
+    const bool tries_again = core_.JobOf(map.job).stage == JobStage::kActive &&
+                             entry.failures.empty() &&
+                             core_.TaskOf(map).attempts.size() < kTakeoverTriesMax &&
+                             core_.takeovers.KeptBy(source->holder).contains(source->attempt);
     const std::map<uint32_t, Takeovers::Source> again{{map.index, *source}};
     core_.takeovers.Unlink(map);
-    if (core_.JobOf(map.job).stage == JobStage::kActive)
+    if (tries_again)
       core_.takeovers.Reserve(map.job, again, core_.RunOf(map.job).pool, core_.now.mono);
     return;
   }

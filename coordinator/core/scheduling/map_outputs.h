@@ -57,8 +57,8 @@ class MapOutputs {
   void Drop(JobId job);
   void DropAll(const Worker& worker);  // the worker is lost
   void DropExpired();
-  // An attempt of the map has ended. If it was to reuse an earlier output, that output has been
-  // renamed or is no longer needed, unless the attempt was aborted.
+  // An attempt of the map has ended. If it was to reuse an earlier output, that output is dropped
+  // once the map is complete.
   void DropEarlier(const TaskId& map);
 
  private:

@@ -438,7 +438,10 @@ wire::Assignment Scheduler::MakeAssignment(const AttemptId& id, const Worker& wo
   wire::Assignment assignment = BeginAssignment(core_, id);
   assignment.work = MakeWork(job, id.task);
   assignment.earlier = core_.takeovers.OutputFor(id, worker.id, core_.state());
-  assignment.output_was_lost = id.task.phase == Phase::kMap && job.At(id.task).Latest() != nullptr;
+  // Only an adopted copy that was lost is known to be bad.
+  const wire::MapResult* lost =
+      id.task.phase == Phase::kMap ? job.At(id.task).LatestMapResult() : nullptr;
+  assignment.output_was_lost = lost != nullptr && !lost->copy.empty();
   // Once a map has completed, the job has claimed its output directory.
   if (job.maps_completed == 0) assignment.earlier_writers = EarlierWriters(core_.state(), job);
   return assignment;

@@ -91,14 +91,18 @@ void FillWorkers(const CoreContext& core, const JobEntry& job, const LiveWorkers
   view.slots_total = live.slots_total;
   view.slots_busy = live.slots_busy;
   if (job.stage == JobStage::kEnded && job.success) return;
+  std::vector<bool> is_kept;  // by map: after a restore, two workers may have its output
   for (const WorkerId worker : live.keepers) {
     const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker), job.id);
     if (kept == end) continue;
     view.kept_until_unix_ms = KeptUntil(core, job);
     // An output is taken over by a task on its worker.
-    if (IsUsable(core, core.workers.At(worker)) && !core.IsSilent(core.workers.At(worker)))
-      view.kept_maps += static_cast<uint32_t>(std::distance(kept, end));
+    if (!IsUsable(core, core.workers.At(worker)) || core.IsSilent(core.workers.At(worker)))
+      continue;
+    is_kept.resize(std::max<size_t>(is_kept.size(), std::prev(end)->task.index + size_t{1}));
+    for (auto output = kept; output != end; ++output) is_kept[output->task.index] = true;
   }
+  view.kept_maps += static_cast<uint32_t>(std::count(is_kept.begin(), is_kept.end(), true));
 }
 
 std::string WaitReason(const CoreContext& core, const JobEntry& job) {

@@ -112,8 +112,11 @@ void ScratchFiles::MoveOutput(const AttemptId& output, JobId job, Chores::Sequel
       const std::string folder = JobFolder(directory, job);
       if (!env_.Exists(path) || IsLink(path)) continue;
       // If this fails, the map runs again.
-      [[maybe_unused]] const Status moved = env_.CreateDirectories(folder).and_then(
-          [&] { return env_.RenameNoReplace(path, RunFilePath(folder, output)); });
+      [[maybe_unused]] const Status moved = env_.CreateDirectories(folder).and_then([&] {
+        // With a link, the output survives if the attempt is aborted.
+        const std::string name = RunFilePath(folder, output);
+        return MakeHardLink(path, name) ? Status() : env_.RenameNoReplace(path, name);
+      });
     }
     return then;
   });
