@@ -25,7 +25,7 @@ slow(Budgets/MapMemoryTest.Attempt_StaysWithinTheBudgetWithTenTimesTheInput/Fold
   Budgets/MapMemoryTest.Attempt_StaysWithinTheBudgetWithTenTimesTheInput/Buffer16MiB)
 slow(mutants_raft_core
   mutants_build mutants_common mutants_coordinator_core mutants_coordinator_server mutants_raft_group
-  mutants_raft_log mutants_store mutants_submit mutants_worker)
+  mutants_raft_log mutants_store mutants_submit mutants_waste mutants_worker)
 
 # With MR_FULL, these tests compile the whole product on all processors. They run one at a time,
 # because together they would make other tests miss their deadlines.
