@@ -292,6 +292,8 @@ void OutputFiles::FailSoon() {
   const uint64_t after = 1 + world_.random().Below(kFailWithinCalls);
   const uint64_t at = env_.call_count() + after;
   const bool crashes = world_.random().Chance(0.5);
+  world_.Note(StrCat("call ", after, " to the output directory fails",
+                     crashes ? ", and all later ones" : ""));
   store_.SetPlan([crashes, at = store_.call_count() + after](const StoreCall& call) {
     if (call.number < at || (call.number > at && !crashes)) return StoreFault::kNone;
     return call.number % 2 == 0 || call.number > at ? StoreFault::kLoseRequest

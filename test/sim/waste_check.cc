@@ -13,6 +13,8 @@ namespace {
 
 // How long a job waits for a busy worker that has kept a map output for it.
 constexpr Duration kResumePatience = std::chrono::seconds(30);
+// How many attempts that worker gets to adopt it.
+constexpr uint32_t kAdoptionTries = 3;
 // How long a job waits at least for copies that its workers cannot read.
 constexpr Duration kCopyPatience = std::chrono::seconds(30);
 
@@ -64,10 +66,13 @@ void WasteCheck::OnRecord(const wire::Record& record) {
 }
 
 void WasteCheck::OnMapRecorded(const AttemptId& map) {
-  const auto output = outputs_.find(AuthorOf(map));
-  if (output != outputs_.end() && std::exchange(output->second.name, map) != map)
-    output->second.is_deleted = false;
   unacknowledged_.insert(map);
+  const auto found = outputs_.find(AuthorOf(map));
+  if (found == outputs_.end() || found->second.name == map) return;
+  MapOutput& adopted = found->second;
+  if (!jobs_.at(adopted.name.task.job).keeps_work) adopted.copies.clear();
+  adopted.name = map;
+  adopted.is_deleted = false;
 }
 
 void WasteCheck::OnAnswer(const wire::Response& response) {
@@ -91,12 +96,15 @@ void WasteCheck::OnAnswer(const wire::Response& response) {
       unreachable_.erase(attempt);
     }
   } else if (const auto* work = std::get_if<wire::WorkResponse>(&response.body)) {
-    for (const wire::Assignment& assignment : work->assignments) OnAssigned(assignment.attempt);
+    for (const wire::Assignment& assignment : work->assignments) OnAssigned(assignment);
   }
 }
 
-void WasteCheck::OnAssigned(const AttemptId& attempt) {
+void WasteCheck::OnAssigned(const wire::Assignment& assignment) {
+  const AttemptId& attempt = assignment.attempt;
   if (!assigned_.insert(attempt).second) return;
+  if (assignment.earlier && attempt.number + 1 >= kAdoptionTries)
+    OnCannotAdopt(assignment.earlier->attempt);
   const std::optional<AttemptId> finished = FindFinished(attempt.task);
   if (!finished) return;
   if (FindReplica(*finished, attempt.task.job).empty())
@@ -198,6 +206,10 @@ void WasteCheck::OnAdopted(const AttemptId& attempt, const AttemptId& earlier, S
   if (source == Source::kCopy) outputs_.at(AuthorOf(earlier)).is_lost = true;
 }
 
+void WasteCheck::OnCannotAdopt(const AttemptId& earlier) {
+  outputs_.at(AuthorOf(earlier)).is_lost = true;
+}
+
 void WasteCheck::OnRead(const AttemptId& reduce, const AttemptId& map) {
   inputs_[reduce].insert(map);
 }
@@ -250,7 +262,7 @@ void WasteCheck::OnScratchFull(HostId host) {
   for (auto& [map, output] : outputs_) {
     if (output.host != host || output.is_deleted) continue;
     output.may_release = true;
-    if (jobs_.at(output.name.task.job).stopped) output.is_lost = true;
+    if (jobs_.at(output.name.task.job).stopped || !output.copies.empty()) output.is_lost = true;
   }
 }
 

@@ -46,6 +46,8 @@ class WasteCheck {
   // `digest` stands for the records in the map's output.
   void OnMapOutput(const AttemptId& map, HostId host, uint64_t digest);
   void OnAdopted(const AttemptId& attempt, const AttemptId& earlier, Source source);
+  // The only worker that could adopt this map output is unable to run the job.
+  void OnCannotAdopt(const AttemptId& earlier);
   void OnRead(const AttemptId& reduce, const AttemptId& map);
   uint64_t DigestOf(const AttemptId& map) const { return outputs_.at(AuthorOf(map)).digest; }
 
@@ -87,7 +89,7 @@ class WasteCheck {
 
   AttemptId AuthorOf(const AttemptId& attempt) const;
   void OnMapRecorded(const AttemptId& map);
-  void OnAssigned(const AttemptId& attempt);
+  void OnAssigned(const wire::Assignment& assignment);
   void OnCopiesDropped(const AttemptId& map);
   void AllowRerun(const TaskId& task);
   std::optional<AttemptId> FindFinished(const TaskId& task) const;

@@ -136,13 +136,14 @@ std::string WorkerNode::WriteCopy(const wire::CopyOrder& order) {
   return around_.copy_store().Complete(host_, order, std::move(outputs));
 }
 
-// Blocks are fetched without being verified, so their damage is restored too.
 std::string WorkerNode::RestoreCopy(const wire::CopyOrder& order) {
   if (FreeScratchBytes() < 2 * order.maps.size() * output_bytes_) return "there is no room";
   for (const AttemptId& map : order.maps) {
-    const auto error = around_.copy_store().Read(host_, order.config, map, order.copy);
-    if (error && error != ErrorCode::kDataLoss) return "the copy cannot be read";
-    run_files_.try_emplace(map, RunFile{.is_damaged = error.has_value()});
+    if (around_.copy_store().Read(host_, order.config, map, order.copy))
+      return "the copy cannot be read";
+  }
+  for (const AttemptId& map : order.maps) {
+    run_files_.try_emplace(map);
     around_.waste().OnRestored(map, host_);
   }
   return "";

@@ -47,8 +47,11 @@ void WorkerNode::RunTask(uint32_t slot) {
 void WorkerNode::Begin(uint32_t slot) {
   TaskProcess& task = tasks_[slot];
   if (!task.has_output) {
-    if (const Status taken = around_.output_files().Take(*task.assignment); !taken)
+    if (const Status taken = around_.output_files().Take(*task.assignment); !taken) {
+      if (task.assignment->earlier)
+        around_.waste().OnCannotAdopt(task.assignment->earlier->attempt);
       return FailOutput(slot, taken.error());
+    }
     task.has_output = true;
   }
   if (std::holds_alternative<wire::ReduceWork>(task.assignment->work)) return FetchNext(slot);
