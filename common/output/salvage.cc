@@ -4,6 +4,7 @@
 #include <atomic>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/base/parallel.h"
@@ -34,7 +35,7 @@ class Salvager {
         copies_(CopyPlace::Of(order.job, config)),
         store_(env.StoreOf(order.out).value_or(nullptr)) {}
 
-  Status Run() {
+  Status Run(bool is_last_try) {
     MR_ASSIGN_OR_RETURN(const auto receipt, ReadReceipt(env_, JoinPath(order_.out, kSuccessFile)));
     if (receipt && receipt->job == order_.job) return {};
     MR_RETURN_IF_ERROR(CheckNoLaterJob());
@@ -45,14 +46,16 @@ class Salvager {
       ForEach(kept_, kResultSuffix,
               [&](const auto& note) { return RemoveNote(env_, InKept(note)); });
     // This note comes first, so that no result is taken for one of the earlier job's code.
-    if (const Status noted = KeepJobNote(); !noted && earlier) return noted;
+    if (const Status noted = KeepJobNote(is_last_try); !noted && (earlier || !is_last_try))
+      return noted;
 
     // The finish task has taken these directories from the kept work.
     ForEach(order_.job_directory, "", [&](const std::string& author) {
       return store_ == nullptr && IsKeptAuthor(author) ? KeepDirectory(author, author) : Status();
     });
     ForEach(order_.job_directory, kResultSuffix, [&](const auto& note) { return KeepParts(note); });
-    [[maybe_unused]] const Status copies = KeepCopies();
+    if (!KeepCopies()) has_failed_ = true;
+    if (has_failed_ && !is_last_try) return Fail(ErrorCode::kIo, "some work is not kept yet");
     ForEach(kept_, kResultSuffix, [&](const auto& note) { return ReviewParts(note); });
     ForEach(kept_, kCopiedSuffix, [&](const auto& note) { return ReviewCopy(note); });
 
@@ -74,11 +77,13 @@ class Salvager {
   // An error costs only the task that it concerns.
   void ForEach(const std::string& directory, std::string_view suffix,
                const std::function<Status(const std::string&)>& work) {
-    auto names = env_.ListDirectory(directory).value_or(std::vector<std::string>());
+    auto listed = env_.ListDirectory(directory);
+    if (!listed) has_failed_ = true;
+    auto names = std::move(listed).value_or(std::vector<std::string>());
     std::erase_if(names, [&](const std::string& name) { return !name.ends_with(suffix); });
     [[maybe_unused]] const Status done = RunInParallel(
         names.size(), RequestThreads(env_, directory, names.size()), [&](size_t i, size_t) {
-          [[maybe_unused]] const Status kept = work(names[i]);
+          if (!work(names[i])) has_failed_ = true;
           if (order_.on_progress) order_.on_progress();
           return Status();
         });
@@ -91,10 +96,11 @@ class Salvager {
   }
 
   // A rename needs no space on a full disk, but an interrupted salvage then cannot be repeated.
-  Status KeepJobNote() {
+  Status KeepJobNote(bool is_last_try) {
     MR_ASSIGN_OR_RETURN(const std::string text, ReadNote(env_, InJob(kJobNote)));
     const Status written = WriteNote(env_, InKept(kJobNote), text);
-    return written || store_ != nullptr ? written : env_.Rename(InJob(kJobNote), InKept(kJobNote));
+    if (written || store_ != nullptr || !is_last_try) return written;
+    return env_.Rename(InJob(kJobNote), InKept(kJobNote));
   }
 
   Status KeepParts(const std::string& note) {
@@ -219,16 +225,20 @@ class Salvager {
   const CopyPlace copies_;
   ObjectStore* const store_;  // null in a file system
   std::atomic<uint64_t> bytes_elsewhere_ = 0;
+  std::atomic<bool> has_failed_ = false;
   std::atomic<bool> has_visible_ = false;
 };
 
 }  // namespace
 
 void SalvageFinishedWork(Env& env, const SalvageOrder& order) {
-  std::optional<wire::JobConfig> config = ReadJobNote(env, order.job_directory);
-  if (!config) return;
-  config->writing.output_dir = order.out;  // it may have been moved
-  [[maybe_unused]] const Status done = Salvager(env, order, *config).Run();
+  // The cleanup removes whatever is left, so a single failed call must not decide.
+  for (const bool is_last_try : {false, true}) {
+    std::optional<wire::JobConfig> config = ReadJobNote(env, order.job_directory);
+    if (!config) continue;
+    config->writing.output_dir = order.out;  // it may have been moved
+    if (Salvager(env, order, *config).Run(is_last_try)) return;
+  }
 }
 
 }  // namespace mr

@@ -21,8 +21,8 @@ struct SalvageOrder {
 
 // Call it once the job can no longer succeed, and before its files are removed. Moves the parts and
 // copies that its tasks have noted out of the cleanup's reach. Does nothing if another job holds
-// OUT, or if the job's receipt exists. It may be interrupted and repeated. Errors are ignored: they
-// must not prevent the cleanup, and a task verifies whatever it adopts.
+// OUT, or if the job's receipt exists. It may be interrupted and repeated. Errors that recur are
+// ignored: they must not prevent the cleanup, and a task verifies whatever it adopts.
 void SalvageFinishedWork(Env& env, const SalvageOrder& order);
 
 }  // namespace mr

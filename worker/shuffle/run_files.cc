@@ -2,9 +2,13 @@
 
 #include "common/base/strings.h"
 #include "common/io/paths.h"
+#include "worker/run/segment_cursor.h"
 
 namespace mr::worker {
 namespace {
+
+// A block that needs more memory is verified only by the reduce that reads it.
+constexpr uint64_t kVerifiedBlockBytes = 256u << 20;
 
 std::string RunFileName(const AttemptId& attempt) { return AttemptFileName(attempt) + ".run"; }
 
@@ -60,6 +64,24 @@ Result<OpenRun> OpenRunFile(Env& env, const std::vector<std::string>& output_dir
                                              ToString(attempt.task)));
   }
   return OpenRun{attempt, std::move(*file), std::move(index), *place};
+}
+
+Status VerifyBlocks(Env& env, const OpenRun& run, const std::function<bool()>& is_stopping) {
+  std::vector<PartitionExtent> extents;
+  for (uint32_t partition = 0; partition < run.index.partitions(); ++partition) {
+    MR_RETURN_IF_ERROR(run.index.ReadEntry(*run.file, partition, extents));
+    for (const PartitionExtent& extent : extents) {
+      SegmentInput input = SegmentInput::From(run.file, extent);
+      input.source = run.map;
+      LargeBlockBudget budget{kVerifiedBlockBytes};
+      SegmentCursor cursor(env, WithItsKind(env, std::move(input)), &budget);
+      while (cursor.Next()) {
+        if (cursor.begins_block() && is_stopping()) return {};
+      }
+      MR_RETURN_IF_ERROR(cursor.status());
+    }
+  }
+  return {};
 }
 
 Status ReadBlocks(const ReadableFile& file, uint64_t offset, std::span<char> place) {

@@ -1,6 +1,7 @@
 // Opens the map outputs of one worker, for the segment server and for reduces on the same worker.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -47,6 +48,8 @@ struct OpenRun {
 // Errors: kNotFound, kDataLoss, kIo.
 Result<OpenRun> OpenRunFile(Env& env, const std::vector<std::string>& output_dirs,
                             const AttemptId& attempt);
+// Reads all blocks of the file, until `is_stopping`. Errors: kDataLoss; others prove no damage.
+Status VerifyBlocks(Env& env, const OpenRun& run, const std::function<bool()>& is_stopping);
 // Fills `place` with bytes that the index of the file has promised. Errors: kDataLoss, kIo.
 Status ReadBlocks(const ReadableFile& file, uint64_t offset, std::span<char> place);
 

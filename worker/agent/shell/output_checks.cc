@@ -3,32 +3,10 @@
 #include <map>
 #include <memory>
 
-#include "worker/run/segment_cursor.h"
 #include "worker/shuffle/run_files.h"
 
 namespace mr::worker {
 namespace {
-
-// A block that needs more memory is verified only by the reduce that reads it.
-constexpr uint64_t kVerifiedBlockBytes = 256u << 20;
-
-Status VerifyBlocks(Env& env, const OpenRun& run, Chores& chores) {
-  std::vector<PartitionExtent> extents;
-  for (uint32_t partition = 0; partition < run.index.partitions(); ++partition) {
-    MR_RETURN_IF_ERROR(run.index.ReadEntry(*run.file, partition, extents));
-    for (const PartitionExtent& extent : extents) {
-      SegmentInput input = SegmentInput::From(run.file, extent);
-      input.source = run.map;
-      LargeBlockBudget budget{kVerifiedBlockBytes};
-      SegmentCursor cursor(env, WithItsKind(env, std::move(input)), &budget);
-      while (cursor.Next()) {
-        if (cursor.begins_block() && chores.stopping()) return {};
-      }
-      MR_RETURN_IF_ERROR(cursor.status());
-    }
-  }
-  return {};
-}
 
 // Other errors, such as a lack of file descriptors, prove nothing about the output.
 Chores::Sequel ReportIfDamaged(const AgentLoop& loop, const AttemptId& map, const Error& error) {
@@ -51,7 +29,8 @@ void VerifyFoundOutputs(const AgentLoop& loop, Env& env,
           if (!run) return ReportIfDamaged(loop, map, run.error());
           const auto [known, is_new] = verdicts->try_emplace(run->index.maps());
           Status& verdict = known->second;
-          if (is_new || !run->index.is_merged()) verdict = VerifyBlocks(env, *run, loop.chores);
+          if (is_new || !run->index.is_merged())
+            verdict = VerifyBlocks(env, *run, [&loop] { return loop.chores.stopping(); });
           return verdict ? Chores::Sequel() : ReportIfDamaged(loop, map, verdict.error());
         },
         Chores::kMerges);

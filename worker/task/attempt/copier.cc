@@ -45,6 +45,15 @@ Result<std::string> FolderWithRoom(Env& env, const wire::TaskHello& hello, uint6
   return Fail(ErrorCode::kNoSpace, StrCat("no scratch directory has room for ", FormatSize(bytes)));
 }
 
+// A restored file may replace the intact outputs of a slow worker, so it must be intact too.
+Status VerifyRestoredFile(Env& env, const std::string& path, const AttemptId& map) {
+  MR_ASSIGN_OR_RETURN(auto file, OpenOwnFile(env, path));
+  MR_ASSIGN_OR_RETURN(RunIndex index, RunIndex::Read(*file));
+  const Status read =
+      VerifyBlocks(env, {map, std::move(file), std::move(index)}, [] { return false; });
+  return !read && read.error().code == ErrorCode::kDataLoss ? read : Status();
+}
+
 // Leaves a merged run with a hard link for each map, like those of worker/shuffle/merged_files.h.
 Result<uint64_t> RestoreCopy(Env& env, Env& stores, const wire::TaskHello& hello,
                              const wire::CopyOrder& order) {
@@ -59,6 +68,7 @@ Result<uint64_t> RestoreCopy(Env& env, Env& stores, const wire::TaskHello& hello
   Status done = WriteMergedRun(std::move(copy), wire::kRestoreReadBytes, order.maps,
                                [&file](std::string_view bytes) { return file->Append(bytes); });
   if (done) done = file->Close();
+  if (done) done = VerifyRestoredFile(env, unfinished, order.maps.front());
   for (auto map = order.maps.begin(); done && map != order.maps.end(); ++map) {
     const std::string name = RunFilePath(folder, *map);
     if (!env.Exists(name)) done = MakeHardLink(unfinished, name);
