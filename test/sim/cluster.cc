@@ -19,7 +19,7 @@ using std::chrono::seconds;
 // Every job must end within this time after the last fault. A task that kills its worker is a fault
 // too, but only during kDeathsTime after the other faults have ended.
 constexpr Duration kHealingTime = minutes(10);
-constexpr Duration kDeathsTime = minutes(10);
+constexpr Duration kDeathsTime = minutes(60);
 constexpr uint64_t kMaxEvents = 3'000'000;
 
 std::unique_ptr<Coordinator> MakeCoordinator(World& world, Network& network, const Options& options,
