@@ -13,6 +13,8 @@ cluster=("$programs/mutant_sim" --failures 1 --no-shrink --seeds) cluster_seeds=
 # shellcheck disable=SC2034
 group=("$programs/mutant_sim" --members 3 --failures 1 --no-shrink --seeds) group_seeds=500
 # shellcheck disable=SC2034
+resume=("$programs/mutant_sim" --late-failures 1 --failures 1 --no-shrink --seeds) resume_seeds=500
+# shellcheck disable=SC2034
 raft=("$programs/mutant_raft_sim" --seconds 50 --events 3000 --seeds) raft_seeds=1000
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT

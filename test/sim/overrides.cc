@@ -89,7 +89,8 @@ std::string Written(const std::array<int64_t, 3>& costs) {
 template <class T, class Apply>
 auto* Overrides::Add(CLI::App& app, const std::string& name, const std::string& help, Apply apply) {
   const bool needs_group = name != "--workers" && name != "--poison" && name != "--small-scratch" &&
-                           name != "--random-kills" && name != "--churn" && name != "--gpus";
+                           name != "--random-kills" && name != "--churn" && name != "--gpus" &&
+                           name != "--late-failures";
   return app.add_option_function<T>(
       name,
       [=, this](const T& value) {
@@ -133,6 +134,17 @@ void Overrides::AddTo(CLI::App& app) {
   Add<double>(app, "--small-scratch",
               "probability that a worker has room for only 1 to 8 map outputs",
               [](Options& o, double chance) { o.small_scratch = chance; })
+      ->check(CLI::Range(0.0, 1.0));
+  Add<double>(app, "--late-failures",
+              "probability that a job fails in its last reduce; its cleanup meets errors, and it "
+              "is resumed",
+              [](Options& o, double chance) {
+                o.fails_late = chance;
+                o.resumes = true;
+                o.forgets = false;
+                o.finish_error = 0.7;
+                o.max_reduces += 2;
+              })
       ->check(CLI::Range(0.0, 1.0));
   // Comes first, so that the options below can turn single faults on again.
   Add<uint32_t>(app, "--expect-terms",
