@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kDrainPause = std::chrono::milliseconds(200);
 // A restarted coordinator knows that the name is drained, but not yet the worker itself.
 constexpr Duration kReturns = std::chrono::seconds(10);
+constexpr Duration kCopyCheckTime = std::chrono::seconds(10);
 
 // The worker's note if it says more than the `reason` for the drain, such as why copies fail.
 std::string DrainTrouble(const wire::WorkerView& worker, const std::string& reason) {
@@ -91,6 +92,10 @@ Result<int> DrainCommand(Invocation& invocation) {
   request.undo = settings.Flag("undo");
   if (!request.undo) request.reason = settings.Get("reason", StrCat("taken out by ", UserName()));
   const std::string reason = request.reason;
+  wire::ClusterResponse before;
+  if (!wait && !request.undo) {
+    MR_ASSIGN_OR_RETURN(before, cluster->Ask<wire::ClusterResponse>(wire::GetClusterRequest{}));
+  }
   const Result<wire::DrainResponse> answer = cluster->Ask<wire::DrainResponse>(std::move(request));
   if (!answer) {
     // A worker may have the name of a local run, so the coordinator comes first.
@@ -99,6 +104,14 @@ Result<int> DrainCommand(Invocation& invocation) {
     return Fail(meant ? local.error() : answer.error());
   }
   wire::WorkerView worker = answer->worker;
+  // Each request makes the worker check its copies. A script that polls must still see the end.
+  const auto was = std::ranges::find(before.workers, worker.name, &wire::WorkerView::name);
+  if (was != before.workers.end() && was->taken_out && worker.busy == 0 &&
+      worker.outputs_held > was->outputs_held) {
+    const Time deadline = SystemClock().Read().mono + kCopyCheckTime;
+    worker =
+        WaitUntilDrained(*cluster, invocation.console, worker, reason, deadline).value_or(worker);
+  }
   if (wait) {
     std::optional<Time> deadline;
     if (settings.Has("timeout"))

@@ -82,9 +82,10 @@ tl::unexpected<wire::Failure> FailureOfCopy(const OpenCopy& copy, const AttemptI
 // Helper threads do the I/O, and only the caller's thread touches sources and segments.
 class CopyFetch {
  public:
-  CopyFetch(AttemptContext& context, uint32_t partition, SegmentStore& store, CopyFiles& files,
-            size_t copies)
+  CopyFetch(AttemptContext& context, Env& env, uint32_t partition, SegmentStore& store,
+            CopyFiles& files, size_t copies)
       : context_(context),
+        env_(env),
         partition_(partition),
         store_(store),
         files_(files),
@@ -158,7 +159,7 @@ class CopyFetch {
         MergedIndexBytes(context_.assignment.config.shuffle.reducers, maps.size());
     if (tail_bytes > index_bytes_max_) tail_bytes = MergedIndexBytes(0, maps.size());
     MR_ASSIGN_OR_RETURN(const OpenRun run,
-                        files_.Open(context_.env, path, maps, tail_bytes, buffer_bytes_));
+                        files_.Open(env_, path, maps, tail_bytes, buffer_bytes_));
     std::vector<PartitionExtent> entry;
     MR_RETURN_IF_ERROR(run.index.ReadEntry(*run.file, partition_, entry));
     copy.file = run.file;
@@ -222,6 +223,7 @@ class CopyFetch {
   }
 
   AttemptContext& context_;
+  Env& env_;
   const uint32_t partition_;
   SegmentStore& store_;
   CopyFiles& files_;
@@ -232,11 +234,9 @@ class CopyFetch {
   Segment segment_;  // the one that is arriving
 };
 
-}  // namespace
-
-Attempted<void> FetchCopies(AttemptContext& context, uint32_t partition,
-                            const std::vector<FetchedSource*>& sources, SegmentStore& store,
-                            CopyFiles& files) {
+Attempted<void> FetchCopiesThrough(Env& env, AttemptContext& context, uint32_t partition,
+                                   const std::vector<FetchedSource*>& sources, SegmentStore& store,
+                                   CopyFiles& files) {
   std::map<std::string, std::map<AttemptId, FetchedSource*>> by_copy;
   for (FetchedSource* source : sources) {
     DCHECK(!source->fetched) << ToString(source->attempt) << " would be read twice";
@@ -249,7 +249,7 @@ Attempted<void> FetchCopies(AttemptContext& context, uint32_t partition,
   // Each reduce begins with another copy, so that they do not all read the same file at once.
   std::ranges::rotate(copies,
                       copies.begin() + static_cast<std::ptrdiff_t>(partition % copies.size()));
-  CopyFetch fetch(context, partition, store, files, copies.size());
+  CopyFetch fetch(context, env, partition, store, files, copies.size());
   for (std::span<OpenCopy> rest = copies; !rest.empty();) {
     const size_t count = std::min(rest.size(), kOpenCopiesMax);
     if (auto fetched = fetch.Fetch(rest.first(count)); !fetched) {
@@ -260,6 +260,30 @@ Attempted<void> FetchCopies(AttemptContext& context, uint32_t partition,
     rest = rest.subspan(count);
   }
   return {};
+}
+
+// Whether the store has asked for a later try. No error code distinguishes that from an outage.
+bool IsThrottled(const wire::Failure& failure) {
+  const auto says = [&](const char* text) {
+    return failure.message.find(text) != std::string::npos;
+  };
+  return failure.type == ErrorCodeName(ErrorCode::kUnavailable) &&
+         (says(": 503") || says(": 429") || says("too busy"));
+}
+
+}  // namespace
+
+Attempted<void> FetchCopies(AttemptContext& context, uint32_t partition,
+                            const std::vector<FetchedSource*>& sources, SegmentStore& store,
+                            CopyFiles& files) {
+  if (files.impatient_env != nullptr) {
+    auto fetched =
+        FetchCopiesThrough(*files.impatient_env, context, partition, sources, store, files);
+    if (fetched || !IsThrottled(fetched.error())) return fetched;
+  }
+  std::vector<FetchedSource*> rest = sources;
+  std::erase_if(rest, [](const FetchedSource* source) { return source->fetched; });
+  return FetchCopiesThrough(context.env, context, partition, rest, store, files);
 }
 
 }  // namespace mr::worker

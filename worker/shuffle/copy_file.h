@@ -31,6 +31,9 @@ class CopyFiles {
                        uint64_t tail_bytes, uint64_t budget_bytes);
   void Clear();
 
+  // Reaches the job's stores, but soon gives up on one that fails. Null: use the attempt's Env.
+  std::unique_ptr<Env> impatient_env;
+
  private:
   Result<std::shared_ptr<const ReadableFile>> OpenFile(Env& env, const std::string& path,
                                                        uint64_t tail_bytes, uint64_t budget_bytes);

@@ -16,17 +16,20 @@ inline std::string CopyFailureText(const Worker& worker, const std::string& erro
 // Returns CopyFailureText() while the worker's copies for the job keep failing, or else "".
 inline std::string CopyTroubleOf(const CoreContext& core, const Worker& worker, JobId job) {
   const std::string error = core.copies.LastError(worker.id, job);
-  const auto [first, last] = RangeOf(worker.uncopied, job);
-  return error.empty() || first == last ? "" : CopyFailureText(worker, error);
+  for (const auto* outputs : {&worker.uncopied, &worker.unchecked}) {
+    const auto [first, last] = RangeOf(*outputs, job);
+    if (!error.empty() && first != last) return CopyFailureText(worker, error);
+  }
+  return "";
 }
 
 // The same for the first of the worker's jobs whose copies fail.
 inline std::string CopyTroubleOf(const CoreContext& core, const Worker& worker) {
-  for (auto next = worker.uncopied.begin(); next != worker.uncopied.end();) {
+  for (auto next = worker.map_outputs.begin(); next != worker.map_outputs.end();) {
     const JobId job = next->task.job;
     if (const std::string trouble = CopyTroubleOf(core, worker, job); !trouble.empty())
       return StrCat(ToString(job), ": ", trouble);
-    next = RangeOf(worker.uncopied, job).second;
+    next = RangeOf(worker.map_outputs, job).second;
   }
   return "";
 }

@@ -41,6 +41,7 @@ struct CopyState {
     Time first{};
     Time last{};
     bool is_paused = false;  // it gets no tasks of the job
+    std::string error = {};
   };
   struct SlowServer {
     uint32_t reduces = 0;
@@ -65,6 +66,7 @@ struct CopyState {
   std::map<std::string, uint32_t> tries;  // restores of each copy since then
   std::set<std::string> restored;
   std::set<std::string> suspect;  // a restored file was damaged, so only a direct read can tell
+  std::set<std::string> damaged;  // one of its outputs has been dropped
   bool restores_all = false;      // the copies may soon be evicted
   bool restoring = false;         // as in wire::ReduceWork
 

@@ -89,12 +89,14 @@ struct Worker {
   uint64_t tasks_failed = 0;
   ResourceHistory resources;  // of all its sessions
 
-  std::set<AttemptId> running;             // assigned to this session
-  uint32_t queued = 0;                     // of these attempts, those that have not begun
-  uint32_t busy_slots = 0;                 // occupied by the others
-  std::map<AttemptId, uint32_t> absent;    // how many successive reports did not name the attempt
-  std::set<AttemptId> map_outputs;         // completed here and still needed
-  std::set<AttemptId> uncopied;            // those of them that have no copy
+  std::set<AttemptId> running;           // assigned to this session
+  uint32_t queued = 0;                   // of these attempts, those that have not begun
+  uint32_t busy_slots = 0;               // occupied by the others
+  std::map<AttemptId, uint32_t> absent;  // how many successive reports did not name the attempt
+  std::set<AttemptId> map_outputs;       // completed here and still needed
+  std::set<AttemptId> uncopied;          // those of them that have no copy
+  // Outputs whose copies it must check for a drain. Each report removes those that no longer matter.
+  std::set<AttemptId> unchecked;
   std::map<JobId, uint32_t> lost_outputs;  // how many it has lost without a copy
   std::optional<Time> returned_at;         // when it last registered with map outputs
   std::optional<HeldWork> held;

@@ -115,6 +115,7 @@ void WorkerSessions::Lose(Worker& worker, bool said_so) {
   worker.alive = false;
   worker.lost_at = core_.now.mono;
   core_.copies.EndSession(worker.id);
+  worker.unchecked.clear();
   ++core_.supply;
   core_.AnswerHeld(worker, wire::ErrorResponse{ErrorCode::kFenced,
                                                StrCat("no report from ", worker.info.name,

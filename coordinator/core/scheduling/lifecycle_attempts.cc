@@ -278,6 +278,8 @@ void Lifecycle::Win(Worker& worker, const wire::AttemptOutcome& outcome) {
   AbortOthers(id, "another attempt of the task was first");
   DCHECK(run.pool.At(task).running.empty()) << ToString(task) << " has a winner and still runs";
 
+  if (task.phase == Phase::kFinish && outcome.counters.contains("mr.copies_left"))
+    run.Warn(StrCat("copies of map outputs may be left; see: mrsubmit logs ", ToString(task)));
   // The finish task runs no user code, so its success says nothing about the worker.
   if (task.phase == Phase::kFinish) return EndJob(task.job);
   if (core_.health.Succeeded(run.pool.At(id), core_.now.mono)) ++core_.supply;
@@ -373,7 +375,12 @@ void Lifecycle::OnTrouble(Worker& worker, const AttemptId& id, const wire::Failu
   const std::string how = IsFatal(failure.cause) ? std::string(" failed: ")
                                                  : StrCat(" was aborted ", Counted(times, "time"),
                                                           " by errors outside the job; the last: ");
-  StopForTrouble(worker, id, failure, times, StrCat(ToString(id.task), how, text));
+  const JobEntry& stopped = core_.JobOf(id.task.job);
+  const bool would_copies_help = failure.cause == wire::FailureCause::kDiskFull &&
+                                 stopped.needs_map_outputs() && !NamesOutput(stopped, failure) &&
+                                 stopped.spec.config.shuffle.copy_maps != wire::CopyPolicy::kOn;
+  StopForTrouble(worker, id, failure, times,
+                 StrCat(ToString(id.task), how, text, would_copies_help ? kCopyMapsAdvice : ""));
 }
 
 // Pauses or fails the job for an error that is not its fault. The attempt has been aborted.

@@ -59,8 +59,8 @@ wire::Failure ScratchFailure(const CoreContext& core, const ScratchHolder& holde
       StrCat("the job needs more scratch space: its map outputs (", FormatSize(holder.bytes),
              ") fill that of ", Join(names, ", "),
              ", and no other worker can run it. Add workers or --scratch directories, or make the "
-             "map output smaller with a combiner or --shuffle-codec zstd. With --copy-maps on "
-             "and a --copy-dir on another disk, outputs that do not fit stay only there");
+             "map output smaller with a combiner or --shuffle-codec zstd",
+             kCopyMapsAdvice);
   return failure;
 }
 

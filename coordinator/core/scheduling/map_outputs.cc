@@ -51,6 +51,7 @@ void MapOutputs::Adopt(Worker& holder, const AttemptId& map) {
   }
   run.pool.At(map).worker_name = holder.info.name;
   holder.map_outputs.insert(map);
+  if (NeedsCheck(holder, map)) holder.unchecked.insert(map);  // a drain may still be waiting
   core_.sources.Changed(run.id, map.task.index);
 }
 

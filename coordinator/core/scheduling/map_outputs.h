@@ -14,6 +14,14 @@
 
 namespace mr::coordinator {
 
+// Ends an error about full scratch space.
+inline constexpr char kCopyMapsAdvice[] =
+    ". With --copy-maps on and a --copy-dir on another disk, outputs that do not fit stay only "
+    "there";
+
+// An error names its file, which distinguishes a full output directory from full scratch space.
+bool NamesOutput(const JobEntry& job, const wire::Failure& failure);
+
 class MapOutputs {
  public:
   explicit MapOutputs(CoreContext& core) : core_(core) {}
@@ -33,6 +41,8 @@ class MapOutputs {
   // ---- copies, which outlive the worker (map_outputs_copies.cc)
   // Answers a report with the worker's orders. Releases copied outputs if its disks are full.
   void OrderCopies(Worker& worker, wire::ReportResponse& response);
+  // If the worker is drained, it checks that its copies exist, and replaces those that do not.
+  void CheckCopies(Worker& worker);
   // From now on, each output is copied if --copy-maps is auto. `why` begins the warning.
   void BeginCopying(const JobEntry& job, std::string_view why);
   // Returns whether the outcome answers an open order.
@@ -69,6 +79,8 @@ class MapOutputs {
 
   bool WantsCopies(const JobEntry& job, const Worker& worker) const;
   wire::CopyOrder MakeCopyOrder(std::vector<AttemptId> maps) const;
+  bool NeedsCheck(const Worker& worker, const AttemptId& map) const;
+  void OrderChecks(Worker& worker);
   void OpenOrder(Worker& worker, wire::CopyOrder order, Duration timeout);
   bool CloseOrder(Worker& worker, const wire::CopyOutcome& outcome);
   // map_outputs_restores.cc
@@ -83,6 +95,7 @@ class MapOutputs {
   void ReviewReaders(JobRun& run);
   void OnCopiesRead(JobRun& run, WorkerId reader);
   void DropCopies(JobId job, const std::set<std::string>& only, std::string_view why);
+  void DropCopiesOf(const std::vector<AttemptId>& maps, std::string_view why);
   // map_outputs_space.cc
   void ReleaseCopied(Worker& worker);
   bool IsFreeingScratch(const Worker& worker) const;

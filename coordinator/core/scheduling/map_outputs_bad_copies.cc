@@ -57,6 +57,7 @@ void MapOutputs::OnCopyUnread(const Worker& reader, const JobEntry& job,
     CopyState::FailedReader& failed =
         copies.failed_readers.try_emplace(reader.id, CopyState::FailedReader{now}).first->second;
     failed.last = now;
+    failed.error = why;
     failed.is_paused = true;
     ++core_.supply;
     const bool is_long = now - failed.first >= kMostCopyOutage;
@@ -79,6 +80,12 @@ void MapOutputs::OnCopyUnread(const Worker& reader, const JobEntry& job,
       names.insert(map->copy);
   }
   copies.bad_files += static_cast<uint32_t>(names.size());
+  // An output may have been damaged before it was copied. A second one condemns the file.
+  if (failure.type == ErrorCodeName(ErrorCode::kDataLoss) && failure.also_lost.empty() &&
+      failure.failed_source && copies.damaged.insert(failure.failed_copy).second) {
+    if (const auto& completion = job.At(failure.failed_source->task).completion)
+      return DropCopiesOf({completion->attempt}, why);
+  }
   // A reduce lists all missing files at once, but in a dead store each file costs a timeout.
   if (!is_proven && failure.type != ErrorCodeName(ErrorCode::kNotFound) &&
       copies.bad_files >= kMaxBadCopies)
@@ -123,7 +130,12 @@ void MapOutputs::DropCopies(JobId id, const std::set<std::string>& only, std::st
     if (map.completion && !map.copy.empty() && (only.empty() || only.contains(map.copy)))
       maps.push_back(map.completion->attempt);
   }
+  DropCopiesOf(maps, why);
+}
+
+void MapOutputs::DropCopiesOf(const std::vector<AttemptId>& maps, std::string_view why) {
   if (maps.empty()) return;
+  const JobId id = maps.front().task.job;
   core_.Commit(wire::CopiesDropped{maps});
   ++core_.supply;
   core_.RunOf(id).Warn(

@@ -1,5 +1,6 @@
 // Copies of map outputs: when they are ordered, recorded and reviewed (docs/design/copies.md).
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -49,6 +50,38 @@ bool MapOutputs::WantsCopies(const JobEntry& job, const Worker& worker) const {
          core_.copies.MayOrder(worker.id, job.id, worker.draining, core_.now.mono);
 }
 
+bool MapOutputs::NeedsCheck(const Worker& worker, const AttemptId& map) const {
+  if (!worker.taken_out || !KnowsCopyKinds(worker.info.minor) || !worker.map_outputs.contains(map))
+    return false;
+  const JobEntry& job = core_.JobOf(map.task.job);
+  return job.needs_map_outputs() && core_.CanCopy(job) && !core_.RunOf(job.id).copies.evicted &&
+         !job.At(map.task).copy.empty();
+}
+
+void MapOutputs::CheckCopies(Worker& worker) {
+  worker.unchecked = worker.map_outputs;
+  std::erase_if(worker.unchecked, [&](const AttemptId& map) { return !NeedsCheck(worker, map); });
+}
+
+// A check is an order to write that also names the recorded copy. If that copy exists, the worker
+// writes nothing, and answers with a size of 0.
+void MapOutputs::OrderChecks(Worker& worker) {
+  std::erase_if(worker.unchecked, [&](const AttemptId& map) { return !NeedsCheck(worker, map); });
+  if (worker.unchecked.empty()) return;
+  std::map<std::pair<JobId, std::string>, std::vector<AttemptId>> files;
+  for (const AttemptId& map : worker.unchecked)
+    files[{map.task.job, core_.JobOf(map.task.job).At(map.task).copy}].push_back(map);
+  for (const wire::CopyOrder& open : core_.copies.OpenFor(worker.id))
+    files.erase({open.maps.front().task.job, open.copy});
+  for (auto& [file, maps] : files) {
+    if (!core_.copies.MayOrder(worker.id, file.first, worker.draining, core_.now.mono)) continue;
+    wire::CopyOrder order = MakeCopyOrder(std::move(maps));
+    order.copy = file.second;
+    order.results = SealResultsOf(core_.JobOf(file.first), order.maps);
+    core_.copies.Open(worker.id, core_.options.epoch, std::move(order));
+  }
+}
+
 void MapOutputs::OrderCopies(Worker& worker, wire::ReportResponse& response) {
   if (worker.scratch_is_full() && !worker.draining) ReleaseCopied(worker);
   std::vector<CopyOrders::Output> outputs;
@@ -67,6 +100,7 @@ void MapOutputs::OrderCopies(Worker& worker, wire::ReportResponse& response) {
       core_.copies.Open(worker.id, core_.options.epoch, std::move(order));
     }
   }
+  OrderChecks(worker);
   response.copies = core_.copies.OpenFor(worker.id);
   ReviewCopies();  // the next restore must not wait for another heartbeat
   for (const JobId job : worker.jobs) {
@@ -75,10 +109,14 @@ void MapOutputs::OrderCopies(Worker& worker, wire::ReportResponse& response) {
       if (open.worker == worker.ref()) response.copies.push_back(open.order);
     }
   }
-  response.all_copied = worker.draining && !worker.map_outputs.empty() && worker.uncopied.empty();
+  response.all_copied = worker.draining && !worker.map_outputs.empty() && worker.uncopied.empty() &&
+                        worker.unchecked.empty();
 }
 
 bool MapOutputs::OnCopied(Worker& worker, const wire::CopyOutcome& outcome) {
+  const bool is_check = std::ranges::any_of(core_.copies.OpenFor(worker.id), [&](const auto& open) {
+    return open.name == outcome.name && !open.copy.empty();
+  });
   std::optional<std::vector<AttemptId>> maps =
       core_.copies.Close(worker.id, outcome, core_.now.mono);
   if (!maps) return CloseOrder(worker, outcome);
@@ -90,6 +128,13 @@ bool MapOutputs::OnCopied(Worker& worker, const wire::CopyOutcome& outcome) {
       run.Warn(CopyFailureText(worker, core_.copies.LastError(worker.id, run.id)));
     }
     return true;
+  }
+  if (is_check) {
+    for (const AttemptId& map : *maps) worker.unchecked.erase(map);
+    if (outcome.size_bytes == 0) return true;
+    std::erase_if(*maps, [&](const AttemptId& map) { return !NeedsCheck(worker, map); });
+    DropCopiesOf(*maps,
+                 StrCat("worker ", worker.info.name, " could not open it, and has replaced it"));
   }
   ++core_.totals.copies_written;
   core_.totals.copied_bytes += outcome.size_bytes;

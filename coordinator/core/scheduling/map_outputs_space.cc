@@ -69,17 +69,21 @@ bool MapOutputs::FreeScratchSpace(Worker& worker) {
   return IsFreeingScratch(worker);
 }
 
-// An error names its file, which distinguishes a full output directory from full scratch space.
+bool NamesOutput(const JobEntry& job, const wire::Failure& failure) {
+  const std::string& output = job.spec.config.writing.output_dir;
+  const auto names = [&](const char* end) {
+    return failure.message.find(output + end) != std::string::npos;
+  };
+  return !output.empty() && (names("/") || names(":"));
+}
+
 // An eviction for the output excuses no attempt, because the retries last much longer than it.
 bool MapOutputs::OnDiskFull(Worker& worker, const JobEntry& job, const wire::Failure& failure) {
   if (job.stage != JobStage::kActive && !job.success) return false;
   // An eviction would lose the outputs whose workers have yet to find the new leader.
   if (job.maps_copied > 0 && core_.recovery.Awaits(job.id)) return true;
   const std::string& output = job.spec.config.writing.output_dir;
-  const auto names = [&](const char* end) {
-    return failure.message.find(output + end) != std::string::npos;
-  };
-  if (output.empty() || !(names("/") || names(":"))) return FreeScratchSpace(worker);
+  if (!NamesOutput(job, failure)) return FreeScratchSpace(worker);
   bool is_postponed = false;
   for (const JobId id : core_.active) {
     const JobEntry& other = core_.JobOf(id);

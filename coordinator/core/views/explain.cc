@@ -459,6 +459,11 @@ std::string TellCopyTrouble(const CoreContext& core, JobId job) {
     if (const std::string trouble = CopyTroubleOf(core, worker, job); !trouble.empty())
       return StrCat("; ", trouble);
   }
+  if (core.JobOf(job).maps_copied == 0) return "";
+  for (const auto& [id, failed] : core.RunOf(job).copies.failed_readers) {
+    if (const Worker* reader = core.workers.Find(id); reader != nullptr && reader->alive)
+      return StrCat("; on worker ", reader->info.name, ", ", failed.error);
+  }
   return "";
 }
 

@@ -340,7 +340,7 @@ wire::WorkerView MakeWorkerView(const CoreContext& core, const Worker& worker) {
                        " unavailable: processes of earlier tasks survive SIGKILL");
   if (const std::string trouble = CopyTroubleOf(core, worker); !trouble.empty())
     view.note += StrCat(view.note.empty() ? "" : "; ", trouble);
-  view.outputs_held = static_cast<uint32_t>(worker.uncopied.size());
+  view.outputs_held = static_cast<uint32_t>(worker.uncopied.size() + worker.unchecked.size());
   for (const auto& [job, count] : worker.lost_outputs) {
     if (core.active.contains(job)) view.outputs_lost += count;
   }

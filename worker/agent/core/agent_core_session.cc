@@ -326,8 +326,8 @@ void AgentCore::On(const MapsCompared& event) {
 void AgentCore::On(const OutputsCopied& event) {
   const wire::CopyOutcome& outcome = event.outcome;
   if (!outcome.error.empty())
-    Do(Note{true,
-            StrCat("cannot copy map outputs of ", ToString(outcome.job), ": ", outcome.error)});
+    Do(Note{true, StrCat("cannot access the copies of ", ToString(outcome.job),
+                         "'s map outputs: ", outcome.error)});
   const bool is_awaited = copies_.Add(outcome);
   for (const AttemptId& map : outcome.restored) {
     if (results_.Contains(map)) continue;

@@ -204,6 +204,8 @@ void AttemptRunner::ReachStores(const wire::JobConfig& config) {
   };
   data_env_ = MakeStoreEnv(env_, access);
   output_env_ = MakeStoreEnv(ForOutputs(env_), access);
+  access.patience_ms = 5'000;  // the coordinator decides how long a job waits for its copies
+  copies_.impatient_env = MakeStoreEnv(env_, access);
 }
 
 void AttemptRunner::CountStoreRequests(wire::Counters& counters) {
@@ -388,9 +390,11 @@ Attempted<wire::AttemptResult> AttemptRunner::Work(AttemptContext& context) {
                                   *finish, [this] { black_box_.Beat(); });
     if (!done) return tl::unexpected(FailureOfOutput(done.error()));
     RemovePlaceMark(context.outputs(), assignment.config.plan);
-    const Status removed =
-        RemoveCopiesOf(context.outputs(), assignment.attempt.task.job, assignment.config);
+    Env& copy_env =
+        assignment.config.shuffle.copy_dir.empty() ? context.outputs() : *copies_.impatient_env;
+    const Status removed = RemoveCopiesOf(copy_env, assignment.attempt.task.job, assignment.config);
     if (!removed) context.log(MR_LOG_WARNING, removed.error().text);
+    context.CountIfAny("mr.copies_left", removed ? 0 : 1);
     return wire::AttemptResult(wire::FinishResult{});
   }
   // Claim the output directory before any work, so that a job that cannot write its output fails at

@@ -78,6 +78,16 @@ Result<uint64_t> RestoreCopy(Env& env, Env& stores, const wire::TaskHello& hello
   return file->size_bytes();
 }
 
+// Whether `order.copy` exists and lists the order's maps. Fails if its store does not answer.
+Result<bool> CanOpenCopy(Env& stores, const wire::CopyOrder& order) {
+  const CopyPlace place = CopyPlace::Of(order.maps.front().task.job, order.config);
+  MR_ASSIGN_OR_RETURN(const std::string path, place.PathOf(order.copy));
+  const Result<OpenRun> copy =
+      CopyFiles().Open(stores, path, order.maps, MergedIndexBytes(0, order.maps.size()), 0);
+  if (!copy && copy.error().code == ErrorCode::kUnavailable) return Fail(copy.error());
+  return copy.has_value();
+}
+
 // Whether the paths are in one file system, bucket or HDFS cluster.
 bool ShareSpace(const std::string& copies, std::string full) {
   if (!IsLocalPath(copies) || !IsLocalPath(full)) {
@@ -132,12 +142,16 @@ Status ServeCopy(Env& env, FrameSocket& link, const wire::TaskHello& hello,
       outcome.evicted = evicted.value_or(true);  // after an error, some may be gone
       return evicted.map([](bool) { return uint64_t{0}; });
     }
+    if (!order.copy.empty()) {
+      MR_ASSIGN_OR_RETURN(const bool exists, CanOpenCopy(*stores, order));
+      if (exists) return 0;
+    }
     return writer.Write(order.name, [&](const CopyWriter::Append& append) {
       return WriteMergedRun(env, OutputFoldersOf(hello), order.maps, append);
     });
   };
   const Result<uint64_t> size = copy();
-  if (size && !order.results.empty()) {  // only a later job needs this note
+  if (size.value_or(0) > 0 && !order.results.empty()) {  // only a later job needs this note
     [[maybe_unused]] const Status noted =
         WriteNoteOfJob(*stores, config.writing.output_dir, job,
                        StrCat(order.name, kCopyResultsSuffix), order.results);
