@@ -29,7 +29,7 @@ coordinator           common coordinator
 coordinator/core      common/base common/json common/options common/wire coordinator/core
 coordinator/core/state  common/base common/json common/options common/wire coordinator/core/state
 coordinator/core/live  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live
-coordinator/core/components  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components
+coordinator/core/components  common/base common/json common/options common/output common/wire coordinator/core/state coordinator/core/live coordinator/core/components
 coordinator/core/views  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components coordinator/core/views
 coordinator/core/scheduling  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components coordinator/core/views coordinator/core/scheduling
 coordinator/core/requests  common/base common/json common/options common/wire coordinator/core/state coordinator/core/live coordinator/core/components coordinator/core/views coordinator/core/scheduling coordinator/core/requests
@@ -200,6 +200,7 @@ worker/run/merger.cc                   RemoveFile  the attempt's own files
 worker/sandbox/task_groups.cc          RemoveDirectory  control groups, which hold no files
 worker/shuffle/merged_files.cc         RemoveFile,Rename  names of map outputs in a marked scratch directory and in the worker's memory
 worker/task/attempt/attempt_runner.cc          RemoveTree,RemoveDirectory         the attempt's own
+worker/task/attempt/copier.cc          RemoveFile  the unfinished file that it has created in a marked scratch directory
 worker/task/attempt/copy_writer.cc     RemoveFile,RenameNoReplace  the file that it has created, with a random name
 worker/task/tools/capsule.cc                 ReplaceFile  the outcome in a capsule
 worker/task/tools/collect.cc                 RemoveTree,Rename  scratch files and map outputs in a capsule

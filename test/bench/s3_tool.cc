@@ -8,7 +8,7 @@
 //   s3_tool ls URL             prints all keys that begin with the URL's, one per line
 //   s3_tool uploads URL        the same for open uploads
 //   s3_tool rm URL             removes all objects that begin with it
-//   s3_tool cost URL MB        writes and reads that much, and prints the CPU seconds per GB of each
+//   s3_tool cost URL MB        writes and reads that much; prints the CPU seconds per GB of each
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
