@@ -112,6 +112,20 @@ std::string WaitingName(std::string_view author, std::string_view name) {
   return StrCat(wire::FlatName(name), IsKeptAuthor(author) ? ".kept" : "");
 }
 
+std::string SalvagedName(std::string_view name) {
+  return StrCat("_", WaitingName(kKeptAuthorPrefix, name));
+}
+
+std::string FindWaitingFile(Env& env, const std::string& directory, std::string_view author,
+                            std::string_view name) {
+  std::string written = JoinPath(directory, WaitingName(author, name));
+  if (!IsKeptAuthor(author)) return written;
+  const Result<FileStat> stat = env.Stat(written);
+  if (stat) return written;
+  const std::string salvaged = JoinPath(directory, SalvagedName(name));
+  return stat.error().code == ErrorCode::kNotFound || env.Exists(salvaged) ? salvaged : written;
+}
+
 std::vector<std::string> ListKeptWork(Env& env, const std::string& out) {
   return env.ListDirectory(KeptRootOf(out)).value_or(std::vector<std::string>());
 }

@@ -4,7 +4,7 @@
 //       job                               the configuration of the latest job, without secrets
 //       m3.result, r3.result              what an attempt has reported: common/wire/kept_result.h
 //       kept-<digest>@0/                  that attempt's directory, or its notes of uploads
-//           part-m-00003.kept             no pattern for the parts of an output matches this name
+//           _part-m-00003.kept            no pattern for the parts of an output matches this name
 //       m3.copied                         the name of a copy with map 3's output, and its result
 //       <job>.copy-dir                    the job has left copies: its --copy-dir, or nothing
 //       <job>/                            these copies, if OUT held them and is a file system
@@ -64,8 +64,14 @@ std::string KeptAuthor(const AttemptId& attempt);
 // The same for the attempt whose AttemptName() is `attempt`.
 std::string KeptAuthor(JobId job, std::string_view attempt);
 bool IsKeptAuthor(std::string_view author);
-// The name that the output file `name` has in the directory of `author` until it is published.
+// The name that an attempt gives to the output file `name` in the directory of `author`. A finish
+// task of release 0.2.0 expects this name.
 std::string WaitingName(std::string_view author, std::string_view name);
+// The name that the salvage gives to that file, so that "OUT/**/part-*" does not match it.
+std::string SalvagedName(std::string_view name);
+// The path of that file in `directory`, under whichever of the two names it has.
+std::string FindWaitingFile(Env& env, const std::string& directory, std::string_view author,
+                            std::string_view name);
 
 // The names of the kept work in `out`; none if they cannot be listed.
 std::vector<std::string> ListKeptWork(Env& env, const std::string& out);

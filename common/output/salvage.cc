@@ -128,7 +128,7 @@ class Salvager {
     for (const AnnouncedFile& announced : ParseAnnouncement(text)) {
       const std::string& name = announced.file.name;
       if (!wire::IsOutputPath(name)) return Fail(ErrorCode::kDataLoss, "a name is damaged");
-      const std::string target = JoinPath(directory, WaitingName(author, name));
+      const std::string target = FindWaitingFile(env_, directory, author, name);
       const std::string published = JoinPath(order_.out, name);
       std::vector<std::string> places{JoinPath(directory, wire::FlatName(name)),
                                       JoinPath(InJob(kNewDirectory), name),
@@ -177,7 +177,15 @@ class Salvager {
     const std::optional<wire::EarlierOutput> task = wire::ParseSealedResult(sealed);
     if (!task) return RemoveNote(env_, InKept(note));
     const std::string author = KeptAuthor(task->attempt);
-    if (store_ == nullptr) return RemoveNoteIfGone(note, InKept(author)).map([](bool) {});
+    if (store_ == nullptr) {
+      const std::string directory = InKept(author);
+      for (const wire::OutputFile& file : task->result.files) {
+        const std::string written = JoinPath(directory, WaitingName(author, file.name));
+        if (wire::IsOutputPath(file.name) && env_.Exists(written))
+          MR_RETURN_IF_ERROR(env_.Rename(written, JoinPath(directory, SalvagedName(file.name))));
+      }
+      return RemoveNoteIfGone(note, directory).map([](bool) {});
+    }
     StoreOutput kept = Uploads().Kept(name_);
     for (const wire::OutputFile& file : task->result.files) {
       MR_ASSIGN_OR_RETURN(const std::optional<PublishedObject> object, kept.Look(file.name));

@@ -107,7 +107,7 @@ class Finisher {
   Status CheckNotTaken();
   std::string InJob(const char* name) const { return JoinPath(layout_.job, name); }
   std::string WaitingPath(const wire::OutputFile& file) const {
-    return JoinPath(JoinPath(layout_.job, file.attempt), WaitingName(file.attempt, file.name));
+    return FindWaitingFile(env_, JoinPath(layout_.job, file.attempt), file.attempt, file.name);
   }
   std::string InOut(const std::string& name) const { return JoinPath(layout_.out, name); }
 

@@ -100,7 +100,7 @@ bool IsKeptFileIntact(Env& env, const wire::JobConfig& config, const wire::Outpu
                       const std::function<void()>& on_progress) {
   const std::string directory =
       JoinPath(KeptDirectory(config.writing.output_dir, KeptNameOf(config)), file.attempt);
-  const auto found = SumOf(env, JoinPath(directory, WaitingName(file.attempt, file.name)),
+  const auto found = SumOf(env, FindWaitingFile(env, directory, file.attempt, file.name),
                            [&](uint64_t) { on_progress(); });
   return found && found->size_bytes == file.size_bytes && found->checksum == file.checksum &&
          env.Stat(JoinPath(directory, kAnnouncedFile)).has_value();

@@ -28,7 +28,7 @@ Status RewriteAndOffer(Env& env, const OutputLayout& layout, const wire::FinishW
   const auto rewrite = [&](size_t i, size_t) -> Status {
     const wire::OutputFile& part = work.files[tables.differing()[i]];
     const std::string from =
-        JoinPath(JoinPath(layout.job, part.attempt), WaitingName(part.attempt, part.name));
+        FindWaitingFile(env, JoinPath(layout.job, part.attempt), part.attempt, part.name);
     const std::string to = JoinPath(directory, wire::FlatName(part.name));
     MR_ASSIGN_OR_RETURN(auto file, env.CreateNew(to));
     MR_ASSIGN_OR_RETURN(auto info, tables.Rewrite(tables.differing()[i], from, std::move(file)));

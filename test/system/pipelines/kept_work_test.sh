@@ -165,7 +165,8 @@ case_damage_overwriting_and_other_jobs() {
   local results=(out/.millrace/kept/*/m*.result) map
   echo >>"${results[0]}"
   map=${results[1]##*/m}
-  sed -i 's/1/7/' out/.millrace/kept/*/*/"part-m-0000${map%.result}.kept"
+  prints_nothing find out/.millrace/kept -name 'part-*'
+  sed -i 's/1/7/' out/.millrace/kept/*/*/"_part-m-0000${map%.result}.kept"
   completes_with 4 "${job[@]}"
   is_copy out
   grep -q '"test.tasks": 6' out/_SUCCESS || fail 'the counters of kept tasks are missing'

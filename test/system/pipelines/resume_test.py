@@ -137,7 +137,7 @@ class Resume(unittest.TestCase):
         kept = self.submit(LOCAL, 1, (4, 2), reduces=2)["kept"]
         self.assertEqual((kept["tasks"], kept["needs_resume"]), (2, True))
         self.assertGreater(kept["bytes"], 500)
-        self.assertEqual(list(HERE.glob("out/**/part-r-?????")), [])
+        self.assertEqual(list(HERE.glob("out/**/part-*")), [])
         self.submit(f"{LOCAL} --resume", 1, (4, 1), reduces=1)
         self.complete(f"{LOCAL} --resume", (4, 1))
 
