@@ -11,6 +11,7 @@
 #include "common/base/logging.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
+#include "common/output/kept_work.h"
 #include "common/output/request_threads.h"
 #include "common/output/store_output.h"
 #include "common/wire/output_name.h"
@@ -243,6 +244,11 @@ class BatchPlanner {
     plan_.reason = Join(reasons, "; ");
     if (reasons.empty() && plan_.files_to_run > 0)
       plan_.reason = "the order or the grouping of the files changed";
+    const auto loses_tasks = [&](const KnownBatch& known) {
+      return !known.is_intact &&
+             !ListKeptWork(env_, JoinPath(directory_, StrCat(kBatchPrefix, known.id))).empty();
+    };
+    plan_.discards_tasks = plan_.batches.size() > kept && std::ranges::any_of(known_, loses_tasks);
   }
 
   std::string NamePositions(std::string_view what, std::vector<size_t> positions) const {

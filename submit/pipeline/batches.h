@@ -44,6 +44,7 @@ struct BatchPlan {
   size_t files = 0;
   size_t files_to_run = 0;
   std::string reason;  // "new: crawl/12-25/a.parquet and 11 more"; empty if nothing has changed
+  bool discards_tasks = false;  // a batch with kept work is replaced
 
   // "batch-ID" for each batch: what RemoveStageOutputs() must keep.
   std::set<std::string> Names() const;

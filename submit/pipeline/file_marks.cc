@@ -19,6 +19,7 @@ namespace {
 // Reading this much takes about as long as starting a job.
 constexpr uint64_t kSummedBytesMax = 32u << 20;
 constexpr size_t kSummedFilesMax = 1000;
+constexpr size_t kMarksPerItem = 256;
 
 std::optional<ChangeMark> ChangeMarkOf(const std::string& path) {
   struct stat raw {};
@@ -81,8 +82,7 @@ std::string DigestOfContent(const std::vector<RecipeFile>& files) {
 }  // namespace
 
 void MarkFiles(std::vector<RecipeFile>& files) {
-  constexpr size_t kFilesPerItem = 256;
-  [[maybe_unused]] const Status done = ForEachIndex(files.size(), kFilesPerItem, [&](size_t i) {
+  [[maybe_unused]] const Status done = ForEachIndex(files.size(), kMarksPerItem, [&](size_t i) {
     files[i].mark = ChangeMarkOf(files[i].file.path);
     return Status();
   });
@@ -107,6 +107,21 @@ bool MatchSeal(const std::vector<RecipeFile>& files, std::string_view seal) {
   if (digests.size() != 2) return false;
   return digests[0] == DigestOfMarks(files) ||
          (!digests[1].empty() && digests[1] == DigestOfContent(files));
+}
+
+std::vector<std::string> FindTouchedFiles(const std::vector<wire::InputFile>& files,
+                                          int64_t unix_ms) {
+  const auto is_later = [&](int64_t time_ns) { return time_ns / 1'000'000 > unix_ms; };
+  std::vector<std::string> paths(files.size());
+  [[maybe_unused]] const Status done = ForEachIndex(files.size(), kMarksPerItem, [&](size_t i) {
+    const wire::InputFile& file = files[i];
+    const int64_t ctime_ns = ChangeMarkOf(file.path).value_or(ChangeMark()).ctime_ns;
+    const bool has_new_mtime = is_later(file.mtime_ns) && file.mtime_ns <= ctime_ns;
+    if (is_later(ctime_ns) && !has_new_mtime) paths[i] = file.path;
+    return Status();
+  });
+  std::erase(paths, "");
+  return paths;
 }
 
 }  // namespace mr::submit

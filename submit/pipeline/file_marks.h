@@ -4,6 +4,7 @@
 // its number differs between mounts and between the clients of a network file system.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,5 +23,9 @@ std::string SealOfFiles(const std::vector<RecipeFile>& files);
 
 // Whether `seal` was computed from `files`. Reads their content only if the marks differ.
 bool MatchSeal(const std::vector<RecipeFile>& files, std::string_view seal);
+
+// The paths of the files whose ctime shows a change after `unix_ms`, while their mtime does not.
+std::vector<std::string> FindTouchedFiles(const std::vector<wire::InputFile>& files,
+                                          int64_t unix_ms);
 
 }  // namespace mr::submit

@@ -166,6 +166,10 @@ Status RecipeOutputs::Examine(size_t stage, StageProgress& progress) {
     };
     MR_ASSIGN_OR_RETURN(record.plan,
                         PlanBatches(view_, setup.directory, std::move(recipe), batch_bytes));
+    if (record.plan.discards_tasks) {
+      callbacks_.warn({StrCat("stage ", setup.name, ": kept tasks are discarded, because the files",
+                              " of their batch have changed (", record.plan.reason, ")")});
+    }
     for (uint32_t unit = 0; unit < record.plan.batches.size(); ++unit) {
       progress.units[unit].output =
           record.plan.batches[unit].runs() ? UnitOutput::kMissing : UnitOutput::kCurrent;

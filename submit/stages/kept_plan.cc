@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/clock.h"
 #include "common/base/hash.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
@@ -14,6 +15,7 @@
 #include "common/wire/broadcast.h"
 #include "common/wire/check_job.h"
 #include "common/wire/copy_job.h"
+#include "submit/pipeline/file_marks.h"
 #include "submit/pipeline/named_files.h"
 #include "submit/pipeline/recipe.h"
 
@@ -37,8 +39,9 @@ bool KeepsFilesAtOnce(const wire::JobConfig& config) {
          !wire::BroadcastOf(config);
 }
 
-// Kept work is named "<digest>-<random>-<number>-…", with a digest of the recipe and the settings
-// of ForEachPlanSetting(). Programs of release 0.2.0 leave no other description of their job.
+// Kept work is named "<digest>-<random>-<number>-…-t<time>", with a digest of the recipe and the
+// settings of ForEachPlanSetting(). Release 0.2.0 omits the time, and leaves no other description
+// of its job.
 //
 // The recipe's labels include the inodes and change times of its files. These must match even if
 // the content is unchanged, because tasks may have read a file while it was temporarily modified.
@@ -68,13 +71,28 @@ wire::JobConfig JobOfKeptName(const std::string& name, wire::JobConfig config) {
 }
 
 // Unless the user has asked with --resume, recipes must prove that no code and no file has changed.
-bool MayContinue(const wire::JobConfig& before, const wire::JobConfig& now, bool is_asked) {
-  if (before.code.job_name != now.code.job_name) return false;
+// Empty if `now` may continue `before`.
+std::string WhyNotContinued(const wire::JobConfig& before, const wire::JobConfig& now,
+                            bool is_asked) {
+  if (before.code.job_name != now.code.job_name) return "they belong to another job";
   const std::string files = LabelOf(before.labels, kRecipeFilesLabel);
   const std::string own_files = LabelOf(now.labels, kRecipeFilesLabel);
   if (!files.empty() && !own_files.empty() && !HaveSameFiles(files, own_files, is_asked))
-    return false;
-  return is_asked || (before.labels.contains(kRecipeLabel) && HaveSamePlugin(before, now));
+    return "a file that it reads was added, removed, changed or touched (chmod counts too)";
+  if (is_asked) return "";
+  if (!before.labels.contains(kRecipeLabel)) return "they have no recipe, so they need --resume";
+  return HaveSamePlugin(before, now) ? "" : "its code has changed";
+}
+
+// A job of release 0.2.0 has no digest of its named files.
+bool HasCodeChanged(const wire::JobConfig& before, const wire::JobConfig& now) {
+  const std::string& named = before.plan.keep.named_files;
+  return !HaveSamePlugin(before, now) || (!named.empty() && named != now.plan.keep.named_files);
+}
+
+// When the first job with this name of kept work began, in Unix milliseconds; INT64_MAX if unknown.
+int64_t BeginOfKeptName(std::string_view name) {
+  return ParseAs<int64_t>(name.substr(name.rfind('t') + 1)).value_or(INT64_MAX);
 }
 
 std::string DigestOfVersions(const std::vector<RecipeFile>& files) {
@@ -101,12 +119,30 @@ wire::Keeping IdentifyCode(Env& env, const RunOptions& options, const LoadedPlug
   return keep;
 }
 
+void WarnOfUnseenChanges(const RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
+                         const PluginJob& job, const std::vector<wire::InputFile>& inputs,
+                         int64_t begin_unix_ms) {
+  if (const auto touched = FindTouchedFiles(inputs, begin_unix_ms); !touched.empty()) {
+    site.in.console.Warn(StrCat(
+        "--resume may reuse stale results for ", FormatCounted(touched.size(), "input file"),
+        ", such as ", Printable(touched.front(), 4096),
+        ", which has an old modification time but was replaced or touched after the earlier job "
+        "began. If its content has changed, run the job again without --resume"));
+  }
+  Result<Recipe> recipe = MakeRecipe(site.in.env, options, plugin.copy.watched_sha256(), job, {});
+  if (!recipe) return;
+  AddNamedFiles(site.in.env, options, job, plugin.copy.source(), *recipe);
+  if (const std::string unwatched = DescribeUnwatchedFiles(*recipe); !unwatched.empty())
+    site.in.console.Note(unwatched);
+}
+
 KeptPlan::KeptPlan(const RunSite& site, const RunOptions& options, const JobInputs& inputs,
                    wire::JobConfig& config)
     : site_(site),
       options_(options),
       prefix_(KeptPrefixOf(config)),
       names_(ListKeptWork(site.in.env, config.writing.output_dir)) {
+  if (inputs.is_forced) why_discarded_ = "--force repeats every task";
   if (inputs.is_forced || (!options.resume && !config.labels.contains(kRecipeLabel))) return;
   FindKeptWork(config);
   earlier_ = kept_;
@@ -115,6 +151,8 @@ KeptPlan::KeptPlan(const RunSite& site, const RunOptions& options, const JobInpu
     // These jobs have no map outputs on this cluster.
     if (site.local || site.like->id.local() || wire::BroadcastOf(*earlier_))
       config.resume_from = {};
+    else
+      failed_ = earlier_;
   } else if (!site.local && !inputs.is_repetition && config.shuffle.reducers > 0) {
     FindFailedJob(config);
   }
@@ -126,7 +164,9 @@ void KeptPlan::FindKeptWork(const wire::JobConfig& config) {
     std::optional<wire::JobConfig> job = ReadJobNote(site_.in.env, KeptDirectory(out, name));
     if (!job && KeepsFilesAtOnce(config) && name.starts_with(prefix_))
       job = JobOfKeptName(name, config);
-    if (!job || !MayContinue(*job, config, options_.resume)) continue;
+    why_discarded_ = job ? WhyNotContinued(*job, config, options_.resume)
+                         : "nothing proves that they have the same code and inputs";
+    if (!job || !why_discarded_.empty()) continue;
     const KeptTasks tasks = CountKeptTasks(site_.in.env, out, name);
     if (tasks.total() <= tasks_.total()) continue;
     kept_ = std::move(job);
@@ -149,9 +189,10 @@ void KeptPlan::FindFailedJob(wire::JobConfig& config) {
   }
   if (best.second.value == 0) return;
   const Result<wire::JobConfig> failed = FetchConfig(*site_.cluster, best.second);
-  if (!failed || !MayContinue(*failed, config, options_.resume)) return;
+  if (!failed || !WhyNotContinued(*failed, config, options_.resume).empty()) return;
   config.resume_from = best.second;
-  if (!earlier_) earlier_ = AsNoted(*failed);
+  failed_ = AsNoted(*failed);
+  if (!earlier_) earlier_ = failed_;
 }
 
 bool KeptPlan::Follow(wire::JobConfig& config) const {
@@ -216,20 +257,51 @@ void KeptPlan::Conclude(wire::JobConfig& config) const {
   keep.parts = ToHex64(RandomSeed());
   keep.name = prefix_ + keep.parts;
   ForEachPlanSetting(config, [&](uint64_t value) { keep.name += StrCat("-", value); });
+  keep.name += StrCat("-t", SystemClock().Read().unix_ms);
   ContinueKeptWork(config);
   keep.replaces = names_.size() > (keep.continues ? 1 : 0);
   config.plan.kept_plugin = config.code.plugin_sha256;
   if (KeepsFilesAtOnce(config)) config.plan.kept_name = keep.name;
-  const bool may_reuse = options_.resume || config.labels.contains(kRecipeLabel);
-  if (keep.replaces && !kept_) {
-    site_.in.console.Note(StrCat(site_.context,
-                                 "this job discards the finished tasks of an earlier one",
-                                 may_reuse ? "" : "; --resume would reuse them"));
+  if (keep.replaces && !kept_ && !why_discarded_.empty()) {
+    site_.in.console.Note(StrCat(
+        site_.context, "this job discards the finished tasks of an earlier one; ", why_discarded_));
   } else if (options_.resume && !kept_ && config.resume_from.value == 0 &&
              !config.labels.contains(kRecipeLabel)) {
     site_.in.console.Note(StrCat("no finished task of this job is kept in ",
                                  Printable(options_.output, 4096), ". Every task runs"));
   }
+}
+
+void KeptPlan::WarnOfStaleWork(const LoadedPlugin& plugin, const PluginJob& job,
+                               const wire::JobSpec& spec) const {
+  if (!options_.resume) return;
+  const wire::JobConfig own = AsNoted(spec.config);
+  std::optional<int64_t> begin_ms;  // of the oldest work that is reused
+  uint64_t old_maps = 0;
+  if (kept_ && own.plan.keep.continues) {
+    begin_ms = BeginOfKeptName(own.plan.keep.name);
+    if (HasCodeChanged(*kept_, own)) old_maps = tasks_.in_copies;
+  }
+  if (failed_ && WhyMapsDiffer(*failed_, own).empty()) {
+    const auto view = site_.cluster->Watch(own.resume_from, 0, 0, site_.interrupt_fd());
+    // Workers that have not returned yet may hold more than `kept_maps`.
+    if (view && view->map.done > 0) {
+      begin_ms = std::min(begin_ms.value_or(INT64_MAX), view->submitted_unix_ms);
+      if (HasCodeChanged(*failed_, own)) old_maps = std::max<uint64_t>(old_maps, view->map.done);
+    }
+  }
+  const bool has_recipe = own.labels.contains(kRecipeLabel);
+  if (old_maps > 0) {
+    site_.in.console.Warn(
+        StrCat(site_.context,
+               "the code, or a file that it names, has changed, but --resume keeps the old "
+               "code's records for up to ",
+               FormatCounted(old_maps, "finished map task"),
+               ". If the change affects the map, run it again ",
+               has_recipe ? "with --force STAGE" : "with --overwrite", " instead of --resume"));
+  }
+  if (begin_ms && !has_recipe)
+    WarnOfUnseenChanges(site_, options_, plugin, job, spec.inputs, *begin_ms);
 }
 
 }  // namespace mr::submit

@@ -2,6 +2,7 @@
 // own (common/output/kept_work.h). Writes nothing.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,11 @@ namespace mr::submit {
 // Sets only the digests, which identify the job's code and side files.
 wire::Keeping IdentifyCode(Env& env, const RunOptions& options, const LoadedPlugin& plugin,
                            const PluginJob& job);
+
+// Reports the changes that --resume may overlook in work that began at `begin_unix_ms`.
+void WarnOfUnseenChanges(const RunSite& site, const RunOptions& options, const LoadedPlugin& plugin,
+                         const PluginJob& job, const std::vector<wire::InputFile>& inputs,
+                         int64_t begin_unix_ms);
 
 class KeptPlan {
  public:
@@ -31,6 +37,9 @@ class KeptPlan {
   bool Follow(wire::JobConfig& config) const;
   // Call it when `config` is otherwise complete. Names its kept work, and tells what is reused.
   void Conclude(wire::JobConfig& config) const;
+  // Call it after Conclude(). Warns if the reused work may differ from what this job would compute.
+  void WarnOfStaleWork(const LoadedPlugin& plugin, const PluginJob& job,
+                       const wire::JobSpec& spec) const;
 
  private:
   void FindKeptWork(const wire::JobConfig& config);
@@ -42,8 +51,10 @@ class KeptPlan {
   const std::string prefix_;        // of a new name
   std::vector<std::string> names_;  // of all kept work in the output directory
   std::optional<wire::JobConfig> earlier_;
-  std::optional<wire::JobConfig> kept_;  // the job whose kept work may fit
-  KeptTasks tasks_;                      // of kept_
+  std::optional<wire::JobConfig> failed_;                    // the job of JobConfig::resume_from
+  std::string why_discarded_ = "--resume would reuse them";  // applies if there is no kept_
+  std::optional<wire::JobConfig> kept_;                      // the job whose kept work may fit
+  KeptTasks tasks_;                                          // of kept_
 };
 
 }  // namespace mr::submit

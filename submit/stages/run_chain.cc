@@ -48,9 +48,9 @@ void TellStage(const RunSite& site, const RunOptions& options) {
 // In the receipt of an earlier stage: a digest of the stage's code, options and inputs.
 constexpr char kChainStageLabel[] = "mr.recipe-chain";
 
-// The job that wrote the output in `directory`, if that is whole and has the label `digest`.
-std::optional<JobId> FindFinishedStage(Env& env, const std::string& directory,
-                                       const std::string& digest) {
+// The receipt of the output in `directory`, if that is whole and has the label `digest`.
+std::optional<Receipt> FindFinishedStage(Env& env, const std::string& directory,
+                                         const std::string& digest) {
   const auto receipt = ReadReceipt(env, JoinPath(directory, kSuccessFile)).value_or(std::nullopt);
   if (!receipt || receipt->changed || receipt->failed_tasks > 0 ||
       LabelOf(receipt->labels, kChainStageLabel) != digest)
@@ -60,7 +60,7 @@ std::optional<JobId> FindFinishedStage(Env& env, const std::string& directory,
   const std::set<std::string> present(contents->own.begin(), contents->own.end());
   const bool is_whole = std::ranges::all_of(
       receipt->files, [&](const wire::OutputFile& file) { return present.contains(file.name); });
-  return is_whole ? std::optional(receipt->job) : std::nullopt;
+  return is_whole ? receipt : std::nullopt;
 }
 
 // Each stage of a chain reads the parts that the previous one has published. All stages run, unless
@@ -91,9 +91,11 @@ class ChainOutputs final : public StageOutputs {
     if (!site_.in.env.Exists(JoinPath(directory, kSuccessFile))) return {};
     MR_RETURN_IF_ERROR(AddPreviousParts(stage, options));
     MR_ASSIGN_OR_RETURN(const JobInputs inputs, InputsOf(stage, options));
-    if (const auto job = FindFinishedStage(site_.in.env, directory, DigestOf(stage, inputs))) {
-      site_.in.console.Note(StrCat("stage ", stage + 1, " was finished by ", ToString(*job)));
-      return Accept(stage, 0, *job, false, progress);
+    if (const auto done = FindFinishedStage(site_.in.env, directory, DigestOf(stage, inputs))) {
+      site_.in.console.Note(StrCat("stage ", stage + 1, " was finished by ", ToString(done->job)));
+      WarnOfUnseenChanges(site_, options, *graph_[stage].plugin, graph_[stage].job, inputs.files,
+                          ParseUtc(done->submitted_at).value_or(INT64_MAX));
+      return Accept(stage, 0, done->job, false, progress);
     }
     return {};
   }

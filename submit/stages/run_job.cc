@@ -483,6 +483,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
   search.reset();
   config.plan.divided_group_bytes = sizing.divided_group_bytes;
   kept.Conclude(config);
+  kept.WarnOfStaleWork(plugin, job, *spec);
   if (!target->local) {
     ProtectWorkDirectory(env, config);
     FindInputHosts(*spec);

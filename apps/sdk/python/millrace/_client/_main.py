@@ -82,7 +82,7 @@ def _command_line(
     is_plugin = names.isdisjoint(_STREAM_OPTIONS)
     command = submission.as_plugin(arguments) if is_plugin else submission.as_commands()
     # mrsubmit replaces this process before it is known whether the output is up to date.
-    if "--reuse" in names and names.isdisjoint(("--json", "--quiet", "-q")):
+    if names & {"--reuse", "--resume"} and names.isdisjoint(("--json", "--quiet", "-q")):
         if unwatched := submission.describe_unwatched():
             print(unwatched, file=sys.stderr)
     return command

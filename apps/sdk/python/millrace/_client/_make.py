@@ -98,6 +98,8 @@ def make(
             command.append("--reuse")
         command += _input_words(inputs, attachments)
         display = choose_display(progress, in_background=not wait)
+        if unwatched and options.get("resume"):
+            display.warn(unwatched)
         # A plan is meant for people, and so is not asked for as JSON.
         watching = ["--color=never", "--progress=plain", *([] if is_dry_run else ["--json"])]
         if display.is_live:
