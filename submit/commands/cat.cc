@@ -216,6 +216,12 @@ Result<Json> TableOfParts(Env& env, const std::vector<wire::InputFile>& parts) {
 int CheckSizes(Invocation& invocation, const FoundOutput& output, const std::string& name,
                const std::vector<std::string>& printed) {
   const auto receipt = ReadReceipt(invocation.env, JoinPath(output.directory, kSuccessFile));
+  if (receipt && !*receipt && invocation.env.Exists(JoinPath(output.directory, kHiddenDirectory))) {
+    invocation.console.Warn(StrCat(
+        Printable(output.directory, 4096),
+        " may be incomplete: it has no _SUCCESS, and a job is writing to it or was interrupted. "
+        "Wait for that job, or repeat it with --resume"));
+  }
   if (!receipt || !*receipt) return kExitDone;  // a single file, or the output of another program
   const auto files = CompareSizes(invocation.env, output.directory, **receipt);
   if (!files) return kExitDone;

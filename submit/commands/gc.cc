@@ -10,9 +10,11 @@
 #include "common/output/labels.h"
 #include "common/output/names.h"
 #include "common/output/place_mark.h"
+#include "common/wire/chain_output.h"
 #include "submit/commands/commands.h"
 #include "submit/request/job_request.h"
 #include "submit/request/leftovers.h"
+#include "submit/request/work_places.h"
 #include "submit/views/json_views.h"
 
 namespace mr::submit {
@@ -90,14 +92,37 @@ void FindMarks(Env& env, const std::string& argument, Sweep& sweep) {
   }
 }
 
+bool IsChainStage(std::string_view name) {
+  constexpr std::string_view kPrefix = "_stage";
+  return name.starts_with(kPrefix) && ParseAs<uint32_t>(name.substr(kPrefix.size()));
+}
+
+// The output of a finished stage stays, because the user or a running job may still read it.
+Status FindInChainStages(Env& env, const std::string& home, Duration age, Sweep& sweep) {
+  for (const std::string& name : env.ListDirectory(home).value_or(std::vector<std::string>())) {
+    const std::string stage = JoinPath(home, name);
+    if (!IsChainStage(name) || IsLink(stage) || !env.Exists(JoinPath(stage, kHiddenDirectory)))
+      continue;
+    for (const auto& found : {FindLeftovers(env, stage, age), FindKeptLeftovers(env, stage)}) {
+      if (!found) return Fail(found.error());
+      sweep.leftovers.insert(sweep.leftovers.end(), found->begin(), found->end());
+    }
+  }
+  return {};
+}
+
 Result<Sweep> FindAll(Invocation& invocation) {
   Sweep sweep;
   MR_ASSIGN_OR_RETURN(const uint64_t age_ms, NumberOption(invocation, "age"));
   for (const std::string& argument : invocation.arguments) {
     MR_ASSIGN_OR_RETURN(const std::string output, OutputPath(argument));
     FindMarks(invocation.env, output, sweep);
-    const Result<std::vector<Leftover>> found =
-        FindLeftovers(invocation.env, output, std::chrono::milliseconds(age_ms));
+    const Duration age = std::chrono::milliseconds(age_ms);
+    const size_t before = sweep.leftovers.size();
+    for (const std::string& home : {output, BesideOutput(output, wire::kStagesSuffix)})
+      MR_RETURN_IF_ERROR(FindInChainStages(invocation.env, home, age, sweep));
+    if (sweep.leftovers.size() > before && !invocation.env.Exists(output)) continue;
+    const Result<std::vector<Leftover>> found = FindLeftovers(invocation.env, output, age);
     // A killed job may leave copies but no output directory, and a store has no empty directories.
     if (!found && found.error().code == ErrorCode::kNotFound && invocation.arguments.size() > 1) {
       invocation.console.Warn(StrCat("skipped: ", found.error().text));
@@ -157,7 +182,13 @@ Status KeepWorkOfRecipe(const Invocation& invocation, const Leftover& leftover) 
 
 Status RemoveSwept(Env& env, const Leftover& leftover) {
   // Only marks belong to no output directory.
-  if (!leftover.output_dir.empty()) return RemoveLeftover(env, leftover);
+  if (!leftover.output_dir.empty()) {
+    MR_RETURN_IF_ERROR(RemoveLeftover(env, leftover));
+    // Even an empty stage directory would block the next job.
+    if (IsChainStage(BaseName(leftover.output_dir))) [[maybe_unused]]
+      const Status removed = env.RemoveDirectory(leftover.output_dir);
+    return {};
+  }
   wire::JobConfig config;
   config.plan.output_mark = leftover.path;
   RemovePlaceMark(env, config.plan);
@@ -189,13 +220,15 @@ void Print(Invocation& invocation, const Sweep& sweep, const wire::GcResponse& a
   invocation.console.Out(text.empty() ? "nothing to clean up\n" : text);
 }
 
+bool AreAllJobsKnown(const Sweep& sweep) {
+  return std::ranges::all_of(sweep.leftovers,
+                             [](const Leftover& each) { return each.is_running.has_value(); });
+}
+
 // Adds the place marks to the leftovers. Needs no cluster if all leftovers come from local runs.
 Result<wire::GcResponse> AskCluster(Invocation& invocation, Sweep& sweep, bool dry) {
-  const bool all_known =
-      std::all_of(sweep.leftovers.begin(), sweep.leftovers.end(),
-                  [](const Leftover& leftover) { return leftover.is_running.has_value(); });
   const bool forget = invocation.settings.Flag("forget");
-  const bool needs_cluster = !all_known || forget || invocation.arguments.empty() ||
+  const bool needs_cluster = !AreAllJobsKnown(sweep) || forget || invocation.arguments.empty() ||
                              invocation.settings.Has("coordinator");
   wire::GcResponse alone;
   alone.claims.resize(sweep.leftovers.size());
@@ -245,7 +278,14 @@ Result<int> GcCommand(Invocation& invocation) {
     return UsageStop(invocation, found.error());
   if (!found) return Fail(found.error());
   Sweep& sweep = *found;
-  MR_ASSIGN_OR_RETURN(const wire::GcResponse answer, AskCluster(invocation, sweep, dry));
+  Result<wire::GcResponse> asked = AskCluster(invocation, sweep, dry);
+  if (!asked && ExitCodeOf(asked.error()) == kExitUnreachable && !sweep.leftovers.empty() &&
+      AreAllJobsKnown(sweep) && !settings.Flag("forget")) {
+    invocation.console.Warn(StrCat("skipped the cluster: ", asked.error().text));
+    asked = wire::GcResponse();
+    asked->claims.resize(sweep.leftovers.size());
+  }
+  MR_ASSIGN_OR_RETURN(const wire::GcResponse answer, std::move(asked));
   if (answer.claims.size() != sweep.leftovers.size())
     return Fail(ErrorCode::kInternal, "the coordinator sent an unexpected answer");
   for (size_t i = 0; i < sweep.leftovers.size(); ++i) {

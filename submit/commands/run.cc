@@ -129,6 +129,10 @@ Status CheckDirectoryIsFree(RunSite& site, RunOptions& options, const std::strin
   const auto stages = static_cast<uint32_t>(options.resume ? options.then.size() : 0);
   bool& overwrite = options.config.writing.overwrite;
   if (const Status free = CheckOutput(env, directory, overwrite, stages); !free) {
+    if (options.resume) {  // the files may belong to a job that is still running
+      MR_RETURN_IF_ERROR(CheckNotHeld(
+          env, directory, [&](JobId job) { return !options.local_slots && IsLost(site, job); }));
+    }
     if (overwrite || !HasVisibleKeptParts(env, directory)) return Fail(free.error());
     overwrite = true;
     MR_RETURN_IF_ERROR(CheckOutput(env, directory, overwrite, stages));

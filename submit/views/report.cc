@@ -377,6 +377,14 @@ std::string SaveLine(const wire::JobView& job) {
                 "    save everything about the job in one file\n", kIndent);
 }
 
+// Empty if nothing is kept, or if the job's own command reuses it.
+std::string ResumeAdvice(const wire::JobView& job, const KeptReport& kept) {
+  if (!kept.needs_resume || (kept.tasks == 0 && job.kept_maps == 0)) return "";
+  return StrCat(kIndent,
+                "to reuse finished tasks, add --resume to the original command, unless the fix "
+                "changes what the map writes\n");
+}
+
 std::string TryLines(const wire::JobView& job, const ReportContext& context) {
   const std::string task = ToString(job.failure->attempt.task);
   std::string replay = context.kept ? ReplayLine(job, context) : "";
@@ -393,11 +401,12 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
     return StrCat("\n", Label("try"), replay, context.kept ? logs : "",
                   "after a fix, run the same command again; finished stages are kept\n");
   }
+  const std::string resume = ResumeAdvice(job, context.kept_work);
   if (context.local) {
     return StrCat("\n", Label("try"), replay, context.kept ? SaveLine(job) : "",
                   context.keeps_stages ? "after a fix, run the rest of the chain as shown below\n"
                   : !context.kept_work.is_nothing()
-                      ? "after a fix, run it again\n"
+                      ? "after a fix, run it again\n" + resume
                       : "after a fix, run it again; this run left nothing behind\n");
   }
   const std::string id = ToString(job.id);
@@ -408,14 +417,14 @@ std::string TryLines(const wire::JobView& job, const ReportContext& context) {
     const bool reduce = job.failure->attempt.task.phase == Phase::kReduce;
     return text + StrCat("mrsubmit run --like ", id,
                          reduce ? " -P reduce=" : " -P map=", "COMMAND -o ", OutputOf(job),
-                         "    again, with a fixed command\n");
+                         "    again, with a fixed command\n", resume);
   }
   if (context.is_python) {
-    text += "after a fix, run the script or the cell again\n";
+    text += "after a fix, run the script or the cell again\n" + resume;
   } else {
     text += job.kept_maps > 0 ? ResumeLine(job, " PLUGIN")
                               : StrCat("mrsubmit run --like ", id, " PLUGIN -o ", OutputOf(job),
-                                       "    again, after a fix\n");
+                                       "    again, after a fix\n", resume);
   }
   if (skip.empty()) return text;
   return StrCat(text, kIndent, "mrsubmit run --like ", id, job.kept_maps > 0 ? " --resume " : " ",
