@@ -111,7 +111,11 @@ void WorkerNode::CompleteCopy(const wire::CopyOrder& order) {
   wire::CopyOutcome outcome{job, order.name, order.maps.size() * output_bytes_, ""};
   switch (order.kind) {
     case wire::CopyKind::kWrite:
-      outcome.error = WriteCopy(order);
+      if (!order.copy.empty() &&
+          !around_.copy_store().Read(host_, order.config, order.maps.front(), order.copy))
+        outcome.size_bytes = 0;
+      else
+        outcome.error = WriteCopy(order);
       break;
     case wire::CopyKind::kRestore:
       outcome.error = RestoreCopy(order);
