@@ -73,6 +73,21 @@ class CopyTier(unittest.TestCase):
         self.finish("out")
         self.assertEqual(len(Path("runs").read_text()), MAPS)
 
+    def test_damaged_restore(self):
+        first = self.worker("a")
+        self.begin("out", "copies")
+        first.terminate()
+        first.wait()
+        for copy in Path("copies").glob("*/*"):
+            with copy.open("r+b") as file:
+                file.seek(MAP_BYTES // 2)
+                file.write(b"damage")
+        Path("at-reduce").unlink()
+        self.worker("b")
+        wait_until(Path("at-reduce").exists)
+        self.assertIn("could not fetch a copy", str(submit("status j1").stdout))
+        self.finish("out")
+
     def test_full_scratch(self):
         self.limit_disk(5)
         self.worker("disk/a")

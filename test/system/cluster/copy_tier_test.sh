@@ -11,6 +11,7 @@ run_with_mounts() {
 }
 
 case_restore() { run_test restore; }
+case_damaged_restore() { run_test damaged_restore; }
 case_full_scratch() { run_with_mounts full_scratch; }
 case_full_output() { run_with_mounts full_output; }
 
