@@ -29,6 +29,20 @@ JOB = f"{MAPS} -r 4 --reduce 'sh {HERE}/task.sh'"
 LOCAL = f"{JOB} --local=1"
 CLUSTER = "-c file:cluster.json"
 
+PIPELINE = f"""
+[stage.a]
+plugin = "stream:stream"
+input = ["@input"]
+params = {{map = "sh {HERE}/task.sh"}}
+reducers = 0
+incremental = true
+task-per-split = true
+max-attempts = 1
+[stage.b]
+plugin = "wordcount"
+input = ["@a"]
+"""
+
 PYTHON_JOB = f"""
 import os, sys, millrace
 
@@ -59,6 +73,18 @@ def wait_until(condition):
 
 def output_of(words):
     return subprocess.check_output(["mrsubmit", *shlex.split(words)], text=True, timeout=90)
+
+
+def stderr_of(words, exit_code=0):
+    command = ["mrsubmit", *shlex.split(words)]
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=90)
+    assert done.returncode == exit_code, done.stderr
+    return done.stderr
+
+
+def replace_keeping_mtime(path):
+    subprocess.check_call(["cp", "-p", path, "replacement"])
+    os.replace("replacement", path)
 
 
 def allow(maps=99, reduces=99, stop="exit 1"):
@@ -121,7 +147,9 @@ class Resume(unittest.TestCase):
         """Returns the last result line. `ran`: how many maps and reduces must finish."""
         allow(**limits)
         command = ["mrsubmit", "--json", *shlex.split(words)]
-        done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False, timeout=90)
+        done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=90)
+        self.messages = done.stderr
+        sys.stderr.write(done.stderr)
         self.assertEqual((done.returncode, calls()), (exit_code, ran or calls()), done.stdout)
         lines = map(json.loads, done.stdout.splitlines())
         return [line for line in lines if "counters" in line][-1]
@@ -138,7 +166,9 @@ class Resume(unittest.TestCase):
         self.assertEqual((kept["tasks"], kept["needs_resume"]), (2, True))
         self.assertGreater(kept["bytes"], 500)
         self.assertEqual(list(HERE.glob("out/**/part-*")), [])
+        self.assertIn("add --resume", output_of("status last"))
         self.submit(f"{LOCAL} --resume", 1, (4, 1), reduces=1)
+        self.assertNotIn('"warning"', self.messages)
         self.complete(f"{LOCAL} --resume", (4, 1))
 
     def test_map_only(self):
@@ -147,7 +177,38 @@ class Resume(unittest.TestCase):
         (note,) = HERE.glob("out/.millrace/kept/*/job")
         self.assertNotIn(b"top-secret", note.read_bytes())
         Path("in/2").touch()  # the largest files run first, so its task is kept
+        replace_keeping_mtime("in/1")
         self.complete(f"run --like last --local=1 --resume -o {OUT} --env KEY=top-secret", (2, 0))
+        self.assertRegex(self.messages, '"warning".*stale results for 1 input file.*in/1')
+        self.assertIn("not watched for changes", self.messages)
+
+    def test_changed_mapper(self):
+        self.cluster("a")
+        job = f"{CLUSTER} {JOB}"
+        self.submit(job, 1, (3, 0), maps=3)
+        Path("task.sh").write_text(TASK + "\n")
+        self.complete(f"{job} --resume -q", (1, 4))
+        self.assertRegex(self.messages, '"warning".*records for up to 3 finished map tasks')
+
+    def test_unfinished_output(self):
+        job = f"{MAPS} --reduce none --local=1"
+        allow(maps=2, stop=HANG)
+        client = self.start(f"mrsubmit {job}")
+        wait_until(Path("hangs").exists)
+        self.assertIn("is being written to", stderr_of(f"{job} --resume", 6))
+        crash_run(client)
+        self.assertIn("may be incomplete", stderr_of("cat out"))
+
+    def test_discarded_batch(self):
+        Path("p.toml").write_text(PIPELINE)
+        make = "make --local=1 p.toml in -o out"
+        allow(maps=1)
+        stderr_of(make, 1)
+        replace_keeping_mtime("in/0")
+        allow(maps=1)
+        self.assertRegex(stderr_of(make, 1), "discards the finished tasks.*touched")
+        Path("in/0").unlink()
+        self.assertIn("kept tasks are discarded", stderr_of(make, 1))
 
     def test_nothing_stale_is_reused(self):
         Path("side").write_text("one")
@@ -264,10 +325,15 @@ class Resume(unittest.TestCase):
             "run stream:stream in -o out --local=1 --task-per-split --max-attempts 1 --backup off "
             f"-r 0 -P 'map={task}' --then stream:stream -r 4 -P map=cat -P 'reduce={task}'"
         )
+        self.submit(job, 1, (1, 0), maps=1)
+        output_of("-c file:absent.json --connect-timeout 100ms gc out")
+        self.assertEqual(os.listdir("out"), [])
         self.submit(job, 1, (2, 0), maps=2)
         self.submit(job, 1, (3, 0), maps=3)
         self.submit(f"{job} --resume", 1, (1, 3), reduces=3)
+        replace_keeping_mtime("in/1")
         self.submit(f"{job} --resume", 0, (0, 1))
+        self.assertIn("stale results for 1 input file", self.messages)
         self.assertEqual(len(os.listdir("out")), 5)
 
     def test_python_partitions(self):

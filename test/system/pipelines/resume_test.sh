@@ -18,6 +18,9 @@ case_two_failures() { run_test two_failures; }
 case_map_only() { run_test map_only; }
 case_nothing_stale_is_reused() { run_test nothing_stale_is_reused; }
 case_changed_inputs() { run_test changed_inputs; }
+case_changed_mapper() { run_test changed_mapper; }
+case_unfinished_output() { run_test unfinished_output; }
+case_discarded_batch() { run_test discarded_batch; }
 case_random_keys() { run_test random_keys; }
 case_signals() { run_test signals; }
 case_same_cluster() { run_test same_cluster; }

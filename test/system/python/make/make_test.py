@@ -225,6 +225,9 @@ class MakeTest(unittest.TestCase):
             self.assertTrue(make(space["Reads"], files={"side": "side"}).up_to_date)
         names = f"{here}/literal, {here}/log, {here}/value"
         self.assertIn(f"not watched for changes: {names}. ", logs.output[0])
+        with self.assertLogs("millrace") as logs:
+            make(space["Reads"], files={"side": "side"}, resume=True, overwrite=True)
+        self.assertIn(f"not watched for changes: {names}. ", logs.output[0])
 
     def test_filtered_csv(self):
         Path("a.csv").write_text('word;n\ntea;1\n"mi;lk";2\n')
