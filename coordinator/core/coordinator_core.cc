@@ -19,6 +19,15 @@ bool NeedsEpoch(const wire::RequestBody& body) {
          std::holds_alternative<wire::ReportRequest>(body);
 }
 
+// Takeovers are so quick that any delay looks like a straggler, but a backup would run the map.
+bool AwaitsTakeover(const CoreContext& core, const JobRun& run) {
+  if (core.takeovers.CountFor(run.id) == 0) return false;
+  return std::ranges::any_of(run.pool.running_tasks(), [&](const TaskId& task) {
+    return core.takeovers.SourceOf(task) != nullptr &&
+           core.now.mono < run.pool.At(task).attempts.back().assigned_at + Takeovers::kPatience;
+  });
+}
+
 // Packing a block takes about a millisecond.
 constexpr size_t kBlocksPerTick = 4;
 
@@ -169,7 +178,7 @@ void CoordinatorCore::LookAfterJobs() {
   for (const JobId id : core_.active) {
     JobRun& run = core_.RunOf(id);
     run.pool.ReleaseDelayed(now);
-    const bool possible = others && !core_.recovery.Awaits(id);
+    const bool possible = others && !core_.recovery.Awaits(id) && !AwaitsTakeover(core_, run);
     if (core_.backups.Look(core_.JobOf(id), run, core_.suspects, possible, now,
                            core_.options.heartbeat))
       scheduler_.OfferAgain(id);

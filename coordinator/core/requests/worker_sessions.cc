@@ -356,8 +356,12 @@ void WorkerSessions::OnFreeSlot(Worker& worker) {
 void WorkerSessions::FindRecalls(const Worker& worker, const wire::ReportRequest& report,
                                  wire::ReportResponse& response) const {
   response.recall = scheduler_.FindRecalls(worker);
+  // A trial that is called off is sent late, when its slots may be taken. It would wait forever
+  // behind a reduce that needs its output.
+  const bool is_overbooked = worker.busy_slots > worker.info.slots;
   for (const AttemptId& attempt : report.queued) {
-    if (!worker.running.contains(attempt)) response.recall.push_back(attempt);
+    if (!worker.running.contains(attempt) || (is_overbooked && core_.AttemptOf(attempt).begun))
+      response.recall.push_back(attempt);
   }
 }
 

@@ -164,7 +164,7 @@ void Lifecycle::BeginFinish(JobId id, bool success, bool killed, const std::stri
   run.pool.At(TaskId{id, Phase::kFinish, 0}).ForgetTrouble();
   core_.takeovers.StopReserving(id);
   run.News();
-  if (!success) outputs_.Keep(job);
+  outputs_.Keep(job);  // a commit may still fail or be killed
   for (Worker& worker : core_.workers.workers()) {
     for (std::set<AttemptId>* outputs : {&worker.map_outputs, &worker.uncopied}) {
       const auto [first, last] = RangeOf(*outputs, id);
@@ -239,6 +239,8 @@ void Lifecycle::EndJob(JobId id, std::string left_behind) {
   run.finish_by.reset();
   run.News();
   for (Worker& worker : core_.workers.workers()) {
+    if (core_.JobOf(id).success && core_.takeovers.Keeps(worker.id, id))
+      core_.takeovers.Drop(worker.id, id);
     if (worker.jobs.erase(id) == 0) continue;
     if (core_.takeovers.Keeps(worker.id, id))
       worker.kept_jobs.Add(id);

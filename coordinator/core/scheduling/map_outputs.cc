@@ -17,7 +17,8 @@ constexpr size_t kFetchReports = 3;
 // Whether the fetch may have failed only because the holder was restarting. The lease of a silent
 // worker decides about its outputs, if its scratch directory can outlive it.
 bool MayHaveBeenAway(CoreContext& core, const Worker& holder, const AttemptId& reduce) {
-  return (holder.returned_at && core.AttemptOf(reduce).assigned_at <= *holder.returned_at) ||
+  return reduce.epoch != core.options.epoch ||  // its start is unknown
+         (holder.returned_at && core.AttemptOf(reduce).assigned_at <= *holder.returned_at) ||
          (core.IsSilent(holder) && !holder.info.scratch_id.empty());
 }
 
@@ -166,7 +167,6 @@ void MapOutputs::NoteUnreached(const Worker& source, const Worker& reader, JobId
 // ---- outputs of failed and killed jobs ----------------------------------------------------------
 
 void MapOutputs::Keep(const JobEntry& job) {
-  CHECK(!job.success) << ToString(job.id) << " has succeeded, so no job resumes it";
   if (job.map_only() || core_.options.keep_failed <= Duration{0}) return;
   for (const Worker& worker : core_.workers.workers()) {
     const auto [first, last] = RangeOf(worker.map_outputs, job.id);
@@ -179,10 +179,10 @@ void MapOutputs::KeepOnly(Worker& worker, const std::vector<AttemptId>& inventor
   for (const AttemptId& attempt : inventory) {
     const JobEntry* job = core_.state().Find(attempt.task.job);
     const TaskEntry* task = core_.state().Find(attempt.task);
-    if (job == nullptr || task == nullptr || job->stage == JobStage::kActive || job->success ||
-        job->map_only())
+    if (job == nullptr || task == nullptr || job->stage == JobStage::kActive || job->map_only())
       continue;
     const bool ended = job->stage == JobStage::kEnded;
+    if (ended && job->success) continue;
     const bool is_output = attempt.task.phase == Phase::kMap && task->Latest() != nullptr &&
                            task->Latest()->attempt == attempt;
     const bool in_time =

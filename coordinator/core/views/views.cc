@@ -90,7 +90,7 @@ void FillWorkers(const CoreContext& core, const JobEntry& job, const LiveWorkers
   view.workers = live.count;
   view.slots_total = live.slots_total;
   view.slots_busy = live.slots_busy;
-  if (job.stage == JobStage::kEnded && job.success) return;
+  if (job.success) return;
   std::vector<bool> is_kept;  // by map: after a restore, two workers may have its output
   for (const WorkerId worker : live.keepers) {
     const auto [kept, end] = RangeOf(core.takeovers.KeptBy(worker), job.id);

@@ -148,6 +148,34 @@ TEST(CoordinatorCore, ResumeAfterARestart_WaitsOneLeaseForKeptOutputs) {
               testing::HasSubstr("assigned j2-m0.0"));
 }
 
+TEST(CoordinatorCore, KilledBeforeItsCommit_KeepsItsMapOutputs) {
+  Script script;
+  RunAll(script,
+         {"plugin", "submit maps=1 reducers=1", "register w1", "work w1", "report w1 done=j1-m0.0",
+          "work w1", "report w1 commit=j1-r0.0", "report w1 done=j1-r0.0", "kill j1", "work w1"});
+  EXPECT_THAT(script.Run("report w1 done=j1-c0.0"), testing::HasSubstr("keep j1"));
+}
+
+TEST(CoordinatorCore, FetchFromBeforeARestart_CostsNoOutput) {
+  Script script;
+  RunAll(script, {"plugin", "submit maps=1 reducers=1", "register w1", "register w2", "work w1",
+                  "report w1 done=j1-m0.0", "work w2", "restart", "register w1 outputs=j1-m0.0@1",
+                  "advance 100ms", "register w2 back running=j1-r0.0@1"});
+  EXPECT_THAT(script.Run("report w2 fetch=j1-r0.0@1:j1-m0.0@1"),
+              testing::AllOf(testing::HasSubstr("recorded"),
+                             testing::Not(testing::HasSubstr("MapOutputLost"))));
+}
+
+TEST(CoordinatorCore, OverbookedWorker_ReturnsTheAttemptThatCannotBegin) {
+  Script script;
+  RunAll(script, {"plugin", "submit maps=2 reducers=0", "register w1 slots=2", "work w1 free=2",
+                  "work w1 accepted=j1-m0.0"});
+  EXPECT_THAT(script.Run("report w1 running=j1-m0.0 queued=j1-m1.0"),
+              testing::Not(testing::HasSubstr("j1-m1.0")));
+  EXPECT_THAT(script.Run("report w1 running=j1-m0.0 queued=j1-m1.0 stuck=1"),
+              testing::HasSubstr("j1-m1.0"));
+}
+
 TEST(CoordinatorCore, StaleEpoch_IsFenced) {
   Script script;
   script.Run("register w1");

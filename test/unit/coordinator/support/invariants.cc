@@ -456,7 +456,8 @@ void Invariants::CheckKept(const CoordinatorCore& core) {
             StrCat("lost worker ", worker.info.name, " keeps outputs"));
     for (const AttemptId& attempt : kept) {
       const JobModel& job = jobs_[attempt.task.job];
-      REQUIRE(job.unsuccessful, StrCat(ToString(attempt), " is kept, though its job did not fail"));
+      REQUIRE(job.unsuccessful || core.state().At(attempt.task.job).stage == JobStage::kFinishing,
+              StrCat(ToString(attempt), " is kept, though its job did not fail"));
       REQUIRE(!worker.map_outputs.contains(attempt), StrCat(ToString(attempt), " is kept twice"));
     }
   }
