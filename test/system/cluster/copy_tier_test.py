@@ -40,15 +40,17 @@ class CopyTier(unittest.TestCase):
             "--slots 1 --scratch-reserve 1Mi --map-memory off --drain-timeout 100ms"
         )
 
-    def begin(self, output, copies):
-        """Returns when a reduce runs, and all maps are copied."""
+    def begin(self, output, copies, policy="on"):
+        """Returns when a reduce runs, and all maps are copied if the policy is on."""
         Path(copies).mkdir()
         submit(
             f"stream in -o {output} -r 8 --detach --task-per-split --backup off --max-attempts 1 "
-            f"--copy-maps on --copy-dir {copies} --map 'cat; echo >>{HERE}/runs' "
+            f"--copy-maps {policy} --copy-dir {copies} --map 'cat; echo >>{HERE}/runs' "
             f"--reduce '{gate('reduce')}; cat'"
         )
         wait_until(Path("at-reduce").exists)
+        if policy != "on":
+            return
         wait_until(lambda: json.loads(submit("workers").stdout)["workers"][0]["outputs_held"] == 0)
 
     def finish(self, output):
@@ -87,6 +89,40 @@ class CopyTier(unittest.TestCase):
         wait_until(Path("at-reduce").exists)
         self.assertIn("could not fetch a copy", str(submit("status j1").stdout))
         self.finish("out")
+
+    def test_deleted_copies(self):
+        first = self.worker("a")
+        self.begin("out", "copies")
+        submit("drain a")
+        Path("reduce").touch()
+        submit("drain a --wait --timeout 20s")
+        files = set(HERE.glob("copies/*/*"))
+        self.assertEqual(json.loads(submit("drain a").stdout)["workers"][0]["outputs_held"], 0)
+        self.assertEqual(set(HERE.glob("copies/*/*")), files)
+        for file in files:
+            file.unlink()
+        submit("drain a --wait --timeout 20s")
+        self.assertEqual(len(list(HERE.glob("copies/*/*"))), len(files))
+        first.terminate()
+        first.wait()
+        self.worker("b")
+        self.finish("out")
+        self.assertEqual(len(Path("runs").read_text()), MAPS)
+
+    def test_damaged_output(self):
+        first = self.worker("a")
+        self.begin("out", "copies", policy="auto")
+        with next(HERE.glob("a/map/*/*-m0.*.run")).open("r+b") as file:
+            file.seek(MAP_BYTES // 2)
+            file.write(bytes(8))
+        submit("drain a")
+        Path("reduce").touch()
+        submit("drain a --wait --timeout 20s")
+        first.terminate()
+        first.wait()
+        self.worker("b")
+        self.finish("out")
+        self.assertEqual(len(Path("runs").read_text()), MAPS + 1)
 
     def test_full_scratch(self):
         self.limit_disk(5)

@@ -12,6 +12,8 @@ run_with_mounts() {
 
 case_restore() { run_test restore; }
 case_damaged_restore() { run_test damaged_restore; }
+case_deleted_copies() { run_test deleted_copies; }
+case_damaged_output() { run_test damaged_output; }
 case_full_scratch() { run_with_mounts full_scratch; }
 case_full_output() { run_with_mounts full_output; }
 

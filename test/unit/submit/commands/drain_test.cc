@@ -32,6 +32,8 @@ TEST_F(DrainCommandTest, Answer_SaysWhetherTheWorkerCanBeStopped) {
   Answer<wire::DrainRequest>({wire::DrainResponse{DrainedWorker(2, 3)},
                               wire::DrainResponse{DrainedWorker(0, 0)}, wire::DrainResponse{gone},
                               wire::DrainResponse{back}});
+  const wire::ClusterResponse empty;
+  Answer<wire::GetClusterRequest>({empty, empty, empty});
   EXPECT_EQ(Run({"drain", "n5"}), Noted(kStillNeeded));
   EXPECT_EQ(Run({"drain", "n5", "--reason", "disk"}), Noted("n5 is drained: it can be stopped"));
   EXPECT_EQ(Run({"drain", "n5"}), Noted("n5 is gone; it will get no tasks when it comes back"));
