@@ -291,4 +291,21 @@ case_copy_dir_in_s3() {
   stop_cluster
 }
 
+explains_dead_store() { grep -q 's3://box/spare' <(mr explain "$job" --json); }
+
+# The job continues when w1 returns with its outputs.
+case_dead_copy_dir() {
+  start_s3
+  local s3_pid=$spawned
+  maps_are_on_w1 out --copy-dir s3://box/spare
+  give_notice w1
+  kill -KILL "$s3_pid"
+  start_worker w2
+  wait_for 40 'explain names the store' explains_dead_store
+  start_worker w1
+  job_succeeds
+  says 'may be left' <(mr status "$job" --json)
+  stop_cluster
+}
+
 run_cases
