@@ -130,11 +130,14 @@ TEST_F(MapCopiesTest, Drain_EndsWhenAllIsCopied_AndTheWorkerMayThenBeKilled) {
   EXPECT_THAT(Say("drain a"), HasSubstr("holds 2"));
   EXPECT_EQ(Say("report a"), "a< ok copy [j1-m0.0,j1-m1.0] to 1-1\n");
   Say("report a copied=1-1");
-  EXPECT_THAT(Say("drain a"), HasSubstr("holds 0"));
+  EXPECT_THAT(Say("drain a"), HasSubstr("holds 2")) << "each drain checks the copies";
+  EXPECT_EQ(Say("report a"), "a< ok copy [j1-m0.0,j1-m1.0] to 1-2\n");
+  EXPECT_THAT(Say("report a copied=1-2"), HasSubstr("CopiesDropped"));
+  EXPECT_EQ(Say("report a"), "a< ok\n");
   EXPECT_EQ(View().copied_maps, 2u);
   EXPECT_THAT(Say("advance 11s"), Not(HasSubstr("MapOutputLost")));
   Say("register d minor=2");
-  EXPECT_THAT(Say("work d"), HasSubstr("j1-r0.0 partition 0 from j1-m0.0@+1-1 j1-m1.0@+1-1\n"));
+  EXPECT_THAT(Say("work d"), HasSubstr("j1-r0.0 partition 0 from j1-m0.0@+1-2 j1-m1.0@+1-2\n"));
 }
 
 TEST_F(MapCopiesTest, RunningReduce_LearnsOfTheCopyAndOfTheWorkersEnd) {
