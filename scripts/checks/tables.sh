@@ -177,6 +177,7 @@ submit/pipeline/batches.cc             WriteFileAtomically  the list of a batch,
 submit/pipeline/removal.cc             RemoveFile,RemoveDirectory  what a receipt with a recipe lists, lists of batches, and empty directories
 submit/request/table_tool.cc           ReplaceFile  in the temporary directory of this run
 submit/verify/rerun_check.cc           RemoveTree  the temporary directory of a capsule that it has made
+submit/commands/gc.cc                  RemoveDirectory  an empty stage directory whose leftovers it has just removed
 submit/views/export_file.cc            RemoveFile,RenameNoReplace  the temporary file that it has created
 worker/agent/main.cc                   Lock  a marked scratch directory
 worker/agent/shell/output_memory.cc    RemoveFile,Rename,RenameNoReplace  names of map outputs in a marked scratch directory and in the worker's memory

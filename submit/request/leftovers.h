@@ -62,14 +62,15 @@ Status RemoveLeftover(Env& env, const Leftover& leftover);
 Status SalvageLeftover(Env& env, const Leftover& leftover);
 
 // Finishes the cleanup of killed local runs that block `output_dir`. Errors: kAlreadyExists if such
-// a run had moved the user's files aside, naming the place. Unless `resumes_chain`, also removes the
-// kept work of a chain's first stage, whose directory would block it too.
+// a run had moved the user's files aside, naming the place. Unless `resumes_chain`, also removes
+// the kept work of a chain's first stage, whose directory would block it too.
 Status CleanUpAfterKilledRun(Env& env, const std::string& output_dir, bool resumes_chain = false);
 
 // The same for the directory of a pipeline's stage, which must be usable again without the user's
 // help. Also cleans up after killed local runs in an object store, and after jobs of a cluster for
 // which `is_over` is true. If such a job was replacing an output in a file system, moves that
-// output back. Keeps finished tasks. Changes nothing while a job that may be running has the claim. Errors: those of Env.
+// output back. Keeps finished tasks. Changes nothing while a job that may be running has the claim.
+// Errors: those of Env.
 Status RecoverOutput(Env& env, const std::string& output_dir,
                      const std::function<bool(JobId)>& is_over);
 

@@ -108,7 +108,8 @@ Status StoreFinisher::Run(const std::function<void()>& on_progress) {
     MR_ASSIGN_OR_RETURN(const bool complete, IsComplete());
     if (!complete) return done;
   }
-  // End() removes the kept work that the job has taken. A failure here leaves work for `mrsubmit gc`.
+  // End() removes the kept work that the job has taken. A failure here leaves work for `mrsubmit
+  // gc`.
   [[maybe_unused]] const Status removed =
       RemoveOtherKeptWork(env_, config_.writing.output_dir, job_.nonce, config_.plan.kept_name);
   return output_.End(work_.files);

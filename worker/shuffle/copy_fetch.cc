@@ -119,7 +119,8 @@ class CopyFetch {
     return {};
   }
 
-  // Lists the copies that are missing or cut like the failed one, so that each does not cost an attempt.
+  // Lists the copies that are missing or cut like the failed one, so that each does not cost an
+  // attempt.
   void AddOtherLosses(std::span<OpenCopy> copies, wire::Failure& failure) {
     if (failure.type != ErrorCodeName(ErrorCode::kNotFound) &&
         failure.type != ErrorCodeName(ErrorCode::kDataLoss))

@@ -25,8 +25,8 @@ class CopyFiles {
   };
 
   // Opens a copy that must hold `maps`, at least one. Reads the last `tail_bytes` at once
-  // and keeps them, unless all kept bytes would exceed `budget_bytes`. Errors: kDataLoss if the file
-  // is damaged or lacks a map, and those of `env`.
+  // and keeps them, unless all kept bytes would exceed `budget_bytes`. Errors: kDataLoss if the
+  // file is damaged or lacks a map, and those of `env`.
   Result<OpenRun> Open(Env& env, const std::string& path, const std::vector<AttemptId>& maps,
                        uint64_t tail_bytes, uint64_t budget_bytes);
   void Clear();

@@ -35,10 +35,11 @@ struct FetchOptions {
 
 // Returns the non-empty segments of `work.partition`, in the order of the maps. Connections are
 // encrypted if the context's assignment has a job key. If some maps are not done yet, waits for
-// their outputs (context.next_sources). If a worker is slow or cannot give an output, reads its copy, and adds the worker to context.slow_servers. If an
-// output is lost before it is fetched, waits for a new one. Checks that each segment is complete.
-// Reports progress in the black box (shuffle_bytes_done, beat). Failures: kFetch with failed_source
-// if a map output cannot be fetched after retries; kDiskFull, kIo.
+// their outputs (context.next_sources). If a worker is slow or cannot give an output, reads its
+// copy, and adds the worker to context.slow_servers. If an output is lost before it is fetched,
+// waits for a new one. Checks that each segment is complete. Reports progress in the black box
+// (shuffle_bytes_done, beat). Failures: kFetch with failed_source if a map output cannot be fetched
+// after retries; kDiskFull, kIo.
 Attempted<std::vector<Segment>> FetchSegments(AttemptContext& context, const wire::ReduceWork& work,
                                               const FetchOptions& options);
 

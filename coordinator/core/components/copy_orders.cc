@@ -108,8 +108,8 @@ std::vector<std::vector<AttemptId>> CopyOrders::Plan(WorkerId id, std::vector<Ou
   return planned;
 }
 
-// S3 scales by splitting ranges of keys. With reversed digits, files that are written or read at the
-// same time have different prefixes.
+// S3 scales by splitting ranges of keys. With reversed digits, files that are written or read at
+// the same time have different prefixes.
 std::string CopyOrders::NewName(uint64_t epoch) {
   std::string number = std::to_string(++ordered_);
   std::ranges::reverse(number);

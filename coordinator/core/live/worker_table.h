@@ -95,7 +95,8 @@ struct Worker {
   std::map<AttemptId, uint32_t> absent;  // how many successive reports did not name the attempt
   std::set<AttemptId> map_outputs;       // completed here and still needed
   std::set<AttemptId> uncopied;          // those of them that have no copy
-  // Outputs whose copies it must check for a drain. Each report removes those that no longer matter.
+  // Outputs whose copies it must check for a drain. Each report removes those that no longer
+  // matter.
   std::set<AttemptId> unchecked;
   std::map<JobId, uint32_t> lost_outputs;  // how many it has lost without a copy
   std::optional<Time> returned_at;         // when it last registered with map outputs

@@ -32,7 +32,8 @@ Duration CopyOutageLimit(const CoreContext& core, const JobEntry& job) {
 }
 
 // Whether each worker that can run the job has failed to read a copy at `since` or later.
-// `skips_absent`: ignore workers that run nothing of the job, as other jobs may occupy them forever.
+// `skips_absent`: ignore workers that run nothing of the job, as other jobs may occupy them
+// forever.
 bool AllReadersFailed(const CoreContext& core, const JobEntry& job, Time since, bool skips_absent) {
   const auto& readers = core.RunOf(job.id).copies.failed_readers;
   return std::ranges::all_of(core.workers.workers(), [&](const Worker& worker) {
@@ -123,7 +124,8 @@ void MapOutputs::OnCopiesRead(JobRun& run, WorkerId reader) {
   run.copies.given_up_at.reset();
 }
 
-// Drops the copies in `only`, or all if it is empty. A map runs again only if no worker has its output.
+// Drops the copies in `only`, or all if it is empty. A map runs again only if no worker has its
+// output.
 void MapOutputs::DropCopies(JobId id, const std::set<std::string>& only, std::string_view why) {
   std::vector<AttemptId> maps;
   for (const TaskEntry& map : core_.JobOf(id).maps) {

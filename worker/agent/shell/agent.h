@@ -53,7 +53,8 @@ class Agent {
 
   // Runs until the core exits. Returns the exit code. Tasks that still run end with the spawner.
   int Run();
-  // Call it after Run. Waits until the map outputs for the next process are saved, and returns them.
+  // Call it after Run. Waits until the map outputs for the next process are saved, and returns
+  // them.
   std::set<AttemptId> AwaitSavedOutputs();
 
  private:

@@ -27,7 +27,8 @@ class ScratchFiles {
   void Perform(const DropJob& action);
   void Perform(const ListScratch& action);
   void Perform(const RemoveLeftovers& action);
-  // Links or moves a map output to the files of the job that takes it over. `then` runs in the loop.
+  // Links or moves a map output to the files of the job that takes it over. `then` runs in the
+  // loop.
   void MoveOutput(const AttemptId& output, JobId job, Chores::Sequel then);
 
   // Checks the free space. ScratchObserved follows.

@@ -1,5 +1,5 @@
-// A copier: a process of mrtask that writes, restores or evicts copies of map outputs. It is set up like a task of the
-// job, with the same user, sandbox and credentials, but it loads no plugin.
+// A copier: a process of mrtask that writes, restores or evicts copies of map outputs. It is set up
+// like a task of the job, with the same user, sandbox and credentials, but it loads no plugin.
 #pragma once
 
 #include "common/base/result.h"
