@@ -83,7 +83,8 @@ void ClientRequests::Handle(const Asker& asker, const wire::DrainRequest& reques
     core_.health.Reset(worker->id);
     ++core_.supply;
   }
-  outputs_.CheckCopies(core_.workers.At(worker->id));
+  // An older client that polls with this request would never see the end of the checks.
+  if (asker.minor >= 3) outputs_.CheckCopies(core_.workers.At(worker->id));
   core_.NoteWorker(*worker, wire::EventKind::kDrained,
                    request.undo ? "put back into service" : reason, worker->jobs);
   core_.Answer(asker, wire::DrainResponse{MakeWorkerView(core_, *worker)});

@@ -117,6 +117,17 @@ TEST_F(MapCopiesTest, OnlyCopyOfAMap_IsRestoredBeforeItIsEvicted) {
   EXPECT_THAT(Say("report b copied=1-3 evicted"), Not(HasSubstr("MapOutputLost")));
 }
 
+TEST_F(MapCopiesTest, Drain_ChecksCopiesUnlessTheClientIsOld) {
+  BeginWithCopy();
+  Say("drain a");
+  Say("report a");
+  Say("report a copied=1-2");
+  wire::DrainRequest drain;
+  drain.worker = "a";
+  EXPECT_EQ(Ask<wire::DrainResponse>(drain, 2).worker.outputs_held, 0u);
+  EXPECT_EQ(Ask<wire::DrainResponse>(drain).worker.outputs_held, 1u);
+}
+
 TEST_F(MapCopiesTest, Off_CopiesNothingBeforeAWorkerLeaves) {
   Begin("maps=2 reducers=1 copy_maps=off");
   RunMap("a", "j1-m0.0");
