@@ -16,7 +16,11 @@ class Absences {
 
   // How long coordinators have run so far, by their own clocks.
   Duration Uptime() const { return uptime_ + (world_.elapsed() - since_) * speed_percent_ / 100; }
-  void SetClockSpeed(int64_t percent) {
+  // Also counts the time for which they were frozen, which only leases forgive.
+  Duration Lifetime() const { return Uptime() + frozen_for_ + CurrentFreeze(); }
+  void SetClockSpeed(int64_t percent, bool has_core) {
+    frozen_for_ += CurrentFreeze();
+    is_frozen_ = has_core && percent == 0;
     uptime_ = Uptime();
     since_ = world_.elapsed();
     speed_percent_ = percent;
@@ -43,13 +47,16 @@ class Absences {
     bool ended_absence = false;
     bool has_left = false;
   };
+  Duration CurrentFreeze() const { return is_frozen_ ? world_.elapsed() - since_ : Duration{}; }
   bool IsOverdue(const Contact& last) const {
     return last.has_left || Uptime() - last.sent >= lease_;
   }
 
   const World& world_;
   const Duration lease_;
-  Duration uptime_{};  // at since_
+  Duration uptime_{};      // at since_
+  Duration frozen_for_{};  // at since_
+  bool is_frozen_ = false;
   Duration since_{};
   int64_t speed_percent_ = 100;
   std::map<HostId, Contact> contacts_;

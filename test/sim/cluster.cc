@@ -66,7 +66,7 @@ Verdict Cluster::Run() {
   const auto go_until = [&](const auto& done) {
     while (!done() && world_.problems().empty() && world_.events() < kMaxEvents) {
       world_.Step();
-      waste_.absences().SetClockSpeed(coordinator_->ClockSpeed());
+      waste_.absences().SetClockSpeed(coordinator_->ClockSpeed(), coordinator_->core() != nullptr);
       if (chaos_ && options_.overlap > 0) AimAtTransitions();
     }
   };

@@ -54,14 +54,14 @@ void WasteCheck::OnRecord(const wire::Record& record) {
   } else if (const auto* submitted = std::get_if<wire::JobSubmitted>(&record.body)) {
     const wire::JobConfig& config = submitted->spec.config;
     jobs_[submitted->job] = {config.resume_from, !config.plan.keep.name.empty(),
-                             absences_.Uptime()};
+                             absences_.Lifetime()};
   } else if (const auto* changed = std::get_if<wire::JobChanged>(&record.body)) {
     if (changed->plugin_sha256) jobs_.at(changed->job).keeps_work = false;
   } else if (const auto* mark = std::get_if<wire::WorkerChanged>(&record.body)) {
     Duration& until = drained_until_[mark->worker];
-    until = mark->drained ? Duration::max() : std::min(until, absences_.Uptime());
+    until = mark->drained ? Duration::max() : std::min(until, absences_.Lifetime());
   } else if (const auto* finishing = std::get_if<wire::JobFinishing>(&record.body)) {
-    jobs_.at(finishing->job).stopped = absences_.Uptime();
+    jobs_.at(finishing->job).stopped = absences_.Lifetime();
   }
 }
 
@@ -151,7 +151,7 @@ std::string WasteCheck::FindReplica(const AttemptId& finished, JobId job) const 
 bool WasteCheck::HasExpired(const MapOutput& output) const {
   const std::optional<Duration> stopped = jobs_.at(output.name.task.job).stopped;
   if (!stopped) return false;
-  const Duration now = absences_.Uptime();
+  const Duration now = absences_.Lifetime();
   return has_collected_ || HasRefusedTasks(output.host, *stopped) ||
          now - *stopped >= options_.keep_failed || std::ranges::any_of(jobs_, [&](const auto& job) {
            return job.second.resumes == output.name.task.job &&
@@ -268,13 +268,13 @@ void WasteCheck::OnScratchFull(HostId host) {
 
 void WasteCheck::OnCopiesUnreachable(JobId job) {
   std::optional<Duration>& since = jobs_.at(job).copies_unreachable_since;
-  if (!since) since = absences_.Uptime();
+  if (!since) since = absences_.Lifetime();
 }
 
 // Like a deleted file, a dropped copy counts as lost only if there is a reason at this moment.
 void WasteCheck::OnCopiesDropped(const AttemptId& map) {
   const std::optional<Duration> since = jobs_.at(map.task.job).copies_unreachable_since;
-  if (!since || absences_.Uptime() - *since < kCopyPatience) return;
+  if (!since || absences_.Lifetime() - *since < kCopyPatience) return;
   const std::set<std::string>& copies = outputs_.at(AuthorOf(map)).copies;
   lost_copies_.insert(copies.begin(), copies.end());
 }

@@ -58,7 +58,7 @@ class WasteCheck {
   void OnServed(const AttemptId& map, HostId host);
   // The reduce has used up its tries, because `host` was frozen or a link to it was cut.
   void OnUnreachable(HostId host, const AttemptId& reduce);
-  void OnStopping(HostId host) { stopping_at_[host] = absences_.Uptime(); }
+  void OnStopping(HostId host) { stopping_at_[host] = absences_.Lifetime(); }
   void OnScratchFull(HostId host);
   void OnCopyDestroyed(const std::string& full_name) { lost_copies_.insert(full_name); }
   void OnCopiesUnreachable(JobId job);
@@ -78,7 +78,7 @@ class WasteCheck {
     std::set<HostId> restored_on = {};  // such a file counts once it has served a reduce
     std::set<std::string> copies = {};
   };
-  struct Job {  // with times by Absences::Uptime()
+  struct Job {  // with times by Absences::Lifetime()
     JobId resumes;
     bool keeps_work = false;  // its parts and copies pass from job to job
     Duration submitted{};
