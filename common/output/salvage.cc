@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "common/base/mutex.h"
 #include "common/base/parallel.h"
 #include "common/base/strings.h"
 #include "common/output/announcement.h"
@@ -23,6 +25,16 @@
 
 namespace mr {
 namespace {
+
+using CopySequence = std::pair<uint64_t, uint64_t>;
+
+// CopyOrders::NewName() joins the coordinator's epoch and a counter with reversed digits.
+CopySequence SequenceOfCopy(std::string_view name) {
+  const size_t dash = name.find('-');
+  const std::string_view digits = name.substr(dash + 1);
+  return {ParseAs<uint64_t>(name.substr(0, dash)).value_or(0),
+          ParseAs<uint64_t>(std::string(digits.rbegin(), digits.rend())).value_or(0)};
+}
 
 class Salvager {
  public:
@@ -148,21 +160,40 @@ class Salvager {
     return env_.Rename(directory, InKept(author));
   }
 
-  // Gives each map a note of its own, so that a later attempt needs to read only one.
-  Status KeepCopies() {
-    std::atomic<bool> any = false;
+  // Calls `work` with the name of each copy, each of its maps, and that map's sealed result.
+  void ForEachCopiedMap(
+      const std::function<Status(const std::string&, const TaskId&, std::string_view)>& work) {
     ForEach(order_.job_directory, kCopyResultsSuffix, [&](const std::string& note) -> Status {
       const std::string copy = note.substr(0, note.size() - kCopyResultsSuffix.size());
       MR_ASSIGN_OR_RETURN(const std::string list, ReadNote(env_, InJob(note)));
       for (const std::string_view sealed : wire::SplitSealedResults(list)) {
         const std::optional<wire::EarlierOutput> map = wire::ParseSealedResult(sealed);
-        if (!map) continue;
-        MR_RETURN_IF_ERROR(WriteNote(env_, InKept(NoteName(map->attempt.task, kCopiedSuffix)),
-                                     StrCat(copies_.KeptName(copy), "\n", sealed)));
-        any = true;
+        if (map) MR_RETURN_IF_ERROR(work(copy, map->attempt.task, sealed));
       }
       return {};
     });
+  }
+
+  // Gives each map a note of its own, so that a later attempt needs to read only one. It names the
+  // newest copy, because an older one may be damaged, or hold an earlier run of the map.
+  Status KeepCopies() {
+    Mutex mutex;
+    std::map<TaskId, CopySequence> newest;
+    ForEachCopiedMap([&](const std::string& copy, const TaskId& map, std::string_view) {
+      const MutexLock lock(mutex);
+      newest[map] = std::max(newest[map], SequenceOfCopy(copy));
+      return Status();
+    });
+    std::atomic<bool> any = false;
+    ForEachCopiedMap(
+        [&](const std::string& copy, const TaskId& map, std::string_view sealed) -> Status {
+          const auto best = newest.find(map);
+          if (best != newest.end() && SequenceOfCopy(copy) < best->second) return {};
+          MR_RETURN_IF_ERROR(WriteNote(env_, InKept(NoteName(map, kCopiedSuffix)),
+                                       StrCat(copies_.KeptName(copy), "\n", sealed)));
+          any = true;
+          return {};
+        });
     if (!any) return {};
     MR_RETURN_IF_ERROR(WriteNote(env_, InKept(StrCat(JobFileName(order_.job), kCopyDirSuffix)),
                                  config_.shuffle.copy_dir));

@@ -311,6 +311,12 @@ void Lifecycle::EndRecoveryOf(JobRun& run) {
       CHECK(job.maps[map].completion) << "map " << map << " has no output to wait for";
       const AttemptId winner =
           job.maps[map].completion->attempt;  // copied, because Lose resets the original
+      // The map has adopted a copy, but the crash came before the record of that copy.
+      if (const std::string copy = job.maps[map].LatestMapResult()->copy; !copy.empty()) {
+        run.pool.PlaceOutput(map, {});
+        outputs_.HoldInCopy(winner, copy);
+        continue;
+      }
       outputs_.Lose(winner, "its worker did not reconnect after the coordinator's restart");
     }
   }
