@@ -82,7 +82,7 @@ std::string TellOutputsOutOfReach(const CoreContext& core, const wire::JobSpec& 
   if (spec.config.resume_from.value == 0) return "";
   std::vector<WorkerId> idle;
   for (const Worker& worker : core.workers.workers()) {
-    if (worker.alive && !IsUsable(core, worker)) idle.push_back(worker.id);
+    if (worker.alive && !worker.takes_tasks()) idle.push_back(worker.id);
   }
   const Takeovers::Reusable held = core.takeovers.Find(spec, plan, core.state(), idle);
   if (held.maps.empty()) return "";
@@ -287,7 +287,8 @@ void ClientRequests::Handle(const Asker& asker, const wire::SubmitJobRequest& re
   const SplitPlan plan = needs_plan ? PlanSplits(request.spec, *pages).value() : SplitPlan();
   std::vector<WorkerId> usable;
   for (const Worker& worker : core_.workers.workers()) {
-    if (IsUsable(core_, worker)) usable.push_back(worker.id);
+    // A quarantine may end while the maps wait for their holder.
+    if (worker.takes_tasks()) usable.push_back(worker.id);
   }
   Takeovers::Reusable reusable = core_.takeovers.Find(request.spec, plan, core_.state(), usable);
   // A silent worker is probably dead, although its lease has not expired.

@@ -62,6 +62,7 @@ bool MapOutputs::FreeScratchSpace(Worker& worker) {
   }
   for (const JobId id : core_.active) {
     const JobEntry& job = core_.JobOf(id);
+    if (job.maps_copied > 0 && core_.recovery.Awaits(id)) return true;  // as in OnDiskFull()
     if (job.maps_copied > 0 &&
         !std::exchange(core_.RunOf(id).copies.hosts[worker.session].was_asked_to_evict, true))
       OrderEviction(worker, job, "");

@@ -433,7 +433,7 @@ void Invariants::CheckShares(const CoordinatorCore& core) {
       const auto is_excluded = [&](const Worker& worker) {
         return worker.running.contains(attempt) &&
                (core.health().Excludes(other.id, worker.id) ||
-                core.runs().at(other.id).copies.Pauses(worker.id));
+                core.runs().at(other.id).copies.failed_readers.contains(worker.id));
       };
       const bool simple = std::ranges::none_of(core.workers().workers(), is_excluded) &&
                           other.stage == JobStage::kActive && !other.paused() &&
