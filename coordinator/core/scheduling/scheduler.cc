@@ -140,6 +140,8 @@ Scheduler::Pick Scheduler::PickOf(JobId id, const Worker& worker, Turn turn) con
     if (!task) task = run.pool.NextPending(fit);
     if (!task && (task = core_.backups.NextFor(job, run.pool, worker)))
       pick.kind = Pick::Kind::kBackup;
+    // The task may have become a suspect since the stragglers were listed.
+    if (task && pick.kind == Pick::Kind::kBackup && core_.suspects.Contains(*task)) task.reset();
   }
   const Pick waits{Pick::Kind::kWaits, id, {}};
   if (!task) return turn == Turn::kDue && IsBeingEmptied(run, worker) ? waits : Pick{};
