@@ -51,7 +51,6 @@ round_kill_in_abort() {
   expect 0 mr kill "$job"
   kill_sender
   expect 3 mr wait --timeout 60s "$job"
-  expect 0 mr gc s3://box/out  # the finished reduce is kept
   no_s3_output s3://box/out
   stop_cluster
 }

@@ -86,8 +86,7 @@ class CopyTier(unittest.TestCase):
                 file.write(b"damage")
         Path("at-reduce").unlink()
         self.worker("b")
-        wait_until(Path("at-reduce").exists)
-        self.assertIn("could not fetch a copy", str(submit("status j1").stdout))
+        wait_until(lambda: "could not fetch a copy" in submit("status j1").stdout)
         self.finish("out")
 
     def test_deleted_copies(self):
@@ -113,8 +112,10 @@ class CopyTier(unittest.TestCase):
         first = self.worker("a")
         self.begin("out", "copies", policy="auto")
         with next(HERE.glob("a/map/*/*-m0.*.run")).open("r+b") as file:
-            file.seek(MAP_BYTES // 2)
-            file.write(bytes(8))
+            # The running reduce has already read its segment, so damage two.
+            for offset in MAP_BYTES // 4, MAP_BYTES * 3 // 4:
+                file.seek(offset)
+                file.write(bytes(8))
         submit("drain a")
         Path("reduce").touch()
         submit("drain a --wait --timeout 20s")
