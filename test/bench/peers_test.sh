@@ -131,7 +131,7 @@ case_large_rows() {
   expect 0 large_bench --runs 1 --set tasks=40 --json large.json shuffle "${rows[@]}"
   ! grep -q 'no MinIO' out.txt || skip 'there is no MinIO'
   # The page without its figures, and without the tables of the other rows.
-  sed -E '/<!-- bench: (.*_peers|store_parquet|store_stalls|store_copies|scratch_peak) -->/,/<!-- end -->/d; /<!-- bench:/,/<!-- end -->/{/^[|]/d}' "$source_dir/docs/design/scale.md" >page.md
+  sed -E '/<!-- bench: (.*_peers|store_parquet|store_stalls|store_copies|many_workers|scratch_peak) -->/,/<!-- end -->/d; /<!-- bench:/,/<!-- end -->/{/^[|]/d}' "$source_dir/docs/design/scale.md" >page.md
   expect 0 large_python "$source_dir/test/bench/large/page.py" page.md large.json
   for row in "${rows[@]}"; do
     grep -A4 "bench: $row -->" page.md | grep -qE '^\| [^|]+ \| [0-9]' || fail "the page has no figure of $row"
@@ -197,7 +197,7 @@ PYTHON
 
 case_real_clusters() {
   [[ -n $full ]] || skip 'it installs Spark and Dask; set MR_FULL'
-  expect 0 large_bench --cache "$build_dir/bench-cache" --set phase_s=15 store_parquet store_stalls store_copies scratch_peak large_peers
+  expect 0 large_bench --cache "$build_dir/bench-cache" --set phase_s=15 store_parquet store_stalls store_copies many_workers scratch_peak large_peers
   ! grep -q 'is left out' out.txt || skip "$(grep 'is left out' out.txt)"
   ! grep -E '^(wide|store)_peers .*(not ended|failed)' out.txt || fail "a peer has no result: $(cat err.txt)"
   [[ $(grep -c '^churn_peers .* Spark ' out.txt) -ge 4 ]] || fail "Spark's figures are missing: $(cat out.txt)"

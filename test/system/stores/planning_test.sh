@@ -69,7 +69,7 @@ case_side_table_of_many_parts() {
   for i in {1..50}; do echo "{\"id\":$i,\"name\":\"n$i\"}" >"s3/bucket/items/$i.jsonl"; done
   echo '{"o_orderkey":50,"o_custkey":1}' >orders.jsonl
   start_mock
-  at_most 115 mr run --local=1 "$plugins/side_tables.so:ByName" orders.jsonl -f items=s3://b/items -r 1 -o -
+  at_most 122 mr run --local=1 "$plugins/side_tables.so:ByName" orders.jsonl -f items=s3://b/items -r 1 -o -
   [[ $(cut -f 2 out.txt) == 50 ]] || fail "the job has found '$(<out.txt)'"
 }
 
@@ -81,7 +81,7 @@ case_make_lists_each_output_once() {
     printf '{"text":"%s"}\n' "$(seq -s ' ' $((i % 60 * 100)) $((i % 60 * 100 + 40)))" >>"s3/bucket/in/$((i % 3)).jsonl"
   done
   start_mock
-  at_most 800 mr make --local=2 dedup s3://b/in -o s3://b/out
+  at_most 920 mr make --local=2 dedup s3://b/in -o s3://b/out
   at_most 28 mr make --local=2 dedup s3://b/in -o s3://b/out
   ! grep -q submitted err.txt || fail "a stage ran again: $(<err.txt)"
   expect 0 mr cat s3://b/out

@@ -132,7 +132,7 @@ case_slow_peer() {
   start_worker w1
   local holder=$worker
   mkdir gates
-  expect 0 mr run --detach "$plugins/gated.so" in.txt -o out -r 1 --job-dir "$work/gates" -P gates=map
+  expect 0 mr run --detach "$plugins/gated.so" in.txt -o out -r 1 --job-dir "$work/gates" -P gates=map --copy-maps off
   wait_for 20 'the map runs' bash -c 'ls gates/map-*'
   expect 0 mr drain w1
   touch gates/open-map
