@@ -465,6 +465,16 @@ clean_output() {
   [[ -s $1/_SUCCESS ]] || fail "$1/_SUCCESS is missing"
 }
 
+# only_kept_work DIR: the output directory of a failed job must hold finished tasks and nothing else,
+# and gc must empty it.
+only_kept_work() {
+  same <(find "$1" -mindepth 1 -maxdepth 2 -printf '%P\n') <(printf '%s\n' .millrace{,/kept})
+  says '\.result$' <(find "$1")
+  prints_nothing find "$1" -name 'part-*'
+  expect 0 mr gc "$1"
+  prints_nothing ls -A "$1"
+}
+
 # guide_block PAGE NAME: writes the block of docs/guide/PAGE that follows <!-- file: NAME --> to NAME.
 guide_block() {
   awk -v mark="<!-- file: $2 -->" '$0 == mark { near = 1; next } near && /^```/ { if (on++) exit; next } on' \

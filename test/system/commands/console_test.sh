@@ -177,7 +177,7 @@ case_exit_codes_follow_the_error() {
   expect 4 mr run --local=1 --wait-timeout 0s "$wordcount" in.txt -o out
   says 'a local job ends with this command'
   says ': --wait-timeout 0s'
-  [[ ! -e out ]] || fail "left behind: $(find out)"
+  [[ ! -e out ]] || only_kept_work out
 }
 
 # ---- stopping

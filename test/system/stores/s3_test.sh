@@ -96,6 +96,11 @@ case_failed_and_killed_jobs_leave_nothing() {
   no_s3_output s3://box/killed
   s3_tool put s3://box/boom.txt <<<"a word and boom"
   expect 1 mr run "$plugins/failing.so" -P where=reduce s3://box/boom.txt s3://box/in -o s3://box/failed
+  s3_tool ls s3://box/failed/ >keys.txt
+  if [[ -s keys.txt ]]; then  # another reduce has finished first
+    ! grep -v '^failed/\.millrace/kept/' keys.txt || fail 'the job left more than its finished tasks'
+    expect 0 mr gc s3://box/failed
+  fi
   no_s3_output s3://box/failed
   stop_cluster_but_s3
 }

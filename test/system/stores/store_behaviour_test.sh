@@ -86,6 +86,8 @@ case_lasting_conflict() {
   start_mock lasting-conflict
   words 1 s3://b/in -r 1 -o s3://b/out --max-attempts 1
   says 'ConditionalRequestConflict'
+  same <(grep -v '^out/\.millrace/kept/' s3/state) <(printf '%s\n' in/x.txt 'upload out/part-r-00000')
+  expect 0 mr gc s3://b/out
   same s3/state <(echo in/x.txt)
 }
 

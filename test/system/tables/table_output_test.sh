@@ -98,7 +98,7 @@ case_failures_leave_nothing() {
   expect 1 job Lines long.txt -o out --task-memory 8Mi --json
   says '"code":"MR1011".*--task-memory' out.txt
   says '"attempts_failed":1,' out.txt
-  [[ ! -e out ]] || fail "out has $(names out)"
+  [[ ! -e out ]] || only_kept_work out  # of the maps whose splits begin within the line
 }
 
 case_filter_keeps_the_format_of_each_input() {
