@@ -33,28 +33,39 @@ std::string Encoded(const wire::JobSpec& spec) {
   return wire::Encode(request);
 }
 
-void CheckPlan(const wire::JobSpec& spec, const coordinator::SplitPlan& plan) {
+void CheckPlan(wire::JobSpec spec, const coordinator::SplitPlan& plan) {
+  for (wire::InputFile& input : spec.inputs) {  // a split has neither of these
+    input.blocks.clear();
+    input.cuts.clear();
+  }
   CHECK(!plan.empty() && plan.size() <= kMaxMapTasks);
   const wire::JobConfig& config = spec.config;
-  auto file = spec.inputs.begin();
-  uint64_t reached = 0;
+  std::vector<wire::Split> splits;
   for (size_t map = 0; map < plan.size(); ++map) {
     const wire::MapWork work = plan[map];
     CHECK_LE(work.splits.size(), coordinator::kMaxFilesPerTask);
-    for (const wire::Split& split : work.splits) {
-      while (file != spec.inputs.end() && reached == file->size_bytes &&
-             !(split.file == *file && split.begin == 0)) {
-        ++file;
-        reached = 0;
-      }
-      CHECK(file != spec.inputs.end() && split.file == *file);
-      CHECK_EQ(split.begin, reached);
-      CHECK(split.begin <= split.end && split.end <= file->size_bytes);
-      reached = split.end;
-      if (config.reading.input_format == wire::InputFormat::kFixed)
-        CHECK_EQ(split.begin % config.reading.record_bytes, 0u);
-      CHECK_EQ(plan.Describe(map), coordinator::DescribeSplits(work));
+    CHECK(work.splits.empty() || plan.Describe(map) == coordinator::DescribeSplits(work));
+    splits.insert(splits.end(), work.splits.begin(), work.splits.end());
+  }
+  if (config.splits.task_per_split || config.splits.split_lines > 0) {  // the largest come first
+    std::ranges::stable_sort(splits, {}, [&spec](const wire::Split& split) {
+      return std::pair(std::ranges::find(spec.inputs, split.file), split.begin);
+    });
+  }
+  auto file = spec.inputs.begin();
+  uint64_t reached = 0;
+  for (const wire::Split& split : splits) {
+    while (file != spec.inputs.end() && reached == file->size_bytes &&
+           !(split.file == *file && split.begin == 0)) {
+      ++file;
+      reached = 0;
     }
+    CHECK(file != spec.inputs.end() && split.file == *file);
+    CHECK_EQ(split.begin, reached);
+    CHECK(split.begin <= split.end && split.end <= file->size_bytes);
+    reached = split.end;
+    if (config.reading.input_format == wire::InputFormat::kFixed)
+      CHECK_EQ(split.begin % config.reading.record_bytes, 0u);
   }
   for (; file != spec.inputs.end(); ++file) {
     CHECK(reached == file->size_bytes || file->size_bytes == 0) << file->path;

@@ -117,7 +117,8 @@ TEST_F(Recipes, EveryFieldOfAJob_HasAnOptionOrAnAnswerHere) {
                                               "divided_group_bytes",
                                               "row_step",
                                               "kept_name",
-                                              "kept_plugin"};
+                                              "kept_plugin",
+                                              "keep"};
   wire::JobConfig config;
   std::set<const void*> with_option;
   for (const JobOption& row : JobOptions()) {

@@ -143,13 +143,13 @@ TEST_P(CopiesIn, JobEndsAtAnyCall_NothingIsLeft) {
   }
 }
 
-TEST_P(CopiesIn, Eviction_RemovesOnlyCopiesInTheOutput) {
+TEST_P(CopiesIn, Eviction_RemovesCopiesButNoParts) {
   JobWithCopies job(GetParam());
   const auto files = RunAttempt(job.env(), job.config, MakeAttempt(0), {{"", "x\n"}});
   EXPECT_FALSE(EvictCopies(job.env(), kJob, job.config).value());
   ASSERT_TRUE(job.Copy());
-  EXPECT_EQ(EvictCopies(job.env(), kJob, job.config).value(), !GetParam().has_copy_dir);
-  EXPECT_EQ(job.env().Exists(job.path()), GetParam().has_copy_dir);
+  EXPECT_TRUE(EvictCopies(job.env(), kJob, job.config).value());
+  EXPECT_FALSE(job.env().Exists(job.path()));
   job.End(Success(*files));
   EXPECT_THAT(job.Contents(), testing::Contains(EndsWith("out/part-r-00000")));
 }
