@@ -133,7 +133,7 @@ void MapOutputs::OnFetchFailure(const Worker& reader, const AttemptId& reduce,
   // The output is not there, or its bytes are damaged. A retry would not help.
   const bool denied = failure.type == ErrorCodeName(ErrorCode::kNotFound) ||
                       failure.type == ErrorCodeName(ErrorCode::kDataLoss);
-  if (!denied && MayHaveBeenAway(core_, *holder, core_.AttemptOf(reduce))) return;
+  if (!denied && MayHaveBeenAway(core_, *holder, reduce)) return;
   if (std::ranges::find(task.fetch_reports, reduce) == task.fetch_reports.end())
     task.fetch_reports.push_back(reduce);
   const size_t reports = task.fetch_reports.size();
