@@ -20,12 +20,6 @@ constexpr Duration kMaxHold = std::chrono::seconds(1);
 // A running attempt that this many successive reports do not name is gone.
 constexpr uint32_t kAbsentReports = 2;
 
-// Durations that do not fit (above 49 days) are clamped.
-uint32_t WholeMilliseconds(Duration duration) {
-  const int64_t count = ToMs(duration);
-  return static_cast<uint32_t>(std::clamp<int64_t>(count, 0, std::numeric_limits<uint32_t>::max()));
-}
-
 bool Contains(const std::vector<AttemptId>& list, const AttemptId& attempt) {
   return std::find(list.begin(), list.end(), attempt) != list.end();
 }

@@ -1,10 +1,20 @@
 // Which attempts and map outputs of a worker outlast the end of its session.
 #include <algorithm>
+#include <limits>
 #include <set>
 
 #include "coordinator/core/requests/worker_sessions.h"
 
 namespace mr::coordinator {
+namespace {
+
+// Durations that do not fit (above 49 days) are clamped.
+uint32_t WholeMilliseconds(Duration duration) {
+  const int64_t count = ToMs(duration);
+  return static_cast<uint32_t>(std::clamp<int64_t>(count, 0, std::numeric_limits<uint32_t>::max()));
+}
+
+}  // namespace
 
 // The registration of a dead process may arrive after that of its successor. If it would cost map
 // outputs, the sender must ask again, which only a live process does.
