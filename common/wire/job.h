@@ -219,7 +219,7 @@ struct Assignment {
   std::vector<uint64_t> earlier_writers;
   std::string owner;  // of the job (Principal::name)
   KeyPair job_key;    // with which the job's tasks fetch map outputs; empty without encryption
-  bool output_was_lost = false;  // the map has completed before, so it must not adopt a copy
+  bool output_was_lost = false;  // its adopted copy was lost, so it must not adopt that again
   MR_FIELDS(Assignment, attempt, map_count, config, work, earlier, skip, earlier_writers, owner,
             job_key, output_was_lost)
 };

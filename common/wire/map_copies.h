@@ -30,7 +30,7 @@ struct CopyOrder {
   // Sealed results of `maps` (kept_result.h), with which a later job can adopt the copy.
   std::string results = {};
   CopyKind kind = CopyKind::kWrite;
-  std::string copy = {};      // kRestore
+  std::string copy = {};      // kRestore; kWrite: if this copy exists, answer with a size of 0
   KeyPair job_key = {};       // kRestore: as in Assignment
   std::string full_dir = {};  // kEvict: an output directory; empty = the worker's scratch space
   MR_FIELDS(CopyOrder, name, maps, config, owner, results, kind, copy, job_key, full_dir)
