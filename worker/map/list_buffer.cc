@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "worker/group/key_words.h"
+#include "worker/run/record_batch.h"
 #include "worker/run/value_list.h"
 
 namespace mr::worker {

@@ -8,6 +8,7 @@
 #include "common/base/hash_inline.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "worker/run/record_batch.h"
 #include "worker/run/value_list.h"
 
 namespace mr::worker {
