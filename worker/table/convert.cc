@@ -97,6 +97,8 @@ bool TypesMatch(const Column& declared, const Column& found) {
     case Kind::kList:
       return found.kind == Kind::kList && (declared.list_size < 0 || found.list_size < 0 ||
                                            declared.list_size == found.list_size);
+    case Kind::kMap:
+      return found.kind == Kind::kMap || IsOfEmptyLists(found);
     case Kind::kDictionary:
       return false;
     case Kind::kOther:

@@ -130,8 +130,12 @@ class SchemaUnion {
   Result<Column> Unite(const Column& a, const Column& b, const std::string& path,
                        bool is_map_entry = false) const {
     if (a == b) return a;
-    if (a.kind == Kind::kNull || b.kind == Kind::kNull) {
-      Column typed = a.kind == Kind::kNull ? b : a;
+    const auto yields_to = [&](const Column& empty, const Column& other) {
+      return empty.kind == Kind::kNull ||
+             (is_inferred_ && other.kind == Kind::kMap && IsOfEmptyLists(empty));
+    };
+    if (yields_to(a, b) || yields_to(b, a)) {
+      Column typed = yields_to(a, b) ? b : a;
       typed.name = a.name;
       typed.nullable = true;
       return typed;
@@ -230,6 +234,10 @@ Result<Column> UniteInferredSchemas(const Column& first, std::string_view first_
 bool IsOfEmptyDicts(const Column& column) {
   return column.kind == Kind::kMap && column.children[0].children[0].kind == Kind::kText &&
          column.children[0].children[1].kind == Kind::kNull;
+}
+
+bool IsOfEmptyLists(const Column& column) {
+  return column.format == "+l" && column.children[0].kind == Kind::kNull;
 }
 
 }  // namespace mr::table

@@ -37,4 +37,7 @@ Result<Column> UniteInferredSchemas(const Column& first, std::string_view first_
 // text to nulls.
 bool IsOfEmptyDicts(const Column& column);
 
+// Whether `column` is a list whose items have no type. pandas gives that for empty maps, too.
+bool IsOfEmptyLists(const Column& column);
+
 }  // namespace mr::table

@@ -42,6 +42,19 @@ class Nested(JobTest):
         for name in "tags", "nested":
             self.assertEqual(table[name].to_pylist(), TABLE[name].to_pylist())
 
+    def test_empty_lists_in_a_frame_fit_maps_and_lists(self):
+        pq.write_table(TABLE.slice(2), "empty.parquet")
+        body = (
+            "columns = ['tags']\n"
+            "def map_batch(self, batch):\n"
+            "    for at in range(len(batch)):\n"
+            "        frame = batch.slice(at, 1).to_pandas()\n"
+            "        yield frame.assign(tags=[%s for tags in frame.tags])"
+        )
+        for value, expected in ("tags", MAPS), ("list(dict(tags))", [["a"], ["b"], []]):
+            table = self.result(body % value, "empty.parquet", "--task-per-split")
+            self.assertCountEqual(table["tags"].to_pylist(), [*expected, []])
+
     def test_map_of_a_lookup(self):
         body = "columns = ['id']; side = millrace.Lookup('id')\ndef map(self, row): yield "
         table = self.result(body + "self.side[row['id']]", "-f", "side=a.parquet")

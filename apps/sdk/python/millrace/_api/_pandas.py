@@ -64,15 +64,22 @@ def with_maps(frame: Any, name: str, kind: Any) -> Any:
 
     try:
         array = pyarrow.array(frame[name], kind, from_pandas=True)
-        if _comparable(array.to_pylist()) != _comparable(frame[name].tolist()):
+        values = _comparable(array.to_pylist())
+        if values != _comparable(frame[name].tolist()):
             return frame
     except (pyarrow.ArrowException, OverflowError, TypeError, ValueError):
         return frame
-    if array.null_count == len(array):  # other batches decide
+    if not _has_pair(values):  # other batches decide
         return frame
     frame = frame.copy(deep=False)
     frame[name] = pandas.arrays.ArrowExtensionArray(array)
     return frame
+
+
+def _has_pair(value: Any) -> bool:
+    if isinstance(value, dict):
+        value = list(value.values())
+    return any(map(_has_pair, value)) if isinstance(value, list) else isinstance(value, tuple)
 
 
 def _comparable(value: Any) -> Any:

@@ -92,7 +92,7 @@ def resolved(field: Field, found: Field | None) -> Field:
 
 def completed(field: Field, hint: Field | None, is_declared: bool) -> Field:
     """Gives a column that has had only None the type of the input's column."""
-    if hint is None:
+    if hint is None or (hint.format == "+m" and _is_of_empty_lists(field)):
         return field
     if field.format == "n" and (hint.format[:2] == "ts" or not is_declared):
         typed = _nullable(hint, field.name)
@@ -260,9 +260,9 @@ def united(first: Field, second: Field, path: str = "") -> Field:
     if first == second:
         return first
     nullable = first.nullable or second.nullable
-    if "n" in (first.format, second.format):
-        typed = second if first.format == "n" else first
-        return Field(first.name, typed.format, typed.children, nullable, typed.metadata)
+    for empty, typed in (first, second), (second, first):
+        if empty.format == "n" or (typed.format == "+m" and _is_of_empty_lists(empty)):
+            return Field(first.name, typed.format, typed.children, nullable, typed.metadata)
     form = first.format if first.format == second.format else _wider(first, second)
     if form is None:
         raise Misfit(path, f"has the type {first} in some rows, and {second} in others")
@@ -276,6 +276,11 @@ def united(first: Field, second: Field, path: str = "") -> Field:
         children = [united(*each, path + "[]") for each in zip(first.children, second.children)]
     metadata = first.metadata if first.metadata == second.metadata else None
     return Field(first.name, form, children, nullable, metadata)
+
+
+def _is_of_empty_lists(field: Field) -> bool:
+    """pandas has an empty map as an empty list."""
+    return field.format == "+l" and field.children[0].format == "n"
 
 
 def _wider(first: Field, second: Field) -> str | None:
