@@ -174,7 +174,7 @@ case_still_running_is_4() {
 # start_watched: runs a gated job in the background, to send it signals; sets $watched.
 start_watched() {
   gates "$work/a"
-  "$bin/mrsubmit" run "$gated" in.txt -o a-out -r 1 --job-dir "$work/a" >watched.out 2>watched.err </dev/null &
+  "$bin/mrsubmit" run "$gated" in.txt -o a-out -r 1 --job-dir "$work/a" "$@" >watched.out 2>watched.err </dev/null &
   watched=$!
   wait_for 20 "the job's map task runs" bash -c "ls '$work/a'/map-*"
 }
@@ -232,6 +232,15 @@ case_interrupt_kills_130() {
   expect 0 mr status last
   says 'killed' out.txt
   stop_cluster
+}
+
+case_unconfirmed_kill_says_so() {
+  cluster
+  start_watched --connect-timeout 2s
+  crash_coordinator
+  kill -TERM "$watched"
+  watched_exit 7
+  says 'the kill was not confirmed, so j1 may still run' watched.err
 }
 
 case_terminate_kills_143() {

@@ -279,6 +279,13 @@ class Resume(unittest.TestCase):
         self.complete(f"{job} --resume", (0, 2))
         self.assertEqual(os.listdir("spare"), [])
 
+    def test_forgotten_copy_dir(self):
+        Path("spare").mkdir()
+        job = f"{CLUSTER} {JOB} --copy-maps on"
+        self.lose_cluster(f"{job} --copy-dir spare")
+        self.complete(f"{job} --resume", (4, 4))  # the salted maps differ in each run
+        self.assertRegex(self.messages, "cannot find the copies of 4 .* --copy-dir .*spare")
+
     def test_failed_commit(self):
         job = f"{LOCAL} --reuse --overwrite"
         self.submit(job, 1, (4, 3), reduces=3)

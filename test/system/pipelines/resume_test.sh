@@ -27,6 +27,7 @@ case_same_cluster() { run_test same_cluster; }
 case_dead_worker() { run_test dead_worker; }
 case_new_cluster() { run_test new_cluster; }
 case_copy_dir() { run_test copy_dir; }
+case_forgotten_copy_dir() { run_test forgotten_copy_dir; }
 case_failed_commit() { run_test failed_commit; }
 case_sort_on_fewer_slots() { run_test sort_on_fewer_slots; }
 case_chain() { run_test chain; }
