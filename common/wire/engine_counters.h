@@ -20,6 +20,7 @@ inline constexpr EngineCounter kEngineCounters[] = {
     {"mr.map_input_bytes", "Input read by map tasks; a compressed file counts as it is stored."},
     {"mr.header_records", "Records left out because of --skip-header, and repeated CSV headers."},
     {"mr.empty_rows", "Empty rows left out of CSV, JSON lines and files of keys and values."},
+    {"mr.null_rows", "Those of the empty rows that may be rows of nulls in a CSV table."},
     {"mr.null_values", "Nulls left out of the column that --columns names."},
     {"mr.unselected_rows", "Rows of the job's files that --where has left out, read or not."},
     {"mr.unselected_row_groups", "Row groups that --where has left out without reading them."},

@@ -20,7 +20,7 @@ mr_room(mr_coordinator_components
   DEPS mr_coordinator_live)
 mr_room(mr_coordinator_views
   SOURCES views/explain.cc views/findings.cc views/job_details.cc views/job_facts.cc views/job_summary.cc
-    views/reruns.cc views/views.cc
+    views/reruns.cc views/result_findings.cc views/views.cc
   DEPS mr_coordinator_components)
 mr_room(mr_coordinator_scheduling
   SOURCES scheduling/finish_work.cc scheduling/lifecycle_attempts.cc scheduling/lifecycle_differences.cc

@@ -145,6 +145,8 @@ scratch disk, and all of these files are merged at the end.
 - Not UTF-8: the job got the bytes as they are. Convert the file with iconv.
 - No line that matches: try the pattern of --input-format start:REGEX with grep -P.
 - No record: the file has only a header or blank lines, or --skip-header is too large.
+- Rows of CSV with only empty fields: they were left out, because spreadsheets pad tables so. To
+  keep rows of nulls, add a column that is never empty, or use Parquet.
 )"},
     {"MR2015", "A key or value contains a TAB or a line break.",
      R"(TSV output has no escapes, so a program that reads it sees other rows or fields than the job

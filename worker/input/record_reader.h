@@ -134,6 +134,7 @@ class RecordReader {
     uint64_t header_records = 0;
     uint64_t unfinished_lines = 0;  // at the end of growing files
     uint64_t empty_rows = 0;
+    uint64_t null_rows = 0;    // those of them that may be rows of nulls in a table
     uint64_t null_values = 0;  // of ReadingConfig::column
     uint64_t column_rows = 0;  // all rows that were read for it, whether or not they were left out
     bool is_not_utf8 = false;  // the first rows of the file; they are passed on as they are

@@ -66,8 +66,12 @@ class RowReader final : public RecordReader {
 
   const rows::Layout& layout() const { return layout_; }
 
-  // Delivers the rows of CSV whose fields are all empty, which are otherwise left out.
-  void KeepRowsOfNulls() { keeps_rows_of_nulls_ = !layout_.head.empty(); }
+  // In a table, a row of CSV whose fields are all empty may be a row of nulls. The reader then
+  // delivers it, or counts it for a warning.
+  void ReadAsTable() {
+    is_csv_table_ = !layout_.head.empty();
+    keeps_rows_of_nulls_ = IsPartOfEngine(path_);
+  }
 
   // Only the first call counts. `text` is the beginning of the file.
   void CheckEncoding(std::string_view text) {
@@ -83,6 +87,7 @@ class RowReader final : public RecordReader {
     dropped_ = reader_->dropped();
     dropped_.header_records = header_rows_;
     dropped_.empty_rows = empty_rows_;
+    dropped_.null_rows = null_rows_;
     dropped_.is_not_utf8 = is_not_utf8_;
     // A CR ends a row, except in a file of pair rows that has only keys.
     const bool ends_at_cr = (layout_.flags & MR_JOB_PAIR_ROWS) == 0 || layout_.has_columns;
@@ -118,10 +123,13 @@ class RowReader final : public RecordReader {
     const auto take = [&](std::string_view row) {
       const uint64_t offset = batch.first_offset + static_cast<uint64_t>(row.data() - begin);
       rows::Verdict verdict = layout_.Judge(row, offset);
-      if (verdict == rows::Verdict::kEmpty && keeps_rows_of_nulls_ &&
-          offset > layout_.head_offset &&
-          (!layout_.has_columns || row.find(layout_.separator) != std::string_view::npos))
-        verdict = rows::Verdict::kRecord;
+      if (verdict == rows::Verdict::kEmpty && is_csv_table_ && offset > layout_.head_offset &&
+          (!layout_.has_columns || row.find(layout_.separator) != std::string_view::npos)) {
+        if (keeps_rows_of_nulls_)
+          verdict = rows::Verdict::kRecord;
+        else
+          ++null_rows_;
+      }
       if (verdict == rows::Verdict::kRecord) rows_.push_back({row.data(), row.size()});
       if (verdict == rows::Verdict::kEmpty) ++empty_rows_;
       if (verdict == rows::Verdict::kRepeatedHead) ++header_rows_;
@@ -155,9 +163,11 @@ class RowReader final : public RecordReader {
   const bool is_first_;
   bool checks_encoding_;
   bool is_not_utf8_ = false;
+  bool is_csv_table_ = false;
   bool keeps_rows_of_nulls_ = false;
   uint64_t header_rows_;
   uint64_t empty_rows_ = 0;
+  uint64_t null_rows_ = 0;
   std::array<bool, 256> is_doubtful_{};  // by the first byte of a row
   std::vector<mr_bytes> rows_;
 };
@@ -291,7 +301,7 @@ Result<TableLines> OpenTableLines(Env& env, const wire::Split& split,
   const rows::Layout& found = reader->layout();
   if (!found.problem.empty())
     return Fail(ErrorCode::kInvalidArgument, StrCat(split.file.path, ": ", found.problem));
-  if (IsPartOfEngine(split.file.path)) reader->KeepRowsOfNulls();
+  reader->ReadAsTable();
   TableLines lines;
   lines.csv = {found.head, found.separator, found.exact_width,
                table::CsvSpelling::Of(config.reading)};

@@ -456,6 +456,7 @@ void MapInput::ReportDropped(const wire::InputFile& file, const RecordReader::Dr
   context_.CountIfAny("mr.header_records", dropped.header_records);
   context_.CountIfAny("mr.unfinished_lines", dropped.unfinished_lines);
   context_.CountIfAny("mr.empty_rows", dropped.empty_rows);
+  context_.CountIfAny("mr.null_rows", dropped.null_rows);
   context_.CountIfAny("mr.null_values", dropped.null_values);
   context_.CountIfAny("mr.deleted_rows", dropped.deleted_rows);
   context_.CountIfAny("mr.unselected_rows", dropped.unselected.rows);

@@ -27,8 +27,10 @@ class Evolved(SchemaTest):
             self.write("t/" + name, 'n,s\n,\n1,a\n,""\n\n')
         kept = ["None None", "1 'a'", "None ''"]
         self.assertEqual(self.values("t"), [*kept, *kept, "1 'a'"])
+        self.assertIn("left out 2 rows of CSV whose fields are all empty", self.report)
         self.write("part-r-00000.csv", "n\n\n1\n\n")
         self.assertEqual(self.values("part-r-00000.csv"), ["None", "1", "None"])
+        self.assertNotIn("all empty", self.report)
 
     def test_members_that_differ_in_case_are_one(self):
         self.parquet("t/1.parquet", s=[[{"Aa": 1}]])
