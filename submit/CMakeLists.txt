@@ -34,7 +34,8 @@ mr_room(mr_submit_inputs
 mr_room(mr_submit_plugin
   SOURCES request/plugin/param_text.cc request/plugin/plugin_change.cc
     request/plugin/plugin_copy.cc request/plugin/plugin_info.cc request/plugin/shared_libraries.cc request/plugin/ship.cc
-  DEPS mr_submit_config mr_submit_local mr_common_json)
+  DEPS mr_submit_config mr_submit_local mr_common_json
+  PRIVATE mr_sdk)
 mr_room(mr_submit_streaming
   SOURCES request/streaming/hadoop_arguments.cc request/streaming/hadoop_definitions.cc request/streaming/sort_fields.cc
     request/streaming/stream_request.cc
