@@ -247,9 +247,18 @@ def _conform(batch: Any, schema: Any) -> Any:
     if batch.schema == schema:
         return batch
     columns = [
-        batch[field.name].cast(field.type)
+        _cast(batch[field.name], field.type)
         if field.name in batch.schema.names
         else pyarrow.nulls(len(batch), field.type)
         for field in schema
     ]
     return pyarrow.RecordBatch.from_arrays(columns, schema=schema)
+
+
+def _cast(column: Any, kind: Any) -> Any:
+    try:
+        return column.cast(kind)
+    except pyarrow.ArrowTypeError:  # an old pyarrow cannot add or reorder the members of a struct
+        if "[ns" in str(column.type):  # Python's values would lose the nanoseconds
+            raise
+        return pyarrow.array(column.to_pylist(), kind)
