@@ -60,7 +60,7 @@ compiles_the_templates() {
   (cd "$source_dir/apps/sdk/include" && printf '#include <%s>\n' mr/*.hpp) >headers.cpp
   for source in headers.cpp "$source_dir"/apps/templates/*/my_job_test.cpp "$source_dir"/apps/examples/*.cpp \
     "$source_dir"/test/unit/apps/aggregates_test.cc; do
-    expect 0 "$@" "${flags[@]}" -fsyntax-only "$source"
+    expect 0 "$@" "${flags[@]}" -I"$source_dir" -fsyntax-only "$source"
   done
 }
 case_templates_with_gcc_11() { compiles_the_templates "${gcc_11[@]}"; }

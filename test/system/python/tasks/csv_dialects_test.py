@@ -6,6 +6,7 @@ import io
 import json
 import os
 import random
+import sys
 import unittest
 from pathlib import Path
 
@@ -72,7 +73,10 @@ class Escapes(CsvTest):
         ]
         text = io.StringIO()
         writer = csv.writer(text, escapechar="\\", doublequote=False, quoting=csv.QUOTE_ALL)
-        writer.writerows([["id", "text"], *rows])
+        # Before Python 3.10, the module does not escape its escape character.
+        backslash = "\\" if sys.version_info >= (3, 10) else "\\\\"
+        writer.writerow(["id", "text"])
+        writer.writerows([name, value.replace("\\", backslash)] for name, value in rows)
         self.write("in.csv", text.getvalue())
         self.write("in.csv.gz", gzip.compress(text.getvalue()[:-2].encode()))
         self.job('columns = "all"\ndef map(self, row): yield dict(row)')
