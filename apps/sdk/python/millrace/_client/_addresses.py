@@ -39,7 +39,8 @@ def reduce(value: Any) -> Any:
         return create, arguments, {"_now": 0, **{k: v for k, v in state.items() if k != "_now"}}
     if is_instance(value, "tenacity", "BaseRetrying"):  # `_local` has the times of the last call
         return object.__new__, (type(value),), {**vars(value), "_local": Call(threading.local)}
-    if is_instance(value, "tokenizers", "Tokenizer") and value.encode_special_tokens:
+    is_tokenizer = is_instance(value, "tokenizers", "Tokenizer")
+    if is_tokenizer and getattr(value, "encode_special_tokens", False):  # old versions lack it
         state = {"encode_special_tokens": True}, type(value)  # the class records its package
         return pickle.loads, (pickle.dumps(value),), state, None, None, _state.set_members
     return None
