@@ -128,7 +128,8 @@ def is_user_module(name: str) -> bool:
     if is_installed or path.startswith(os.path.dirname(os.__file__)):
         return False
     package = name.partition(".")[0]
-    return not _is_from_index(path.rpartition(f"/{package}/")[0], package)
+    folder = path.rpartition(f"/{package}/")[0]  # empty for a module that is a single file
+    return not folder or not _is_from_index(folder, package)
 
 
 @functools.lru_cache(maxsize=None)
