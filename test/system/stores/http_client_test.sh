@@ -104,7 +104,9 @@ case_throttling_with_403() {
   start_web
   copies 4 "$web/strict/a.txt"
   copies 4 "$web/busy,as-403/a.txt"
-  refuses 'access denied' "$web/strict/a.txt?sig=SECRET" --max-attempts 1
+  # One task must meet both refusals, because a task recovers from one by asking without a range.
+  head -n 1000 web/files/a.txt >web/files/short.txt
+  refuses 'access denied' "$web/strict/short.txt?sig=SECRET" --max-attempts 1
   refuses 'access denied' "$web/denied/a.txt"
   refuses 'redirects to https' "${web/\/\//\/\/me:SECRET@}/denied/a.txt"
 }
