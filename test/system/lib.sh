@@ -545,7 +545,7 @@ end_case() {
   release_ports "$work"
   cd /
   for mount in "${mounts[@]}"; do umount -l "$mount"; done
-  rm -rf "$work" "$case_notes" ${program_copies:+"$program_copies"} || true
+  rm -rf "$work" "$case_notes" "$build_dir/test/pycache$work" ${program_copies:+"$program_copies"} || true
   exit "$status"
 }
 
