@@ -67,6 +67,7 @@ TEST(MeasureTask, SharedPagesOfAFamilyCountOnce) {
 #if defined(__SANITIZE_THREAD__)
   GTEST_SKIP() << "ThreadSanitizer gives each process its own shadow of the shared pages";
 #endif
+  const uint64_t inherited = MeasureTask(::getpid(), 8 * kGiB).bytes;  // large under a sanitizer
   const pid_t task = StartSharers(64 * kMiB, 3);
   ASSERT_GT(task, 0);
   const MemoryUse rough = MeasureTask(task, 8 * kGiB);
@@ -77,7 +78,7 @@ TEST(MeasureTask, SharedPagesOfAFamilyCountOnce) {
   EXPECT_EQ(exact.children, 3u);
   EXPECT_NEAR(static_cast<double>(exact.shared_bytes), 64.0 * kMiB, 2.0 * kMiB);
   EXPECT_GE(exact.bytes, exact.shared_bytes);
-  EXPECT_LT(exact.bytes, 128 * kMiB);
+  EXPECT_LT(exact.bytes, inherited + 96 * kMiB);
 }
 
 TEST(MeasureTask, ProcessThatHasGoneUsesNothing) {
