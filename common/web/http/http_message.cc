@@ -1,9 +1,11 @@
 #include "common/web/http/http_message.h"
 
+#include <boost/version.hpp>
+#if BOOST_VERSION < 108300  // later versions ignore the macro, and print a note
 #define BOOST_BEAST_USE_STD_STRING_VIEW
+#endif
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
-#include <boost/version.hpp>
 #include <charconv>
 
 #include "common/base/strings.h"
