@@ -387,7 +387,7 @@ consteval bool Narrows(const std::tuple<P...>*) {
 
 template <std::size_t N>
 struct WriteTopGroupsBeforeThen {
-  static_assert(N != N,
+  static_assert(std::is_void_v<WriteTopGroupsBeforeThen>,
                 "mr::Aggregates<…>: write TopGroups<N>::Then<&Job::f> in this order. To leave out "
                 "groups first, return std::nullopt from rank in TopGroups<N, &Job::rank>");
 };
