@@ -118,7 +118,7 @@ Status ParseInputFormat(std::string_view text, wire::ReadingConfig& reading) {
   reading.record_lines = row->end == End::kLineCount ? ParseAs<uint32_t>(value).value_or(0) : 0;
   reading.record_start = row->end == End::kNextStart ? value : "";
   MR_ASSIGN_OR_RETURN(reading.delimiter, Unescape(row->end == End::kDelimiter ? value : ""));
-  if (row->end == End::kNextStart) MR_RETURN_IF_ERROR(LinePattern::Compile(value));
+  if (row->end == End::kNextStart) MR_RETURN_IF_ERROR(StartPattern::Compile(value));
   return CheckFormatValue(reading);
 }
 

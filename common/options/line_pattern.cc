@@ -47,7 +47,7 @@ std::string ReplaceInvalidBytes(std::string_view line) {
 
 }  // namespace
 
-Result<LinePattern> LinePattern::Compile(std::string_view pattern) {
+Result<StartPattern> StartPattern::Compile(std::string_view pattern) {
   const PcreLibrary& pcre = Pcre();
   if (!pcre.problem().empty()) {
     return Fail(
@@ -65,13 +65,13 @@ Result<LinePattern> LinePattern::Compile(std::string_view pattern) {
                        " of its bytes: ", PcreMessage(error)));
   }
   pcre.jit_compile(code, PCRE2_JIT_COMPLETE);  // if this fails, PCRE2 interprets the pattern
-  LinePattern result;
+  StartPattern result;
   result.code_.reset(code, pcre.code_free);
   result.match_.reset(pcre.match_data_create(1, nullptr), pcre.match_data_free);
   return result;
 }
 
-Result<bool> LinePattern::Matches(std::string_view line) const {
+Result<bool> StartPattern::Matches(std::string_view line) const {
   std::string valid;
   if (!IsValidUtf8(line)) line = valid = ReplaceInvalidBytes(line);
   const auto match = [&](uint32_t options) {

@@ -12,10 +12,10 @@ struct pcre2_real_match_data_8;
 namespace mr {
 
 // Copies share their state, so one thread at a time may use them.
-class LinePattern {
+class StartPattern {
  public:
   // Errors: kInvalidArgument; kUnsupported if PCRE2 is not installed.
-  static Result<LinePattern> Compile(std::string_view pattern);
+  static Result<StartPattern> Compile(std::string_view pattern);
 
   // Whether the pattern occurs in `line`. Each byte that is not valid UTF-8 counts as U+FFFD.
   // Errors: kInvalidArgument if the search exceeds one of PCRE2's limits.

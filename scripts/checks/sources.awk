@@ -60,6 +60,20 @@ function check_destroyers(code,    call) {
       say("removal", call " can destroy a user\047s file; say in destroyers of scripts/checks/tables.sh what proves that Millrace made it")
   }
 }
+# If two classes have one name, the linker silently gives both the methods of one.
+function check_class_name(code,    word, name) {
+  sub(/\[\[nodiscard\]\] /, "", code)
+  split(code, word, " ")
+  if (code ~ /^namespace .*[{] *$/) scope = scope " " word[2]
+  else if ($0 ~ /^[}]  \/\/ namespace/) sub(/ [^ ]*$/, "", scope)
+  else if (scope ~ /^ mr[^{]*$/ && code ~ /^(class|struct) [A-Za-z0-9_]+( final)? [:{]/) {
+    name = substr(scope, 2) " " word[2]
+    gsub(/ /, "::", name)
+    if (name in defined_in && defined_in[name] != FILENAME)
+      say("names", name " is also defined in " defined_in[name] "; rename one of them")
+    defined_in[name] = FILENAME
+  }
+}
 # A call by a plain name: not a member, not part of another name, not the declaration of a
 # variable.
 function calls(text, names) { return match(text, "(^|[=(,!|;{}?<+-]|&&|return)[ \t]*(::|std::)?(" names ")[ ]*\\(") }
@@ -69,6 +83,7 @@ FNR == 1 {
   is_test = is_in("tests", FILENAME)
   is_app = is_in("apps", FILENAME)
   in_comment = 0; in_raw = 0
+  scope = ""
 }
 FNR == size_max + 1 { say("size", "longer than " size_max " lines; split it by purpose") }
 {
@@ -108,6 +123,7 @@ FNR == size_max + 1 { say("size", "longer than " size_max " lines; split it by p
   gsub(/\/\*[^*]*\*\//, "", code)
   if (sub(/\/\*.*$/, "", code)) in_comment = 1
   if (code ~ /^[ \t]*$/) next
+  check_class_name(code)
   # Lookups that must succeed use RunOf(job) or At(task), which name the job or task if they
   # fail.
   if (is_in("checked_lookups", FILENAME) && (code ~ /(^|[(,;{!=&|?:+<-]|return)[ \t]*\*[A-Za-z_().>-]*Find(Run|Named|ByName)?\(/ || code ~ /(^|[^A-Za-z])Find(Run|Named|ByName)?\([^;]*\)->/) && code !~ /as_const\(\*this\)/)

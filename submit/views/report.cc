@@ -57,7 +57,7 @@ std::string WithDecimals(int decimals, double value) {
 // "median 0.61 s   p95 0.90 s   max 2.50 s"
 std::string Quantiles(const std::vector<uint32_t>& durations_ms) {
   if (durations_ms.empty()) return "";
-  const Histogram all =
+  const ChartHistogram all =
       MakeHistogram(std::vector<double>(durations_ms.begin(), durations_ms.end()), 1);
   const auto seconds = [](double ms) { return WithDecimals(2, ms / 1000) + " s"; };
   return StrCat("   median ", seconds(all.p50), "   p95 ", seconds(all.p95), "   max ",

@@ -13,7 +13,7 @@ namespace {
 
 class MultilineReader final : public TextReader {
  public:
-  MultilineReader(RecordInput& input, std::optional<Result<LinePattern>> pattern)
+  MultilineReader(RecordInput& input, std::optional<Result<StartPattern>> pattern)
       : TextReader(input, 0),
         env_(input.env),
         file_(input.range.begin > 0 ? *input.file : wire::InputFile()),
@@ -53,7 +53,7 @@ class MultilineReader final : public TextReader {
   }
 
   // Tests the line of `size` bytes that follows the open record.
-  Status CloseIfStart(const LinePattern& pattern, size_t size) {
+  Status CloseIfStart(const StartPattern& pattern, size_t size) {
     std::string_view line = WithoutMark(open_bytes_, size);
     if (line.ends_with('\r')) line.remove_suffix(1);
     const Result<bool> matches = pattern.Matches(line);
@@ -111,7 +111,7 @@ class MultilineReader final : public TextReader {
 
   Env* const env_;
   const wire::InputFile file_;
-  const std::optional<Result<LinePattern>> pattern_;
+  const std::optional<Result<StartPattern>> pattern_;
   const uint32_t lines_per_record_;  // 0 with a pattern
   uint32_t header_;                  // records that are still to be left out
   // The buffer begins with the open record, whose end is not known yet.
@@ -129,8 +129,8 @@ OpenedRecords OpenReader(FormatTag<wire::InputFormat::kLineGroups>, RecordInput&
 }
 
 OpenedRecords OpenReader(FormatTag<wire::InputFormat::kMultiline>, RecordInput& input) {
-  return std::make_unique<MultilineReader>(input,
-                                           LinePattern::Compile(input.config.reading.record_start));
+  return std::make_unique<MultilineReader>(
+      input, StartPattern::Compile(input.config.reading.record_start));
 }
 
 }  // namespace mr::worker

@@ -59,7 +59,7 @@ Json SecondsJson(const wire::PhaseProgress& phase) {
   if (phase.durations_ms.empty()) return nullptr;
   std::vector<double> seconds;
   for (const uint32_t ms : phase.durations_ms) seconds.push_back(ms / 1000.0);
-  const Histogram histogram = MakeHistogram(seconds, 1);
+  const ChartHistogram histogram = MakeHistogram(seconds, 1);
   return {{"p50", histogram.p50}, {"p95", histogram.p95}, {"max", histogram.max}};
 }
 

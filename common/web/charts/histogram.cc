@@ -29,10 +29,10 @@ std::vector<size_t> LargestOf(std::span<const double> values) {
 
 }  // namespace
 
-Histogram MakeHistogram(std::span<const double> values, size_t buckets) {
+ChartHistogram MakeHistogram(std::span<const double> values, size_t buckets) {
   std::vector<double> sorted(values.begin(), values.end());
   std::sort(sorted.begin(), sorted.end());
-  Histogram histogram;
+  ChartHistogram histogram;
   histogram.p50 = Percentile(sorted, 50);
   histogram.p95 = Percentile(sorted, 95);
   histogram.max = Percentile(sorted, 100);

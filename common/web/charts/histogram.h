@@ -8,7 +8,7 @@
 
 namespace mr {
 
-struct Histogram {
+struct ChartHistogram {
   std::vector<double> edges;  // one more than there are buckets: equal steps from 0 to the maximum
   std::vector<uint64_t>
       counts;      // of values in [edges[i], edges[i+1]); the last also has the maximum
@@ -19,6 +19,6 @@ struct Histogram {
 };
 
 // `values` must be finite and not negative, `buckets` not 0.
-Histogram MakeHistogram(std::span<const double> values, size_t buckets);
+ChartHistogram MakeHistogram(std::span<const double> values, size_t buckets);
 
 }  // namespace mr

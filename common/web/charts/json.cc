@@ -15,7 +15,7 @@ Json ToJson(const Lane& lane, const std::string& worker,
   return {{"worker", worker}, {"lane", lane.number + 1}, {"rects", std::move(rects)}};
 }
 
-Json ToJson(const Histogram& histogram, const std::function<std::string(size_t value)>& name) {
+Json ToJson(const ChartHistogram& histogram, const std::function<std::string(size_t value)>& name) {
   Json slowest = Json::array();
   for (const size_t index : histogram.largest) slowest.push_back(name(index));
   // A division leaves digits such as 0.0043749999999999995.

@@ -17,6 +17,6 @@ Json ToJson(const Lane& lane, const std::string& worker,
 
 // {"edges":[…],"counts":[…],"p50":…,"p95":…,"max":…,"slowest":[…]}. `name` names the value with
 // this index.
-Json ToJson(const Histogram& histogram, const std::function<std::string(size_t value)>& name);
+Json ToJson(const ChartHistogram& histogram, const std::function<std::string(size_t value)>& name);
 
 }  // namespace mr

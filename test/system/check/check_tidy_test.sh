@@ -178,6 +178,9 @@ bad_alone removal submit/local/child_process.cc 'void F() { std::filesystem::rem
 bad_alone removal worker/run/merger.cc 'void F() { env.RemoveFile(path); env.RemoveTree(path); }'
 bad_alone removal worker/run/merger.cc 'Status RemoveFile(const std::string& path);'
 
+put common/io/twin.h $'namespace mr::io {\nclass Twin {};\n}  // namespace mr::io'
+put worker/run/twin.h $'namespace mr {\nnamespace io {\nstruct Twin {};\n}  // namespace io\n}  // namespace mr'
+expect names worker/run/twin.h:3
 put common/web/page/bad.js 'cell.innerHTML = job.name;'
 expect page common/web/page/bad.js:1
 put worker/run/lost.cc 'int a;'

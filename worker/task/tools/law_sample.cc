@@ -212,7 +212,7 @@ Result<InputSample> SampleInputs(Env& base, const wire::JobConfig& config,
       MR_ASSIGN_OR_RETURN(input.text, ReadBeginning(env, config, file, bytes_max, places));
       if (GroupsLines(config.reading.input_format)) input.file_offset = FileOffsetsOf(places);
       if (!config.reading.record_start.empty()) {
-        MR_ASSIGN_OR_RETURN(const auto pattern, LinePattern::Compile(config.reading.record_start));
+        MR_ASSIGN_OR_RETURN(const auto pattern, StartPattern::Compile(config.reading.record_start));
         // The reader has tested the same lines without an error.
         input.starts_record = [pattern](auto line) { return pattern.Matches(line).value(); };
       }

@@ -8,7 +8,7 @@ namespace mr {
 namespace {
 
 TEST(MakeHistogram, CountsBetweenEdges) {
-  const Histogram histogram = MakeHistogram(std::vector<double>{0, 1, 2, 2.5, 4}, 4);
+  const ChartHistogram histogram = MakeHistogram(std::vector<double>{0, 1, 2, 2.5, 4}, 4);
   EXPECT_EQ(histogram.edges, (std::vector<double>{0, 1, 2, 3, 4}));
   EXPECT_EQ(histogram.counts, (std::vector<uint64_t>{1, 1, 2, 1}));
 }
@@ -16,7 +16,7 @@ TEST(MakeHistogram, CountsBetweenEdges) {
 TEST(MakeHistogram, PercentilesAreValuesThatOccur) {
   std::vector<double> values(100);
   std::iota(values.rbegin(), values.rend(), 1);  // 100 … 1
-  const Histogram histogram = MakeHistogram(values, 40);
+  const ChartHistogram histogram = MakeHistogram(values, 40);
   EXPECT_EQ(histogram.p50, 50);
   EXPECT_EQ(histogram.p95, 95);
   EXPECT_EQ(histogram.max, 100);
@@ -25,7 +25,7 @@ TEST(MakeHistogram, PercentilesAreValuesThatOccur) {
 }
 
 TEST(MakeHistogram, NothingAndZeros) {
-  const Histogram none = MakeHistogram({}, 2);
+  const ChartHistogram none = MakeHistogram({}, 2);
   EXPECT_EQ(none.edges, (std::vector<double>{0, 0.5, 1}));
   EXPECT_EQ(none.counts, (std::vector<uint64_t>{0, 0}));
   EXPECT_EQ(none.max, 0);

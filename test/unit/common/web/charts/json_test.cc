@@ -16,7 +16,7 @@ TEST(ChartJson, Lane) {
 }
 
 TEST(ChartJson, Histogram) {
-  const Histogram histogram = MakeHistogram(std::vector<double>{1, 2}, 1);
+  const ChartHistogram histogram = MakeHistogram(std::vector<double>{1, 2}, 1);
   EXPECT_EQ(
       DumpJson(ToJson(histogram, Numbered)),
       R"({"edges":[0.0,2.0],"counts":[2],"p50":1.0,"p95":2.0,"max":2.0,"slowest":["#1","#0"]})");
