@@ -36,3 +36,7 @@ add_test(NAME compat_freeze COMMAND bash -ec [[
   test/compat/check "$out"/*.tar.gz]] $<CONFIG> WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(compat_freeze PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77
   RESOURCE_LOCK compat ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})
+
+# ctest gives the label of a folder only to the tests that run in that folder.
+get_property(COMPAT_TESTS DIRECTORY PROPERTY TESTS)
+set_property(TEST ${COMPAT_TESTS} APPEND PROPERTY LABELS compat)
