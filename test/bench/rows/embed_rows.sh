@@ -7,7 +7,8 @@ embed_sources=$root/test/bench/peers/embed
 engine_names+=(loop daft_udf)
 engine_versions[onnxruntime]=1.32.0
 engine_titles+=([loop]='plain loop' [daft_udf]="Daft ${engine_versions[daft]}")
-embed_packages=("pyarrow==${engine_versions[pyarrow]}" "daft==${engine_versions[daft]}" tokenizers==1.0.1 huggingface_hub cloudpickle)
+# Daft chooses the version of pyarrow, because it refuses that of the other rows.
+embed_packages=("daft==${engine_versions[daft]}" tokenizers==1.0.1 huggingface_hub cloudpickle)
 
 embed_tables() { "${embed_python[@]}" "$embed_sources/tables.py" "$@"; }
 
