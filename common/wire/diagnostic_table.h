@@ -629,6 +629,10 @@ delays all of them.
     {"MR3318", "locale-unknown", kMayBeWrong, kTask, "0.4",
      "tasks whose worker lacks the locale {}",
      "Install the locale on the workers, or give --env LC_ALL=C.UTF-8."},
+    {"MR3319", "doubtful-separator", kMayBeWrong, kTask, "0.4",
+     "tasks that split a CSV file without a header at commas, although ';', '|' or TAB fits its "
+     "first rows too (--csv-separator chooses one, and ends this warning)",
+     "Give --csv-separator."},
 
     // ---- from the C++ SDK and the bundled plugins
     {"MR3401", "csv-formulas", kSuspicion, kPlugin, "0.4",
@@ -834,7 +838,7 @@ delays all of them.
     {"MR3528", "surrogates", kMayBeWrong, kPython, "0.4",
      "an input is not UTF-8, so accented letters arrive as surrogates. Convert it (iconv -f "
      "WINDOWS-1252 -t UTF-8), or set text = False and decode it in the job",
-     "Convert the input to UTF-8, or set text = False."},
+     "The tasks' logs name the files. Convert them to UTF-8, or set text = False."},
     {"MR3529", "batch-error-transient", kOperation, kPython, "0.4",
      "a batch has raised {}, but its rows have succeeded one by one: add the exception to "
      "Calls(retry_on=…), or lower batch_size",

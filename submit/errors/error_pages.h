@@ -221,6 +221,8 @@ to --max-attempts times, before the job fails.
 
 - In a table, a row is bad if a value does not fit its declared type. Declare a column that has
   nulls as std::optional.
+- If the first rows of a CSV file are bad, it may be split at the wrong character: give
+  --csv-separator.
 - Correct the input, and run the job again.
 - --skip-bad-records N skips up to N such records in each task, and --skip-bad-records 1% up to
   that share of the job's records. The job's output then lists them in _bad/. A record that

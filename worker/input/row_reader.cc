@@ -19,6 +19,7 @@
 #include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 #include "worker/table/column_params.h"
+#include "worker/table/input_warnings.h"
 #include "worker/table/job_schemas.h"
 
 namespace mr::worker {
@@ -217,6 +218,7 @@ Result<std::unique_ptr<RowReader>> OpenRowReader(Env& env, const wire::Split& sp
                                                  FileBeginning& beginning) {
   MR_ASSIGN_OR_RETURN(rows::Layout layout,
                       ReadRowLayout(env, split.file, config.reading, job_flags, beginning));
+  if (layout.has_doubtful_separator) table::doubtful_separator.is_found = true;
   // The layout says where the data begins, because it knows sep= lines and all kinds of line ends.
   wire::Split whole_split = split;
   whole_split.file.data_begin = 0;

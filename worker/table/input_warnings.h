@@ -19,6 +19,7 @@ inline InputWarning ambiguous_float{wire::kDiagnostic<"ambiguous-float">};
 inline InputWarning timestamp_partition{wire::kDiagnostic<"timestamp-partition">};
 inline InputWarning totals_row{wire::kDiagnostic<"totals-row">};
 inline InputWarning backslash_escapes{wire::kDiagnostic<"backslash-escapes">};
+inline InputWarning doubtful_separator{wire::kDiagnostic<"doubtful-separator">};
 inline InputWarning side_escapes{wire::kDiagnostic<"side-escapes">};
 // Many TSV files have no quoting, so a field that begins with a quote swallows the next rows.
 inline InputWarning stray_quotes{wire::kDiagnostic<"stray-quotes">};
@@ -28,7 +29,8 @@ inline InputWarning legacy_value{wire::kDiagnostic<"legacy-times">};
 extern InputWarning csv_formula;  // set by writers, and defined in worker/output/csv_formulas.cc
 
 inline constexpr InputWarning* kInputWarnings[] = {
-    &rounded_integer,   &rounded_fraction, &ambiguous_float, &timestamp_partition, &totals_row,
-    &backslash_escapes, &csv_formula,      &legacy_value,    &side_escapes,        &stray_quotes};
+    &rounded_integer, &rounded_fraction,  &ambiguous_float,   &timestamp_partition,
+    &totals_row,      &backslash_escapes, &csv_formula,       &legacy_value,
+    &side_escapes,    &stray_quotes,      &doubtful_separator};
 
 }  // namespace mr::table

@@ -291,6 +291,12 @@ case_csv_that_is_unclear() {
   refused Named 'id,city,amount,note\n1,Oslo,2,\n2,Oslo,1,234.50,\n' 'has 5 fields'
   refused Named 'a,b;city;amount\n1,5;Oslo;5\n' "use --csv-separator ';'"
   refused Numbered '1;Oslo;2,5\n' "choose one, as in --csv-separator ';'"
+  save '1,Oslo,5,a|b\n2,Oslo,7,c|d\n'
+  expect 0 mr run --local "$formats:Numbered" in -o doubtful
+  says 'MR3319'
+  expect 1 mr run --local "$formats:Numbered" in -o strict --strict 0.4
+  says 'MR3319 is denied'
+  expect 0 mr run --local "$formats:Numbered" in -o chosen --strict 0.4 --csv-separator ,
   save 'id,city,amount\n1,Z\xfcrich,5\n'
   expect 0 mr run --local=2 "$formats:Named" in -o out
   says 'not UTF-8'

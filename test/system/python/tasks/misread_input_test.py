@@ -26,6 +26,11 @@ class MisreadInput(SchemaTest):
     def test_lines_that_are_not_utf8(self) -> None:
         self.job("def map(self, line): yield len(line)")
         self.check_warning("in.txt", b"caf\xe9\n", "café\n".encode(), "not UTF-8")
+        self.write("bad.txt", b"caf\xe9\n")
+        self.values("in.txt", "bad.txt")
+        logs = self.command(["mrsubmit", "logs", "last", "--all-attempts"])
+        self.assertIn("bad.txt is not UTF-8", logs)
+        self.assertNotIn("in.txt is not", logs)
 
     def test_keys_of_different_lengths(self) -> None:
         self.job("reduce = millrace.Sum\ndef map(self, line): yield tuple(line), 1")

@@ -103,7 +103,9 @@ struct Layout {
   bool has_columns = false;  // the header has several columns, or rows have a key and a value
   bool exact_width = false;  // see mr_records
   bool has_no_data = false;  // --skip-header has left nothing
-  std::string problem;       // why the file cannot be read, and the remedy
+  // Another separator fits the rows as well as the comma, which was chosen.
+  bool has_doubtful_separator = false;
+  std::string problem;  // why the file cannot be read, and the remedy
 
   // Classifies the row at `offset` of the file. Strips a leading byte order mark from the row,
   // because concatenated files have such marks in the middle.
@@ -234,6 +236,7 @@ inline void DetectSeparatorOfData(View text, Layout& layout) {
     if (!rows.empty() && rows[0].fields > 1 && std::all_of(rows.begin(), rows.end(), is_alike))
       fitting += separator;
   }
+  layout.has_doubtful_separator = fitting.size() > 1;
   if (fitting.size() != 1) return;
   const auto with_commas = Sample(text, ',');
   if (std::any_of(with_commas.begin(), with_commas.end(),
@@ -243,6 +246,8 @@ inline void DetectSeparatorOfData(View text, Layout& layout) {
     const std::string other = fitting == "\t" ? "tab" : "'" + fitting + "'";
     layout.problem = "the fields may be separated by ',' or by " + other +
                      ": choose one, as in --csv-separator " + other;
+  } else {
+    layout.has_doubtful_separator = true;
   }
 }
 

@@ -281,6 +281,7 @@ class Attempt:
             return self._decode_text(kind, count, data, self._decode_errors)
         except UnicodeDecodeError:
             warn("surrogates")
+            print(f"{self._job._context.task.input_name} is not UTF-8", file=sys.stderr)
             self._decode_errors = "surrogateescape"
         return self._decode_text(kind, count, data, self._decode_errors)
 
