@@ -20,7 +20,7 @@ const Completion* Earlier(const TaskEntry& map, const AttemptId& attempt) {
   return earlier != nullptr && earlier->attempt != attempt ? earlier : nullptr;
 }
 
-// 1 if the map has packed, 0 if it has sorted, and none if a release before 0.3.1 has sorted. Such
+// 1 if the map has packed, 0 if it has sorted, and none if a release before 0.4.0 has sorted. Such
 // a release divides a combiner's partial results differently.
 std::optional<int64_t> PackingOf(const wire::Counters& counters) {
   const auto packed = counters.find("mr.packed_maps");
