@@ -7,6 +7,7 @@ hosts_class() { sed '/^result = /,$d' hosts.py; }
 # The index of a data frame shows the order of the parts.
 without_index() { awk '{ print $(NF - 1), $NF }'; }
 write_pieces() { printf '%s %s\n' tea 3 tea 1 coffee 1 milk 4 milk 9 rice 8 rice 7 >pieces.txt; }
+write_points() { printf '%s\n' '1 2 0.5' '0 -1 1' '1 1.5 -2' '0 -0.5 0.25' >points.txt; }
 sales=(-I left=users.csv -I right=orders.csv -f products=products.csv)
 
 case ${program#docs/guide/} in
@@ -14,7 +15,7 @@ case ${program#docs/guide/} in
   CONTRIBUTING.md/*) leave_out 'it is a part of the engine' ;;
   README.md/WordCount_job.cpp | *.md/wordcount.cpp) job WordCount books/ ;;
   *.md/*_test.cpp) unit_test ;;
-  counters.md/Prices_job.cpp)
+  cpp.md/Prices_job.cpp)
     printf 'tea\t1.5\ntea\t2.25\nmilk\t1\nhoney\n' >prices.tsv
     job Prices prices.tsv
     counter prices.rows
@@ -38,26 +39,26 @@ case ${program#docs/guide/} in
     ;;
   ranges.md/pi.cpp) job Pi range://10 ;;
   reading.md/Traffic_job.cpp) job Traffic packets.pcap ;;
-  reduces.md/Sold_job.cpp)
+  cpp.md/Sold_job.cpp)
     printf '%s\n' 'tea 3' 'tea 1' 'tea 3' 'coffee 2' 'tea 1' >sold.txt
     job Sold sold.txt
     ;;
-  reduces.md/Sales_job.cpp)
+  cpp.md/Sales_job.cpp)
     printf '%s\n' 'tea 2 South' 'tea 3 East' 'coffee 1 North' 'tea 1 North' >sales.txt
     job Sales sales.txt
     ;;
-  reduces.md/Ranges_job.cpp)
+  cpp.md/Ranges_job.cpp)
     write_pieces
     job Ranges pieces.txt
     ;;
-  reduces.md/Slowest_job.cpp)
+  cpp.md/Slowest_job.cpp)
     write_pieces
     job Slowest pieces.txt >&2
     rows_in_order Slowest
     ;;
-  reduces.md/Checksums_job.cpp) job Checksums books/ ;;
-  reduces.md/Traffic_job.cpp) job Traffic visits.csv ;;
-  rows.md/prices.cpp) job Cheapest prices.csv -r 1 ;;
+  cpp.md/Checksums_job.cpp) job Checksums books/ ;;
+  cpp.md/Traffic_job.cpp) job Traffic visits.csv ;;
+  tables.md/prices.cpp) job Cheapest prices.csv -r 1 ;;
   *.md/LinesByAuthor_job.cpp) job LinesByAuthor pushes.jsonl ;;
   tables.md/traffic.cpp) job Traffic visits.csv ;;
   tables.md/Large_job.cpp) job Large visits.csv ;;
@@ -78,11 +79,11 @@ case ${program#docs/guide/} in
     cp -r books data/kjv
     python3 "$file" | without_index
     ;;
-  dedup-paragraphs.md/Pages_job.py)
+  dedup.md/Pages_job.py)
     mv crawl clean
     script pages
     ;;
-  embeddings.md/Embed_job.py)
+  gpus.md/Embed_job.py)
     cp "$sources/apps/examples/embed.py" .
     prepend 'import millrace' 'from embed import Encoder, model_folder'
     append "job = Embed(model='$PWD/model')" \
@@ -94,6 +95,14 @@ case ${program#docs/guide/} in
     (! python3 revenue.py 2>&1) | grep -o "could not convert string to float: 'free'" | sort -u
     sed -i "s/free/\$6.00/" orders.csv
     python3 revenue.py
+    ;;
+  from-spark.md/*.py)
+    printf 'tea milk tea\nmilk tea honey\n' >words.txt
+    printf 'ann 9 cart\nbob 3 home\nann 2 home\nann 10 pay\n' >clicks.txt
+    printf '1 2\n2 3\n3 4\n' >edges.txt
+    grep -q '^assert ' "$file"
+    python3 "$file"
+    echo 'its assertions hold'
     ;;
   joins.md/sales.py)
     python3 sales.py --inline "${sales[@]}" | sort
@@ -123,16 +132,16 @@ case ${program#docs/guide/} in
       '    return httpx.Response(200, json={"label": label})'
     API_KEY=sesame script labels
     ;;
-  python-reduces.md/Traffic_job.py)
+  python.md/Traffic_job.py)
     append 'Traffic.main()'
     script out --local visits.csv -o out
     ;;
-  python-reduces.md/Ranges_job.py)
+  python.md/Ranges_job.py)
     write_pieces
     append 'Ranges.main()'
     script out --local pieces.txt -o out
     ;;
-  python-types.md/Orders_job.py)
+  python.md/Orders_job.py)
     printf 'zip,n,price\n02134,2,1.5\n10001,,4\n' >orders.csv
     python3 "$file"
     ;;
@@ -154,6 +163,7 @@ case ${program#docs/guide/} in
     echo 'the to' >stopwords.txt
     python3 pipeline.py
     ;;
+  python.md/steps.py) script sizes ;;
   python.md/if_fragment.py)
     prepend "$(hosts_class)"
     script out crawl/ -o out --local -P min=3
@@ -179,7 +189,7 @@ case ${program#docs/guide/} in
       'millrace.make(Headers, range(1), "out", local=True, secrets=["API_KEY"])'
     API_KEY=sesame script out
     ;;
-  table-formats.md/table_fragment.py)
+  datasets.md/table_fragment.py)
     export PYICEBERG_CATALOG__PROD__URI=sqlite:///catalog.db
     export PYICEBERG_CATALOG__PROD__WAREHOUSE=file://$PWD/lake
     cp "$sources/docs/guide/python.md/hosts.py" .
@@ -203,6 +213,12 @@ catalog.create_table("web.pages", pages.schema).append(pages)'
     rows_in_order corpus/tokens
     ;;
   apps/examples/embed.py) script vectors texts.parquet vectors --local --model model ;;
+  apps/examples/gradient_descent.cpp)
+    write_points
+    build_plugin
+    mrsubmit make --local gradient_descent.toml points.txt -o weights -P rounds=3 >&2
+    rows_in_order weights
+    ;;
   apps/examples/pagerank_lookup.cpp)
     printf '%s\t%s\n' 1 2 1 3 2 3 3 1 4 3 >edges.tsv
     build_plugin
@@ -227,10 +243,18 @@ catalog.create_table("web.pages", pages.schema).append(pages)'
     script out --local -P min=10 sales.csv -o out
     counter sales.malformed_lines
     ;;
+  apps/sdk/python/examples/gradient_descent.py)
+    write_points
+    python3 gradient_descent.py points.txt 3
+    ;;
   apps/sdk/python/examples/hosts.py) python3 hosts.py crawl/ out ;;
   apps/sdk/python/examples/links.py)
     printf '%s\n' 'b c c' 'a b c' 'c a' >pages.txt
     script out --local pages.txt -o out
+    ;;
+  apps/sdk/python/examples/tf_idf.py)
+    printf '%s\t%s\n' a 'tea and milk' b 'tea and tea' c 'honey' >documents.tsv
+    script weights documents.tsv weights
     ;;
   apps/sdk/python/examples/tokens.py) script out --local crawl/ -f tokenizer=model/tokenizer.json -o out ;;
   apps/sdk/python/examples/tpch_q3.py)
