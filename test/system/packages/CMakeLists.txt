@@ -4,7 +4,7 @@ set_tests_properties(system_readme_commands PROPERTIES TIMEOUT 3600)  # with MR_
 mr_system_test(release 60)
 mr_system_test(site 600)
 # One test each, because their cases share the packages, and a bare Debian.
-mr_script_test(system_deb deb_test.sh 600)
+mr_script_test(system_deb deb_test.sh 1800)  # with MR_FULL, it installs in a bare system
 mr_script_test(system_deb_build deb_build_test.sh 7200)
 mr_script_test(system_wheel wheel_test.sh 3600)
 mr_script_test(system_portable portable_test.sh 7200)
