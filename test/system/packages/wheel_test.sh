@@ -40,6 +40,15 @@ counts_words_in_python() {
   same <(wordcount_oracle text) <(sorted_parts by-python)
 }
 
+builds_and_runs_a_plugin() {
+  expect 0 mrsubmit new my_words
+  # The project's own test would take longer to compile than all of this script runs.
+  sed -n '/^next:$/,$ s/^  //p' out.txt | grep -v '^ctest' | sed 's/^cmake --build build.*/& --target my_words/' >next.sh
+  CXXFLAGS=-O0 expect 0 bash -ex next.sh
+  same <(wordcount_oracle my_words/sample/*) <(sorted_parts my_words/out)
+  says "^mr_DIR:PATH=$engine/" my_words/build/CMakeCache.txt
+}
+
 has_parquet() { [[ -e $build_dir/lib/millrace/parquet/parquet.so ]]; }
 
 # write_example DIRECTORY: a job that reads Parquet, with its input and a check of its result.
@@ -207,12 +216,7 @@ case_libraries_of_inputs() {
 
 case_plugin_in_cpp() {
   use "$venv"
-  expect 0 mrsubmit new my_words
-  # The project's own test would take longer to compile than all of this script runs.
-  sed -n '/^next:$/,$ s/^  //p' out.txt | grep -v '^ctest' | sed 's/^cmake --build build.*/& --target my_words/' >next.sh
-  CXXFLAGS=-O0 expect 0 bash -ex next.sh
-  same <(wordcount_oracle my_words/sample/*) <(sorted_parts my_words/out)
-  says "^mr_DIR:PATH=$engine/" my_words/build/CMakeCache.txt
+  builds_and_runs_a_plugin
   guide_block install.md flags.sh
   echo '#include <mr/mr.hpp>' >wordcount.cpp
   expect 0 bash -c "$(<flags.sh) -E"
@@ -243,10 +247,13 @@ case_from_a_repository() {
   git -C repository init -q
   git -C repository add -A
   git -C repository -c user.name=test -c user.email=test@millrace.invalid commit -q -m 'The sources'
-  expect 0 install_in "$work/env" "git+file://$work/repository"
-  rm -rf repository
+  expect 0 install_in "$work/env" --config-settings "build-dir=$work/build" "git+file://$work/repository"
+  says ' -O1 ' build/build.ninja
+  ! grep -q ' -Og ' build/build.ninja || fail 'pip has compiled code with -Og'
+  rm -rf repository build
   use "$work/env"
   counts_words
+  builds_and_runs_a_plugin
   runs_example "$work/env"
 }
 
