@@ -26,10 +26,13 @@ class MisreadInput(SchemaTest):
     def test_lines_that_are_not_utf8(self) -> None:
         self.job("def map(self, line): yield len(line)")
         self.check_warning("in.txt", b"caf\xe9\n", "café\n".encode(), "not UTF-8")
-        self.write("bad.txt", b"caf\xe9\n")
-        self.values("in.txt", "bad.txt")
+        damaged = [f"bad{number}.txt" for number in range(9)]
+        for name in damaged:
+            self.write(name, b"caf\xe9\n")
+        self.values("in.txt", *damaged)
         logs = self.command(["mrsubmit", "logs", "last", "--all-attempts"])
-        self.assertIn("bad.txt is not UTF-8", logs)
+        for name in damaged:
+            self.assertEqual(logs.count(f"{name} is not UTF-8"), 1)
         self.assertNotIn("in.txt is not", logs)
 
     def test_keys_of_different_lengths(self) -> None:

@@ -57,7 +57,7 @@ class Attempt:
         _conversions.begin(job)
         self._plan = Plan(type(job), is_checked=True)
         self._host = host
-        self._decode_errors = "strict"  # until the first text that is not UTF-8
+        self._decode_errors = "strict"  # until an input's first text that is not UTF-8
         self._is_map = is_map
         self._has_keys = not is_map  # instead of records
         reduce = getattr(job, "reduce", None)
@@ -143,6 +143,7 @@ class Attempt:
             self._map_held_rows()
         self._plan.enter(tag)
         task.tag, task.input_name = tag, input_name
+        self._decode_errors = "strict"
 
     def _map_held_rows(self) -> None:
         if self._batcher is not None:
