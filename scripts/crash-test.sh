@@ -130,7 +130,7 @@ kinds=(crash-plugin kill-in-map kill-in-shuffle kill-in-reduce kill-anytime zomb
   hand-over end-all-members upgrade mixed big-submission long-history slow-names hung-disk full-disk-at-a-member slow-link one-way-cut junk clock-step
   unrecorded-copy unrecorded-copy-s3)
 if [[ -n $only ]]; then
-  printf '%s\n' "${kinds[@]}" | grep -qxF -- "$only" || { echo "crash-test: no kind of round is called '$only'; see --help" >&2; exit 2; }
+  grep -qxF -- "$only" <(printf '%s\n' "${kinds[@]}") || { echo "crash-test: no kind of round is called '$only'; see --help" >&2; exit 2; }
   kinds=("$only")
 fi
 
