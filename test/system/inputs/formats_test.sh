@@ -297,6 +297,11 @@ case_csv_that_is_unclear() {
   expect 1 mr run --local "$formats:Numbered" in -o strict --strict 0.4
   says 'MR3319 is denied'
   expect 0 mr run --local "$formats:Numbered" in -o chosen --strict 0.4 --csv-separator ,
+  save 'id|name,city,amount\n1|a,Oslo,5\n'
+  expect 1 mr run --local "$formats:Numbered" in -o skipped --strict 0.4 --skip-header 1
+  says 'MR3319 is denied'
+  save 'id,city,amount\n1|a,Oslo,5\n'
+  expect 0 mr run --local "$formats:Numbered" in -o clear --strict 0.4 --skip-header 1
   save 'id,city,amount\n1,Z\xfcrich,5\n'
   expect 0 mr run --local=2 "$formats:Named" in -o out
   says 'not UTF-8'

@@ -198,9 +198,14 @@ inline std::vector<Shape> Sample(View text, char separator) {
   return shapes;
 }
 
+struct Separator {
+  char value = 0;
+  bool is_doubtful = false;
+};
+
 // Detects the separator of a text that begins with a header; 0 if the header has none. If several
-// fit, returns the comma. If that is wrong, the error about a missing column names the option.
-inline char SeparatorOfNames(View text) {
+// fit, returns the comma, as doubtful. A job that reads by name then fails if it misses a column.
+inline Separator SeparatorOfNames(View text) {
   std::string present, fitting;
   for (const char separator : kSeparators) {
     const std::vector<Shape> rows = Sample(text, separator);
@@ -213,8 +218,9 @@ inline char SeparatorOfNames(View text) {
     if (split > 0 || rows.size() == 1) present += separator;
     if (2 * fit >= rows.size()) fitting += separator;
   }
-  if (present.empty()) return 0;
-  return present.size() == 1 ? present[0] : fitting.size() == 1 ? fitting[0] : ',';
+  if (present.empty()) return {};
+  if (present.size() == 1) return {present[0]};
+  return fitting.size() == 1 ? Separator{fitting[0]} : Separator{',', !fitting.empty()};
 }
 
 inline bool HasOnlyDecimalCommas(View row) {
@@ -332,7 +338,7 @@ inline void FindCsvLayout(Cursor& cursor, char separator, std::uint64_t skip, La
     if (skip > 1) --skip;  // the user has counted this line; 1 means the header
   }
   const auto separator_at = [separator](const Cursor& names) {
-    const char found = separator != 0 ? separator : SeparatorOfNames(names.rest());
+    const char found = separator != 0 ? separator : SeparatorOfNames(names.rest()).value;
     return found != 0 ? found : ',';
   };
   Cursor first = cursor, last_skipped = cursor;
@@ -345,7 +351,11 @@ inline void FindCsvLayout(Cursor& cursor, char separator, std::uint64_t skip, La
   }
   const std::uint64_t above = layout.skipped_rows + cursor.SkipEmpty();
   if ((layout.flags & MR_JOB_HEAD_ROW) == 0) {
-    if (separator == 0 && skip > 0) separator = SeparatorOfNames(last_skipped.rest());
+    if (separator == 0 && skip > 0) {
+      const Separator found = SeparatorOfNames(last_skipped.rest());
+      separator = found.value;
+      layout.has_doubtful_separator = found.is_doubtful;
+    }
     if (separator == 0) return DetectSeparatorOfData(cursor.rest(), layout);
     layout.separator = separator;
     return;
