@@ -22,7 +22,7 @@ won_by_backup() { expect 0 mr status "$job" --json && says "\"backups\": ?1, ?\"
 stop_straggler() {
   wait_for 20 "a $1 task runs on w1" at_gate "$1-*" w1
   local announced
-  announced=$(compgen -G "gates/$1-*@w1" | head -1)
+  announced=$(compgen -G "gates/$1-*@w1" | sed -n 1p)
   straggler=${announced#gates/}
   straggler=${straggler%%.*}
   wait_for 20 'its process is known' test -s "$announced"

@@ -19,8 +19,8 @@ fail() {
 # Checks that a plugin exports its entry, has the tag, and has no "lib" prefix.
 check() {
   [[ -f $1 ]] || fail "$1 was not built"
-  nm -D --defined-only "$1" | grep -q ' W mr_plugin_entry$' || fail "$1 does not export mr_plugin_entry"
-  readelf -SW "$1" | grep -q ' \.mr_abi_tag ' || fail "$1 has no .mr_abi_tag"
+  grep -q ' W mr_plugin_entry$' <(nm -D --defined-only "$1") || fail "$1 does not export mr_plugin_entry"
+  grep -q ' \.mr_abi_tag ' <(readelf -SW "$1") || fail "$1 has no .mr_abi_tag"
 }
 
 [[ -f $prefix/include/mr/mr.hpp && -f $prefix/include/mr/mr_abi.h ]] || fail "headers are missing"
