@@ -630,8 +630,8 @@ delays all of them.
      "tasks whose worker lacks the locale {}",
      "Install the locale on the workers, or give --env LC_ALL=C.UTF-8."},
     {"MR3319", "doubtful-separator", kMayBeWrong, kTask, "0.4",
-     "tasks that split a CSV file without a header at commas, although ';', '|' or TAB fits its "
-     "first rows too (--csv-separator chooses one, and ends this warning)",
+     "tasks that split a CSV file at commas without reading a header, although ';', '|' or TAB "
+     "fits its first rows too (--csv-separator chooses one, and ends this warning)",
      "Give --csv-separator."},
 
     // ---- from the C++ SDK and the bundled plugins
