@@ -192,7 +192,7 @@ class Best {
 
   [[gnu::always_inline]] Outcome Add(const Value& value, const Rule& rule, StateHeap& heap) {
     if (value.tag == tag_ &&
-        (tag_ == kTime ? value.bytes() == formats_[scale_] : value.scale == scale_)) {
+        (value.tag == kTime ? value.bytes() == formats_[scale_] : value.scale == scale_)) {
       const auto loses = [&](auto a, auto b) { return rule.is_max ? a <= b : a >= b; };
       if (tag_ == kReal ? loses(value.real(), real_) : loses(value.integer, integer_))
         return Outcome::kDropped;
