@@ -5,6 +5,7 @@
 // they cannot handle, and return it as a second result.
 #include <cstdint>
 #include <new>
+#include <stdexcept>
 #include <vector>
 
 #include "../columns.hpp"
@@ -20,10 +21,12 @@ void Parse(Py arguments, const char* format, auto*... places) {
 }
 
 // Calls take(item) while `room` is positive. Returns (room,), or (room, item) if take() declines.
-Owned Consume(Py iterable, const ssize_t& room, auto take) {
-  const Owned iterator = Own(PyObject_GetIter(iterable));
+// The next call must continue after the last item, so a list would not do.
+Owned Consume(Py iterator, const ssize_t& room, auto take) {
+  if (PyIter_Check(iterator) == 0)
+    throw std::invalid_argument("the items must come from an iterator");
   while (room > 0) {
-    const Owned item(PyIter_Next(iterator.get()));
+    const Owned item(PyIter_Next(iterator));
     if (!item) break;
     if (!take(item.get())) return Own(Py_BuildValue("(nO)", room, item.get()));
   }

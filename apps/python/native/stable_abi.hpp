@@ -57,6 +57,7 @@ Py PyFloat_FromDouble(double);
 int Py_IsInitialized(), PyGILState_Ensure();
 void PyGILState_Release(int);
 Py PyImport_GetModuleDict(), PyImport_ImportModule(const char*);
+int PyIter_Check(Py);
 Py PyIter_Next(Py);
 int PyList_Append(Py, Py), PyList_SetItem(Py, ssize_t, Py), PyTuple_SetItem(Py, ssize_t, Py);
 Py PyList_New(ssize_t), PyList_GetItem(Py, ssize_t), PyTuple_New(ssize_t),
@@ -67,7 +68,7 @@ Py PyLong_FromLongLong(long long), PyLong_FromString(const char*, char**, int),
     PyLong_FromVoidPtr(void*);
 Py PyModule_Create2(PyModuleDef*, int);
 Py PyObject_CallFunctionObjArgs(Py, ...), PyObject_CallMethod(Py, const char*, const char*, ...);
-Py PyObject_GetAttrString(Py, const char*), PyObject_GetIter(Py), PyObject_Str(Py);
+Py PyObject_GetAttrString(Py, const char*), PyObject_Str(Py);
 int PyObject_GetBuffer(Py, Py_buffer*, int), PySet_Contains(Py, Py);
 const char* PyUnicode_AsUTF8AndSize(Py, ssize_t*);
 Py PyUnicode_DecodeUTF8(const char*, ssize_t, const char*);

@@ -99,6 +99,18 @@ class Groups(JobTest):
             self.assertCountEqual(lines[:-1], expected)
             self.assertEqual(self.counter("mr.map_output_records"), 801)
 
+    def test_an_unusual_first_pair_arrives_once(self):
+        """If the job calls type(), a task takes its first pair apart from the others."""
+        self.write("in", "x\n")
+        for combine in "def combine(self, key, values): yield key, sum(values)", "":
+            for pair in '__import__("pathlib").Path(line), 1', "[line, 1]", "line * 300_000, 1":
+                with self.subTest(combine=combine, pair=pair):
+                    self.job(f"""
+                        def map(self, line): yield {pair}
+                        def reduce(self, key, values): yield type(0).__name__, sum(values)
+                        {combine}""")
+                    self.assertEqual(self.engine("in"), ["int\t1"])
+
     def test_a_bad_pair_amid_waiting_ones_names_its_record(self):
         self.write("in", "".join(f"{number}\n" for number in range(1, 3001)))
         for pair in ('"k", (iter(""),)', '("k", float("nan")), 1', '"k", 1, 2'):

@@ -82,13 +82,13 @@ class Collector:
             self._checks_first = False
             if type(first) is tuple and len(first) == 2 and type(first[1]) is tuple:
                 warn("tuples-unwatched")
-            self._add_all([first])
+            self._add_all(iter([first]))
         for first in itertools.islice(rest, self._tuples == _codec.WATCHED):
             self._add_all(itertools.chain([first], itertools.islice(rest, _WATCHED_PAIRS)))
             self._tuples = _codec.LIST
         self._add_all(rest)
 
-    def _add_all(self, pairs: Iterable[Any]) -> None:
+    def _add_all(self, pairs: Iterator[Any]) -> None:
         fold, find = self._fold, self._held.get
         for pair in pairs:
             key, value = pair if type(pair) is tuple and len(pair) == 2 else self._as_pair(pair)
@@ -188,13 +188,13 @@ class NativeCollector(Collector):
         self._types = types, array.array("I", part_types)
         self._message = bytearray()
 
-    def _add_all(self, pairs: Iterable[Any]) -> None:
+    def _add_all(self, pairs: Iterator[Any]) -> None:
         message, encode_pairs = self._message, _codec.native.encode_pairs
         rules = self._tuples, self._encode_key, *self._types
         while True:
             room, *unusual = encode_pairs(pairs, _MESSAGE_BYTES - len(message), message, *rules)
             if unusual and self._fold is not None:
-                super()._add_all(unusual)
+                super()._add_all(iter(unusual))
             elif unusual:
                 key, value = self._as_pair(*unusual)
                 message += self._encode_key(key) + _codec.encode(value, self._tuples)
@@ -238,11 +238,11 @@ class Combiner(Collector):
         super().watch_tuples(job)
         self._output.watch_tuples(job)
 
-    def _add_all(self, pairs: Iterable[Any]) -> None:
+    def _add_all(self, pairs: Iterator[Any]) -> None:
         while native := _codec.native:
             self._room, *unusual = native.group_pairs(pairs, self._room, self._held, self._tuples)
             if unusual:
-                super()._add_all(unusual)
+                super()._add_all(iter(unusual))
             elif self._room > 0:
                 return
             else:
