@@ -144,7 +144,8 @@ bool DecodeTile(std::string_view& stored, FixedRows rows, size_t offset) {
     BytePlane plane;
     for (size_t v = 0; v < 8; ++v) plane[v] = LoadLittle<ByteLanes>(from + v * lanes);
     if (width % 8 != 0) TransposeBits(plane);
-    for (size_t v = 0; v < 8; ++v) planes[p][v] = plane[v] & static_cast<uint8_t>((1 << width) - 1);
+    const auto mask = static_cast<uint8_t>((1 << width) - 1);
+    for (size_t v = 0; v < 8; ++v) planes[p][v] = plane[v] & mask;
     stored.remove_prefix(width * lanes);
   }
   TileWords words;
