@@ -1,5 +1,9 @@
 #include "test/support/interleaver.h"
 
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/common_interface_defs.h>
+#endif
+
 #include <algorithm>
 #include <utility>
 
@@ -12,6 +16,20 @@ constexpr size_t kStackBytes = 256u << 10;
 
 Interleaver* g_running = nullptr;                    // for Enter(), which cannot have an argument
 std::vector<std::unique_ptr<char[]>> g_free_stacks;  // making them costs more than a run
+
+// AddressSanitizer must know the current stack, or it cannot clear the frames that an exception
+// leaves. Returns the stack that it knew before.
+stack_t AnnounceStack([[maybe_unused]] const stack_t& next) {
+  stack_t previous{};
+#ifdef __SANITIZE_ADDRESS__
+  void* fake_stack = nullptr;
+  const void* bottom = nullptr;
+  __sanitizer_start_switch_fiber(&fake_stack, next.ss_sp, next.ss_size);
+  __sanitizer_finish_switch_fiber(fake_stack, &bottom, &previous.ss_size);
+  previous.ss_sp = const_cast<void*>(bottom);
+#endif
+  return previous;
+}
 
 }  // namespace
 
@@ -36,7 +54,9 @@ void Interleaver::Run() {
   while (!alive_.empty()) {
     current_ = alive_[pick_(alive_.size())];
     g_running = this;
+    const stack_t own = AnnounceStack(strands_[current_]->context.uc_stack);
     CHECK_EQ(::swapcontext(&main_, &strands_[current_]->context), 0);
+    AnnounceStack(own);
     Strand& strand = *strands_[current_];
     if (strand.body) continue;
     // It has ended.
@@ -50,6 +70,7 @@ void Interleaver::Yield() {
   if (next == current_) return;
   ucontext_t& from = strands_[current_]->context;
   current_ = next;
+  AnnounceStack(strands_[next]->context.uc_stack);
   CHECK_EQ(::swapcontext(&from, &strands_[next]->context), 0);
 }
 
