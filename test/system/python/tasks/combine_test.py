@@ -111,6 +111,26 @@ class Groups(JobTest):
                         {combine}""")
                     self.assertEqual(self.engine("in"), ["int\t1"])
 
+    def test_an_iterator_that_can_restart_is_read_once(self):
+        self.write("in", "x\n")
+        for combine in "def combine(self, key, values): yield key, sum(values)", "":
+            with self.subTest(combine=combine):
+                self.job(f"""
+                    class Pairs:
+                        def __iter__(self):
+                            self.left = 3
+                            return self
+                        def __next__(self):
+                            self.left -= 1
+                            if self.left < 0: raise StopIteration
+                            return "k", 1
+                    pairs = None
+                    def map(self, line): self.pairs = self.Pairs()
+                    def finish(self): return self.pairs
+                    def reduce(self, key, values): yield type(0).__name__, sum(values)
+                    {combine}""")
+                self.assertEqual(self.engine("in"), ["int\t3"])
+
     def test_a_bad_pair_amid_waiting_ones_names_its_record(self):
         self.write("in", "".join(f"{number}\n" for number in range(1, 3001)))
         for pair in ('"k", (iter(""),)', '("k", float("nan")), 1', '"k", 1, 2'):

@@ -112,8 +112,8 @@ class Method:
             self._suspect(results)
         elif kind.__name__ == "Series" and not self._needs_pairs:
             _results.warn_of_labels(results)
-        checked: Iterable[Any] = results
-        return checked
+        # Callers read in portions, and each iter() may restart an iterator of the job's own.
+        return results if isinstance(results, (tuple, list)) else itertools.chain(results)
 
     def _is_one_result(self, items: tuple[Any, ...]) -> bool:
         """A tuple is a sequence of results, but may look like the fields of one."""
