@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/store/listed_input.h"
 #include "submit/pipeline/freshness.h"
 #include "submit/pipeline/recipe_outputs.h"
 

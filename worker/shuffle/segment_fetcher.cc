@@ -7,6 +7,7 @@
 #include <memory>
 #include <memory_resource>
 #include <optional>
+#include <set>
 #include <unordered_set>
 
 #include "common/base/logging.h"
