@@ -34,8 +34,8 @@ std::string Price(Random& random) {
   return OrderedDouble(static_cast<double>(random.Below(60'000)) / 100);
 }
 std::string NumberedUrl(Random& random) {
-  return StrCat("https://example.org/", std::string(5 * random.Below(3), 'p'),
-                1000 + random.Below(9000));
+  const uint64_t number = 1000 + random.Below(9000);  // arguments are evaluated in any order
+  return StrCat("https://example.org/", std::string(5 * random.Below(3), 'p'), number);
 }
 std::string AwkwardDouble(Random& random) {
   const std::array odd = {-0.0,   0.0,   -2.5,   std::nan("7"), HUGE_VAL,
