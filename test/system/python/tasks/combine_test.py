@@ -1,5 +1,6 @@
 """The extension module groups pairs for combine(), which must get the same calls as from Python."""
 
+import itertools
 import json
 import math
 import pickle
@@ -113,10 +114,11 @@ class Groups(JobTest):
 
     def test_an_iterator_that_can_restart_is_read_once(self):
         self.write("in", "x\n")
-        for combine in "def combine(self, key, values): yield key, sum(values)", "":
-            with self.subTest(combine=combine):
+        combines = "def combine(self, key, values): yield key, sum(values)", ""
+        for combine, base in itertools.product(combines, ("object", "list", "tuple")):
+            with self.subTest(combine=combine, base=base):
                 self.job(f"""
-                    class Pairs:
+                    class Pairs({base}):
                         def __iter__(self):
                             self.left = 3
                             return self
