@@ -279,6 +279,25 @@ continues_without_maps() {
   [[ $(compgen -G 'gates it/map-*' | wc -l) == 2 ]] || fail "maps ran again: $(ls 'gates it')"
 }
 
+# A worker that kept serving its map outputs would be killed by Slurm before it removes them.
+case_scancel_with_finished_maps() {
+  full
+  start_reducing --partition polite -N2 --notice 600
+  scancel "$job"
+  ends "$job" 40 143
+  [[ ! -e 'out it' ]] || fail "the killed job left $(find 'out it')"
+  nothing_is_left
+}
+
+case_requeue_with_finished_maps() {
+  full
+  start_reducing --partition polite -N2 --notice 600
+  scontrol requeue "$job"
+  wait_for 40 'the job is in the queue again' waits_for_nodes "$job"
+  [[ -z $(find tmp -mindepth 1) ]] || fail "left over: $(find tmp)"
+  scancel "$job"
+}
+
 case_time_limit_keeps_maps() {
   full
   start_reducing --partition polite -w n1 --time 2 --notice 50 --requeue
