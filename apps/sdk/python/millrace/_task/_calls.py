@@ -113,7 +113,8 @@ class Method:
         elif kind.__name__ == "Series" and not self._needs_pairs:
             _results.warn_of_labels(results)
         # Callers read in portions, and each iter() may restart an iterator of the job's own.
-        return results if kind in (tuple, list) else itertools.chain(results)
+        checked: Iterable[Any] = results if kind in (tuple, list) else itertools.chain(results)
+        return checked
 
     def _is_one_result(self, items: tuple[Any, ...]) -> bool:
         """A tuple is a sequence of results, but may look like the fields of one."""
