@@ -529,6 +529,10 @@ delays all of them.
      "Name the directories in an input of their own."},
     {"MR3084", "empty-side-table", kSuspicion, kSubmission, "0.4",
      "{} has no parts, so it is empty", "Check the job that has written the side table."},
+    {"MR3085", "inputs-overlap", kMayBeWrong, kSubmission, "0.5",
+     "inputs overlap, so the job reads {} more than once, such as {}. Give inputs that do not "
+     "overlap",
+     "Remove the overlap. If the job should read files several times, allow this code."},
 
     // ---- about an output as a whole
     {"MR3201", "mixed-versions", kMayBeWrong, kResult, "0.4",
@@ -742,6 +746,18 @@ delays all of them.
      "tasks in which rng() gave the same random numbers as in the first round (--round-seeds own "
      "gives each round its own, and --round-seeds same ends this warning)",
      "Give --round-seeds own, which is the default in strict mode."},
+    {"MR3432", "letters-dropped", kMayBeWrong, kPlugin, "0.5",
+     "tasks that dropped letters beyond ASCII from words (-P words=unicode keeps them, and -P "
+     "words=ascii ends this warning)",
+     "Give -P words=unicode, which is the default with --strict 0.5."},
+    {"MR3433", "input-name-in-setup", kSuspicion, kPlugin, "0.5",
+     "map tasks that read input_name or input_tag in setup(), where they are empty (read them "
+     "in map())",
+     "Read the name in map(). A task may read several files."},
+    {"MR3434", "input-name-in-finish", kSuspicion, kPlugin, "0.5",
+     "map tasks that read input_name or input_tag in finish(), where they describe only the last "
+     "of several files (read them in map(), and keep them with your totals)",
+     "Keep a total for each file. If the job means only the last file, allow this code."},
 
     // ---- from the Python package
     {"MR3501", "value-converted", kMayBeWrong, kPython, "0.4",

@@ -93,6 +93,15 @@ inline constexpr Code kRoundsRepeatDraws{"MR3431",
     "tasks in which rng() gave the same random numbers as in the first round "
     "(--round-seeds own gives each round its own, and --round-seeds same ends this "
     "warning)"};
+inline constexpr Code kLettersDropped{"MR3432",
+    "tasks that dropped letters beyond ASCII from words (-P words=unicode keeps them, and "
+    "-P words=ascii ends this warning)"};
+inline constexpr Code kInputNameInSetup{"MR3433",
+    "map tasks that read input_name or input_tag in setup(), where they are empty (read "
+    "them in map())"};
+inline constexpr Code kInputNameInFinish{"MR3434",
+    "map tasks that read input_name or input_tag in finish(), where they describe only the "
+    "last of several files (read them in map(), and keep them with your totals)"};
 
 inline constexpr const Code* kAll[] = {
     &kCsvFormulas,
@@ -126,6 +135,9 @@ inline constexpr const Code* kAll[] = {
     &kStepResultIgnored,
     &kParameterNarrows,
     &kRoundsRepeatDraws,
+    &kLettersDropped,
+    &kInputNameInSetup,
+    &kInputNameInFinish,
 };
 // clang-format on
 
