@@ -573,7 +573,7 @@ delays all of them.
      "Read the column as an integer, a decimal or text."},
     {"MR3303", "rounded-fraction", kMayBeWrong, kTask, "0.4",
      "tasks in which a fraction of JSON lost digits as a float (declare its column as Decimal)",
-     "Declare the column as Decimal."},
+     "Declare the column as Decimal, or as float to accept the rounding."},
     {"MR3304", "ambiguous-float", kMayBeWrong, kTask, "0.4",
      "tasks that read a CSV field as a float, although it may be a version such as 3.10, or has "
      "more digits (declare the column as float, str or Decimal)",
@@ -593,7 +593,7 @@ delays all of them.
     {"MR3308", "side-escapes", kMayBeWrong, kTask, "0.4",
      "tasks whose CSV side table seems to have backslash escapes, as Spark writes them (if so, "
      "its text is wrong: let a job with --csv-escape '\\' copy it to Parquet)",
-     "Copy the side table to Parquet."},
+     "Copy the side table to Parquet. If it has no escapes, allow this code."},
     {"MR3309", "stray-quotes", kMayBeWrong, kTask, "0.4",
      "tasks in which quotes seem to merge several rows of TSV into one (if quotes are ordinary "
      "text, let the job read lines and split them at tabs)",
@@ -622,7 +622,7 @@ delays all of them.
      "Give --env TZ=ZONE, or use strict mode, which passes on yours."},
     {"MR3316", "time-zone-unknown", kMayBeWrong, kTask, "0.4",
      "tasks whose worker lacks the time zone {} (UTC offsets {} instead of {})",
-     "Install the time zone database (tzdata) on the workers."},
+     "Install the time zone database (tzdata) on the workers, or give --env TZ=UTC."},
     {"MR3317", "other-locale", kSuspicion, kTask, "0.4",
      "tasks whose commands ran in the locale {} instead of the submitter's {} (give --env "
      "LC_ALL=NAME)",
@@ -642,6 +642,12 @@ delays all of them.
      "tasks that succeeded while the kernel killed a process for lack of memory (if a task had "
      "started that process and ignored its end, as a pipe does, its output is incomplete)",
      "Give the workers more memory or fewer slots. In a shell, use set -o pipefail."},
+    {"MR3327", "unconverted-file", kSuspicion, kTask, "0.5",
+     "files that map() got as the raw bytes of {} (if it expects text, {}",
+     "If the job needs text, remove the byte order mark, or give --members."},
+    {"MR3328", "members-skipped", kSuspicion, kTask, "0.5",
+     "archive inputs (see the logs), each of which {}",
+     "The tasks' logs name the members. To read one, name it with --members."},
 
     // ---- from the C++ SDK and the bundled plugins
     {"MR3401", "csv-formulas", kSuspicion, kPlugin, "0.4",
@@ -651,7 +657,8 @@ delays all of them.
     {"MR3402", "second-loop", kMayBeWrong, kPlugin, "0.4",
      "tasks in which a second or nested loop found the values used up (they can be read only "
      "once; copy them into a std::vector to read them again)",
-     "Copy the values into a vector."},
+     "Copy the values into a vector. If the second loop continues the first, put it inside `if "
+     "(!values.done())`."},
     {"MR3403", "member-omitted", kMayBeWrong, kPlugin, "0.4",
      "tasks in which {} of {} omits a member, which is neither read nor written (list it, or "
      "declare `static constexpr bool kOmitsMembers = true`)",
@@ -708,7 +715,7 @@ delays all of them.
      "Print the numbers without an exponent."},
     {"MR3419", "separator-dropped", kMayBeWrong, kPlugin, "0.4",
      "tasks that dropped the separator before an empty value (--trailing-tab keeps it)",
-     "Give --trailing-tab, or --no-trailing-tab to accept this."},
+     "Give --trailing-tab, or --strict 0.5, which keeps each separator that the mapper writes."},
     {"MR3420", "record-with-nul", kMayBeWrong, kPlugin, "0.4",
      "records with a NUL, which the mapper takes for their end",
      "Remove the NUL bytes from the input."},
@@ -751,13 +758,23 @@ delays all of them.
      "words=ascii ends this warning)",
      "Give -P words=unicode, which is the default with --strict 0.5."},
     {"MR3433", "input-name-in-setup", kSuspicion, kPlugin, "0.5",
-     "map tasks that read input_name or input_tag in setup(), where they are empty (read them "
-     "in map())",
+     "map tasks that read input_name in setup(), where it is empty (read it in map())",
      "Read the name in map(). A task may read several files."},
     {"MR3434", "input-name-in-finish", kSuspicion, kPlugin, "0.5",
-     "map tasks that read input_name or input_tag in finish(), where they describe only the last "
-     "of several files (read them in map(), and keep them with your totals)",
+     "map tasks that read input_name in finish(), where it names only the last of several files "
+     "(read it in map(), and keep it with your totals)",
      "Keep a total for each file. If the job means only the last file, allow this code."},
+    {"MR3435", "min-of-null", kMayBeWrong, kPlugin, "0.5",
+     "tasks in which mr::Min preferred a null to a value (mr::Aggregates<mr::Min> skips nulls)",
+     "Use mr::Aggregates<mr::Min>. If a null should be the least value, allow this code."},
+    {"MR3436", "operator-unchecked", kSuspicion, kPlugin, "0.5",
+     "tasks that could not check that operator{} of {} agrees with the listed members, which "
+     "Millrace compares instead (make it constexpr, or declare `static constexpr bool "
+     "kCheckOperators = true`)",
+     "Let Millrace call the operator. It then warns only if two keys show a difference."},
+    {"MR3437", "only-number-unread", kSuspicion, kPlugin, "0.5",
+     "mappers that did not read their only number (if the command needs it, use xargs)",
+     "If the command needs only its task's seed or index, allow this code."},
 
     // ---- from the Python package
     {"MR3501", "value-converted", kMayBeWrong, kPython, "0.4",

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <boost/dll/shared_library.hpp>
 #include <cctype>
+#include <cfenv>
 #include <cstdlib>
 #include <cstring>
 #include <memory>
@@ -312,11 +313,15 @@ Result<std::unique_ptr<AppLibrary>> AppLibrary::Load(Env& env, const std::string
   }
   MR_ASSIGN_OR_RETURN(const auto file, env.OpenForRead(source));
   MR_ASSIGN_OR_RETURN(std::vector<ShippedFile> shipped, ListShippedFiles(*file));
+  std::fenv_t arithmetic;
+  std::fegetenv(&arithmetic);
   MR_RETURN_IF_ERROR(LoadShippedLibraries(env, *file, source, shipped));
   // dlopen searches the library path for a name without a slash.
   MR_ASSIGN_OR_RETURN(const std::string absolute, AbsolutePath(path));
   MR_ASSIGN_OR_RETURN(const mr_plugin_entry_fn entry,
                       Open(bytes.empty() ? absolute : source, absolute, shown_name));
+  // A library that was linked with -ffast-math makes the whole thread flush subnormals to zero.
+  std::fesetenv(&arithmetic);
   const mr_plugin* plugin = entry();
   const auto refuse = [&](std::string_view what) {
     return Fail(ErrorCode::kInvalidArgument, StrCat(shown_name, " ", what));

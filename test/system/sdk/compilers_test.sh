@@ -63,6 +63,35 @@ case_target_attribute() {
   done
 }
 
+# ignores_fast_math COMPILER: the aggregates have the same results as without the option.
+ignores_fast_math() {
+  local level job input
+  needs_compiler "$1"
+  ! grep -q 'MR_SANITIZE:STRING=.' "$build_dir/CMakeCache.txt" || skip 'the plugin would need the sanitizer too'
+  awk 'BEGIN { for (i = 0; i < 3000; ++i) printf "k%d %.3f\n", rand() ^ 3 * 300, i % 2 * 1.8e9 + rand() }' >prices.txt
+  {
+    awk 'BEGIN { for (i = 0; i < 3000; ++i) print "w" i % 90, (rand() - 0.5) * 10 ^ int(rand() * 40 - 20) }'
+    printf 'seconds %s\n' 1783468801 1783468802 1783468803
+    printf 'tiny %s\n' 5e-324 1e-320 3e-310
+    printf 'huge %s\n' 1.7e308 1.7e308 -1.7e308
+    printf 'nan %s\n' 1 -nan 2 nan
+    printf 'inf %s\n' 1 inf 2
+    cat prices.txt
+  } >reals.txt
+  for level in 0 fast; do
+    expect 0 "$1" "${flags[@]}" "-O$level" -shared -fPIC "$source_dir/test/plugins/all_aggregates.cpp" -o all.so
+    for job in Sums Means Spreads Ranks Prices; do
+      [[ $job == Prices ]] && input=prices.txt || input=reals.txt
+      expect 0 mr run --local=1 "all.so:$job" "$input" -o "$job$level" -r 1 --split-size 20k
+      cat "$job$level"/part-* >>"O$level.jsonl"
+    done
+  done
+  says '"seconds","value":\[5350406406,1783468802,1783468801,1783468803,1\]' Ofast.jsonl
+  same Ofast.jsonl O0.jsonl
+}
+case_fast_math_with_gcc() { ignores_fast_math g++; }
+case_fast_math_with_clang() { ignores_fast_math clang++; }
+
 # Most of the SDK is templates, which a compiler checks only where they are used.
 compiles_the_templates() {
   local source

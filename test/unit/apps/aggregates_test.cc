@@ -133,12 +133,12 @@ mr::test::Run<J> Given(const std::string& text) {
 TEST(Aggregates, OfOnlyNulls_AreNull_ButCountsAreNot) {
   const auto result = Given<OfReals>("a,\na,1\na,\na,2\nb,\nb,\n").run();
   EXPECT_EQ(result.text(), "a\t4\t2\t3\t1.5\t1\t2\nb\t2\t0\t\t\t\t\n");
-  EXPECT_EQ(result.shuffled_records, 2u);
+  EXPECT_EQ(result.shuffled_records, 3u);  // two values are cheaper than their partial results
   const mr_job_def& def = mr::test::DefOf<OfReals>();
   EXPECT_EQ(def.flags & ~MR_JOB_ANY_PLAN, MR_JOB_FOLDS | MR_JOB_MAP_FOLDS);
   EXPECT_STREQ(def.value_encoding,
                "mr::Aggregates<mr::Count, mr::CountValues, mr::Sum, mr::Mean, mr::Min, mr::Max> of "
-               "optional<double>");
+               "optional<double>, version 2");
 }
 
 TEST(Aggregates, OfExtremeNumbers_ObeyTheLaws_AlsoInTheFoldTable) {
@@ -178,6 +178,55 @@ TEST(Aggregates, Variance_IsExactFarFromZero_WhateverCombinesIt) {
     options.combines = static_cast<int>(seed % 3);
     for (const mr_job_def& def : {mr::test::DefOf<Job>(), mr_job_def{Folding<Job>()}})
       ASSERT_EQ(mr::test::Driver(def, options).run({{"a", input, ""}}).text(), expected + "\n");
+  }
+}
+
+// The sizes of the values that a map sends for one key.
+std::vector<size_t> SentSizes(const mr_job_def& def, const std::string& input) {
+  static std::vector<size_t> sizes;
+  sizes.clear();
+  mr_job_def spy = def;
+  spy.reduce = [](void*, mr_group* group, mr_sink*) {
+    for (mr_bytes key, value; group->next(group->host, &key, &value) > 0;)
+      sizes.push_back(value.size);
+    return MR_OK;
+  };
+  mr::test::Options options;
+  options.records_per_split = 1000;
+  options.combines = 1;
+  mr::test::Driver(spy, options).run({{"a", input, ""}});
+  return sizes;
+}
+
+TEST(Aggregates, SendValues_WhileTheseAreSmallerThanPartialResults) {
+  using Job = OfOne<double, mr::Count, mr::Mean, mr::StdDev>;
+  using Sizes = std::vector<size_t>;
+  std::string narrow, wide;
+  for (int i = 0; i < 9; ++i) {
+    narrow += "a,1\n";
+    wide += "a,1e" + std::to_string(9 * i) + "\n";
+  }
+  for (const mr_job_def& def : {mr::test::DefOf<Job>(), mr_job_def{Folding<Job>()}}) {
+    EXPECT_EQ(SentSizes(def, "a,1\na,2\n"), Sizes(2, 10));
+    EXPECT_EQ(SentSizes(def, narrow), Sizes{89});
+  }
+  EXPECT_EQ(SentSizes(mr::test::DefOf<Job>(), wide), Sizes(9, 10));
+}
+
+// Text keeps these values out of a FoldTable, unless the map converts them first.
+struct CountsNames : OfOne<View, mr::CountValues> {};
+struct NamesAndSpread : mr::Job<View, std::pair<std::string, double>> {
+  void map(View line, Emit& emit) { emit("a", {line, static_cast<double>(line.size())}); }
+  using Reduce = mr::Aggregates<mr::Max, mr::Variance>;
+};
+
+TEST(Aggregates, OfText_AreTheSameFromValuesAndPartialResults) {
+  const auto counted =
+      mr::test::Driver(Folding<CountsNames>(), {}).run({{"a", "a,x\na,\na,y\n", ""}});
+  EXPECT_EQ(counted.text(), "a\t2\n");
+  for (const int size : {1, 2, 5}) {
+    EXPECT_EQ(Given<NamesAndSpread>("x\nyyy\nx\nyyy\nzz\n").records_per_split(size).run().text(),
+              "a\tzz\t1\n");
   }
 }
 
@@ -264,6 +313,28 @@ TEST_F(SpillingAggregates, QuantilesShareTheirMemory_AndAFailedSpillIsFatal) {
   const std::string missing = scratch_ + "/missing";
   EXPECT_EQ(RunWithScratch<Ranks>(input, missing, 1 << 20), "a\t1\t1\t1\t1\n");
   EXPECT_THAT(RunWithScratch<Ranks>(input + "a,1\n", missing, 1 << 20),
+              HasSubstr("Fatal: cannot create a spill file"));
+}
+
+struct Tally : mr::Job<View, View> {
+  void map(View line, Emit& emit) { emit("a", line); }
+  using Reduce = mr::Histogram;
+};
+
+TEST_F(SpillingAggregates, Histogram_AddsUpTheCountsOfItsRuns) {
+  std::mt19937_64 random(1);
+  std::map<std::string, int> counts;
+  std::string input, expected;
+  for (int i = 0; i < 9000; ++i) {
+    const std::string value = std::to_string(random() % 1500) + std::string(random() % 2, '\0');
+    ++counts[value];
+    input += value + "\n";
+  }
+  for (const auto& [value, count] : counts)
+    expected += "a\t" + value + "\t" + std::to_string(count) + "\n";
+  for (const uint64_t task_memory : {1 << 10, 1 << 20, 1 << 30})
+    EXPECT_EQ(RunWithScratch<Tally>(input, scratch_, task_memory), expected);
+  EXPECT_THAT(RunWithScratch<Tally>(input, scratch_ + "/missing", 1 << 20),
               HasSubstr("Fatal: cannot create a spill file"));
 }
 

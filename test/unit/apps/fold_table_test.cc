@@ -188,6 +188,16 @@ TEST(FoldTable, FoldsAgain_AfterKeysThatNeverRepeat) {
   EXPECT_LT(map.Finish(), 60'000u);
 }
 
+TEST(FoldTable, WaitsForALongTask_IfKeysRepeatRarely) {
+  std::mt19937 random(1);
+  Map map(1 << 28);
+  for (int i = 0; i < 100'000; ++i) map.Add(std::to_string(random() % 800'000));
+  EXPECT_GT(map.written_records(), 90'000u);
+  for (int i = 0; i < 500'000; ++i) map.Add(std::to_string(random() % 10));
+  EXPECT_LT(map.Finish(), 300'000u);
+  EXPECT_EQ(map.kept_bytes(), 1u << 28);
+}
+
 // Each line has a key and a number.
 template <class V, class R>
 struct Numbers : mr::Job<std::pair<View, int16_t>, V> {
@@ -232,8 +242,22 @@ TEST(FoldTable, EachNamedReduceHasTheSameResultAsWithoutIt) {
   CheckState<float, mr::Sum>(reals);
   CheckState<double, mr::Mean>(reals);
   CheckState<double, mr::Top<3>>(reals);
+  CheckState<double, mr::Aggregates<mr::Count, mr::Sum, mr::Min, mr::Max, mr::Mean>>(reals);
   CheckState<int64_t, mr::Mean>({"9223372036854775807"});
   CheckState<mr::Decimal<9, 2>, mr::Sum>({"9999999.99"});
+}
+
+TEST(FoldTable, IsBypassed_WhileSumsAreTooWide) {
+  using Job = Numbers<double, mr::Sum>;
+  std::string input;
+  for (int i = 0; i < 20'000; ++i) input += "a,1.1e" + std::to_string(i % 4 * 30) + "\n";
+  mr::test::Options options;
+  options.records_per_split = 20'000;
+  const auto run = [&](const mr_job_def& def) {
+    return mr::test::Driver(def, options).run({{"a", input, ""}}).text();
+  };
+  EXPECT_EQ(run(Folding<Job>()), run(mr::test::DefOf<Job>()));
+  EXPECT_LT(Folding<Job>::folded_records, 500u);
 }
 
 }  // namespace fold_table

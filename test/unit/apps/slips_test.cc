@@ -288,11 +288,74 @@ TEST(Slips, IgnoredOperatorsAndMembers_AreNamed) {
   EXPECT_THAT(operators, HasSubstr("operator< of slips_test::Descending"));
   EXPECT_THAT(operators, testing::Not(HasSubstr("kCheckOperators")));
   EXPECT_THAT(WarningsOf(RunOn<Greatest<Unlinked, Cached>>("1\n2\n").run()),
-              HasSubstr("kCheckOperators = true`)"));
+              HasSubstr("could not check that operator< of slips_test::Unlinked agrees"));
   const std::string members = WarningsOf(RunOn<Greatest<Inherits, Repeats>>("1\n").run());
   EXPECT_THAT(members, HasSubstr("MR_KEY_FIELDS of slips_test::Inherits omits a member"));
   EXPECT_THAT(members, HasSubstr("slips_test::Repeats lists a member twice"));
 }
+
+struct LeastOrNull : mr::Job<mr::View, std::optional<int>> {
+  void map(View line, Emit& emit) {
+    emit(line.substr(0, 1), line.size() > 1 ? std::optional(line[1] - '0') : std::nullopt);
+  }
+  using Reduce = mr::Min;
+};
+
+TEST(Slips, MinThatPrefersNull_Warns) {
+  const auto result = RunOn<LeastOrNull>("a1\na\n").run();
+  EXPECT_EQ(result.text(), "a\t\n");
+  EXPECT_THAT(WarningsOf(result), HasSubstr("preferred a null"));
+  EXPECT_EQ(WarningsOf(RunOn<LeastOrNull>("a1\na2\nb\nb\n").run()), "");
+}
+
+struct NamesFile : mr::MapOnly {
+  mr::Param<std::string> place{"place", "where it reads the name"};
+  std::string name;
+  void ReadIn(View here) {
+    if (*place == here) name = task().input_name;
+  }
+  void setup(Task&) { ReadIn("setup"); }
+  void map(View, Out&) { ReadIn("map"); }
+  void finish(Out& out) {
+    ReadIn("finish");
+    out.line(name);
+  }
+};
+
+TEST(Slips, InputNameOutsideMap_Warns_UnlessItNamesTheOnlyFile) {
+  static mr::View second_file;
+  const auto warnings = [](const char* place, const char* second) {
+    second_file = second;
+    mr_job_def def = mr::test::DefOf<NamesFile>();
+    def.map = [](void* job, const mr_records* records, mr_sink* sink) {
+      mr_records more = *records;
+      more.input_name = mr::detail::ToBytes(second_file);
+      mr::test::DefOf<NamesFile>().map(job, records, sink);
+      return mr::test::DefOf<NamesFile>().map(job, &more, sink);
+    };
+    mr::test::Options options;
+    options.params["place"] = place;
+    return WarningsOf(mr::test::Driver(def, options).run({{"a", "1\n", ""}}));
+  };
+  EXPECT_EQ(warnings("map", "b"), "");
+  EXPECT_THAT(warnings("setup", "b"), HasSubstr("input_name in setup()"));
+  EXPECT_THAT(warnings("finish", "b"), HasSubstr("input_name in finish()"));
+  EXPECT_EQ(warnings("finish", "a"), "");
+}
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+#pragma GCC diagnostic ignored "-Wconversion"
+struct NarrowKey : mr::Job<int64_t, mr::None> {
+  void map(View line, Emit& emit) { emit(mr::to<int64_t>(line)); }
+  void reduce(int key, Values&, Out& out) { out.line(key); }
+};
+
+TEST(Slips, NarrowKeyParameter_WarnsOnlyOfAKeyThatDoesNotFit) {
+  EXPECT_EQ(WarningsOf(RunOn<NarrowKey>("1\n-2\n").run()), "");
+  EXPECT_THAT(WarningsOf(RunOn<NarrowKey>("5000000000\n").run()), HasSubstr("hold every key"));
+}
+#pragma GCC diagnostic pop
 
 template <class C, class R>
 struct Combined : Digits {

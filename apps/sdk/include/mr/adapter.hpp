@@ -15,6 +15,7 @@
 #include <mr/codec_check.hpp>
 #include <mr/detail/fold_states.hpp>
 #include <mr/detail/job_warnings.hpp>
+#include <mr/detail/watched_name.hpp>
 #include <mr/fields.hpp>
 
 namespace mr::detail {
@@ -131,10 +132,18 @@ class ScopeGuard {
 template <class T>
 struct Instance {
   explicit Instance(const mr_task* abi)
-      : task(abi), running(task), scope{&task}, guard(&scope), job() {
+      : input_name((kHasSetup<T> || kHasFinish<T>)&&abi->phase == MR_PHASE_MAP),
+        task(abi, &input_name.name()),
+        running(task),
+        scope{&task},
+        guard(&scope),
+        job() {
     current_scope = nullptr;
     job.BindTask(&task);
   }
+  WatchedName input_name;
+  std::optional<std::uint64_t> first_input;  // the hash of its name
+  bool has_several_inputs = false;
   Task task;
   RunningTask running;
   Scope scope;
@@ -175,7 +184,8 @@ struct Adapter {
       CheckDeclarations<T>();
       if constexpr (kHasSetup<T>) {
         if (self->is_reference_run && self->task.is_map) self->task.input_name = kNoInputName;
-        self->job.setup(self->task);
+        if (self->input_name.IsReadBy([self] { self->job.setup(self->task); }))
+          Warn(codes::kInputNameInSetup);
         self->task.input_name = {};
       }
       self->task.AddDeferredCounts();
@@ -226,9 +236,9 @@ struct Adapter {
     if constexpr (!std::is_empty_v<OperatorChecks<T>>)
       emit.SetObserver(&self.operator_checks, &OperatorChecks<T>::Observe);
     if constexpr (SendsPartials<T>) {
-      PartialSink<K, V, Sent<T>> partials(sink);
-      attach(partials.emit());
-      if (!is_text) emit.ForwardTo(&partials, &partials.Take);
+      TaggingSink<K, V, PartialsOf<T>> tagging(sink);
+      attach(tagging.emit());
+      if (!is_text) emit.ForwardTo(&tagging, &tagging.Take);
       body(emit);
     } else {
       body(emit);
@@ -265,6 +275,7 @@ struct Adapter {
                 [&](const typename T::Group& name, typename T::Values& values) {
                   [[maybe_unused]] Out out = self.OutTo(sink);
                   if constexpr (kHasReduce<T>) {
+                    if constexpr (ChecksEachKey<T>) CheckKeyFits<T>(name);
                     self.job.reduce(name, values, out);
                   } else if constexpr (Fold<typename T::Reduce, typename T::Value>) {
                     FoldReduce<T, typename T::Reduce>(name, values, out);
@@ -303,11 +314,11 @@ struct Adapter {
       self.task.abi()->where->record_data = nullptr;
       if constexpr (kMapOnly<T>) {
         Out out = self.OutTo(sink);
-        if constexpr (kHasFinish<T>) self.job.finish(out);
+        if constexpr (kHasFinish<T>) FinishMap(self, out);
       } else {
         if (self.task.is_map) {
           if constexpr (requires(T& t, typename T::Emit& e) { t.finish(e); }) {
-            WithEmit(self, sink, nullptr, [&](auto& emit) { self.job.finish(emit); });
+            WithEmit(self, sink, nullptr, [&](auto& emit) { FinishMap(self, emit); });
           }
           self.folds.Drain(sink);
         } else {
@@ -330,7 +341,14 @@ struct Adapter {
 
   static int Check(void* instance, mr_bytes lower, mr_bytes key, mr_bytes value) {
     return Guarded(instance, [&](Self&) {
-      CheckCodecs<typename T::Key, Sent<T>>(ToView(lower), ToView(key), ToView(value));
+      View bytes = ToView(value);
+      if constexpr (SendsPartials<T>) {
+        if (IsPartial(bytes))
+          return CheckCodecs<typename T::Key, Tagged<PartialsOf<T>>>(ToView(lower), ToView(key),
+                                                                     bytes);
+        bytes.remove_prefix(1);
+      }
+      CheckCodecs<typename T::Key, Sent<T>>(ToView(lower), ToView(key), bytes);
     });
   }
 
@@ -361,6 +379,11 @@ struct Adapter {
   }
 
  private:
+  static void FinishMap(Self& self, auto& emit) {
+    if (!self.has_several_inputs) return (void)self.job.finish(emit);
+    if (self.input_name.IsReadBy([&] { self.job.finish(emit); })) Warn(codes::kInputNameInFinish);
+  }
+
   // Not inlined, so that the job's loop has all registers to itself.
   template <class E>
   [[gnu::noinline]] static void MapToEmit(Self& self, const mr_records& in, E& emit) {
@@ -373,6 +396,11 @@ struct Adapter {
     mr_where& where = *task.abi()->where;
     task.input_name = ToView(in.input_name);
     task.input_tag = ToView(in.input_tag);
+    if constexpr (kHasFinish<T>) {
+      const std::uint64_t input = Hash(task.input_name);
+      if (!self.first_input) self.first_input = input;
+      self.has_several_inputs |= input != self.first_input;
+    }
     if constexpr (kFilter<T>) {
       KeepRows(self.job, in, task, emit.sink());
     } else if constexpr (kReadsRows<T>) {

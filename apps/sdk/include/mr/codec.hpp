@@ -35,6 +35,7 @@
 #include <vector>
 
 #include <mr/arena.hpp>
+#include <mr/detail/ieee.hpp>
 #include <mr/detail/short_text.hpp>
 #include <mr/types.hpp>
 
@@ -277,7 +278,7 @@ struct Codec<T> {
     // -0 and 0 are one key, and each NaN is the largest one.
     U u = std::bit_cast<U>(v);
     if (u == kSign) u = 0;
-    if (v != v) [[unlikely]]
+    if (detail::IsNan(v)) [[unlikely]]
       return detail::PutBits(to, static_cast<U>(~U{0}));
     return detail::PutBits(to, static_cast<U>(u ^ (AllIfSigned(u) | kSign)));
   }

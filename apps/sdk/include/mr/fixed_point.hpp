@@ -120,7 +120,7 @@ class Decimal {
       : Decimal(Unchecked(detail::Rescale(whole, 0, P, S))) {}
   // Rounds to S digits.
   explicit Decimal(double number) {
-    if (!(std::fabs(number) * static_cast<double>(kOne) <= 1.5e38))
+    if (detail::IsNan(number) || std::fabs(number) * static_cast<double>(kOne) > 1.5e38)
       detail::NotADecimal(std::to_string(number), P, S);
     *this = from_unscaled(detail::RoundedProduct(number, kOne));
   }
@@ -154,8 +154,9 @@ class Decimal {
   constexpr operator double() const {  // NOLINT(google-explicit-constructor)
     // Converting a 128-bit integer needs a library call.
     const auto low = static_cast<std::int64_t>(unscaled_);
-    return (low == unscaled_ ? static_cast<double>(low) : static_cast<double>(unscaled_)) /
-           static_cast<double>(kOne);
+    return detail::Quotient(
+        low == unscaled_ ? static_cast<double>(low) : static_cast<double>(unscaled_),
+        static_cast<double>(kOne));
   }
 
   constexpr Decimal operator-() const { return Unchecked(-unscaled_); }
@@ -223,7 +224,7 @@ class DecimalSum {
   D value() const { return D::Unchecked(rest_); }
   // An explicit fma: a * b + c would be fused on some processors only, changing the last digit.
   double real() const {
-    return std::fma(static_cast<double>(multiples_), double{D::Unchecked(kMax)}, double{value()});
+    return Fma(static_cast<double>(multiples_), double{D::Unchecked(kMax)}, double{value()});
   }
   template <class Put>
   void pass(Put put) const {

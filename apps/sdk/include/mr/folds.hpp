@@ -16,6 +16,7 @@
 #include <mr/detail/combiner_fit.hpp>
 #include <mr/detail/part_sums.hpp>
 #include <mr/detail/seen_values.hpp>
+#include <mr/detail/value_counts.hpp>
 #include <mr/order.hpp>
 #include <mr/rows.hpp>
 #include <mr/sums.hpp>
@@ -41,8 +42,8 @@ inline constexpr bool kMeans = false;
 template <LeavesCombiningToReduce J>
 inline constexpr bool kMeans<J> = std::is_same_v<typename J::Reduce, Mean>;
 
-// The same for mr::Aggregates, whose maps send partial results instead of values, unless one of the
-// aggregates has the base NeedsAllValues.
+// The same for mr::Aggregates, whose maps may send partial results instead of values, unless one of
+// the aggregates has the base NeedsAllValues.
 struct NeedsAllValues {};
 template <class R>
 inline constexpr bool kNeedsAllValues = std::is_base_of_v<NeedsAllValues, R>;
@@ -55,17 +56,12 @@ inline constexpr bool kHasPartials<Aggregates<R...>> = !(kNeedsAllValues<R> || .
 template <class J>
 concept SendsPartials = LeavesCombiningToReduce<J> && kHasPartials<typename J::Reduce>;
 
-// The type of the values that the job's maps send.
-template <class J>
-struct SentOf {
-  using type = std::conditional_t<kCounts<J>, std::uint64_t, typename J::Value>;
-};
 template <SendsPartials J>
-struct SentOf<J> {
-  using type = typename J::Reduce::template Partials<typename J::Value>;
-};
+using PartialsOf = typename J::Reduce::template Partials<typename J::Value>;
+
+// The type of the values that the maps of other jobs send.
 template <class J>
-using Sent = typename SentOf<J>::type;
+using Sent = std::conditional_t<kCounts<J>, std::uint64_t, typename J::Value>;
 
 // Whether the job has values, and a reduce that may read them.
 template <class J>
@@ -137,6 +133,26 @@ void FoldEachKey(typename J::Values& values, Fold fold) {
     });
   }
 }
+
+// Combines each key in a Total: add(total) takes the current record, and pass(key, total) emits the
+// result. But it emits the records unchanged if that is shorter: if the key has up to kFew of them,
+// or only some more and a wide sum.
+template <class J, class Total, std::size_t kFew = 1>
+void CombineInTotal(typename J::Values& values, auto& emit, auto add, auto pass) {
+  constexpr bool kMayBeWide = requires(Total total) { total.is_wide(); };
+  KeyBytes first[kMayBeWide ? std::max<std::size_t>(kFew, 16) : kFew];
+  FoldEachKey<J>(values, [&](View key, auto next) {
+    Total total;
+    std::size_t count = 0;
+    do {
+      if (count < std::size(first)) first[count].assign(values.encoded_value());
+      ++count;
+      add(total);
+    } while (next());
+    if (count > (IsWide(total) ? std::size(first) : kFew)) return pass(key, total);
+    for (std::size_t i = 0; i < count; ++i) emit.encoded(key, first[i].view());
+  });
+}
 }  // namespace detail
 
 // ---- folds: two V become one V ------------------------------------------------------------------
@@ -156,12 +172,16 @@ struct Sum {
     sum += v;
   }
 };
-// Least and greatest value in key order: NaN is greater than all numbers.
+// Least and greatest value in key order: NaN is greater than all numbers, and null is less.
 struct Min {
   static constexpr std::uint32_t kFold = MR_FOLD_MIN;
   template <class A, class V>
     requires(detail::HasCodec<V>())
   static void step(A& least, const V& v) {
+    if constexpr (detail::Optional<V>) {
+      if (v.has_value() != least.has_value() && detail::current_task != nullptr)
+        detail::current_task->WarnOften(detail::codes::kMinOfNull);
+    }
     if (detail::Before<V>(v, least)) least = v;
   }
 };
@@ -220,16 +240,14 @@ struct Mean {
                   "mr::Aggregates<mr::Mean>");
     Total<J> total;
     for (; !values.done(); values.advance()) total.add(values);
-    detail::Write<J>(out, group, total.sum.real() / static_cast<double>(total.count));
+    detail::Write<J>(out, group,
+                     detail::Quotient(total.sum.real(), static_cast<double>(total.count)));
   }
   template <class J>
     requires detail::kMeans<J> && kTakes<typename J::Value>
   static void combine(auto& values, auto& emit, Task&) {
-    detail::FoldEachKey<J>(values, [&](View key, auto next) {
-      Total<J> total;
-      do {
-        total.add(values);
-      } while (next());
+    const auto add = [&](Total<J>& total) { total.add(values); };
+    detail::CombineInTotal<J, Total<J>>(values, emit, add, [&](View key, Total<J>& total) {
       total.sum.pass([&](auto part) {
         using P = Part<typename J::Value>;
         Emit<typename J::Key, P>(emit.sink())
@@ -254,6 +272,7 @@ struct Mean {
       sum.add(decode<Wide>(bytes, unused));
       count += Count::Number(bytes.substr(sizeof(Wide)));
     }
+    bool is_wide() const { return detail::IsWide(sum); }
     typename detail::SumOf<Wide>::type sum;
     std::uint64_t count = 0;
   };
@@ -293,15 +312,17 @@ template <>
 struct First<0> : FirstValue {};
 using Last = LastValue;
 // How often each value occurs in the group: one line per distinct value, least first, as group TAB
-// value TAB count. Memory grows with the number of distinct values, so round numbers first if there
-// are many (mr::Histogram of v / 100 * 100).
+// value TAB count. Counts that exceed a share of --task-memory are sorted in the scratch directory.
 struct Histogram {
   template <class J>
   static void reduce(const auto& group, auto& values, Out& out, Task&) {
     using V = typename J::Value;
-    std::map<detail::Owned<V>, std::uint64_t, detail::InOrder<V>> counts;
-    for (; !values.done(); values.advance()) ++counts[detail::Own(values.value())];
-    for (const auto& [value, count] : counts) detail::Write<J>(out, group, std::pair(value, count));
+    detail::ValueCounts<V> counts;
+    for (; !values.done(); values.advance())
+      counts.Add(values.value(), values.encoded_value().size());
+    counts.Each([&](const auto& value, std::uint64_t count) {
+      detail::Write<J>(out, group, std::pair(value, count));
+    });
   }
 };
 // All values on one line, separated by Separator.
@@ -520,19 +541,18 @@ void FoldReduce(const typename J::Group& group, typename J::Values& values, Out&
 template <class J, class R>
 void FoldCombine(typename J::Values& values, typename J::Emit& emit) {
   using V = typename J::Value;
-  FoldEachKey<J>(values, [&](View key, auto next) {
-    if constexpr (ExactFold<R, V>) {
-      typename R::template Exact<V> sum;
-      do {
-        sum.add(values.value());
-      } while (next());
+  if constexpr (ExactFold<R, V>) {
+    const auto add = [&](auto& sum) { sum.add(values.value()); };
+    CombineInTotal<J, typename R::template Exact<V>>(values, emit, add, [&](View key, auto& sum) {
       sum.pass([&](const V& part) { emit.with_encoded_key(key, part); });
-    } else {
+    });
+  } else {
+    FoldEachKey<J>(values, [&](View key, auto next) {
       auto sum = Own(values.value());
       while (next()) R::step(sum, values.value());
       emit.with_encoded_key(key, sum);
-    }
-  });
+    });
+  }
 }
 
 }  // namespace detail

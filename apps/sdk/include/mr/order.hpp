@@ -45,7 +45,7 @@ bool Before(const A& a, const B& b) {
   if constexpr (!kStandardCodec<T>) {
     return encode<T>(a) < encode<T>(b);
   } else if constexpr (Real<T>) {
-    return a == a && (b != b || a < b);
+    return !IsNan(a) && (IsNan(b) || a < b);
   } else if constexpr (Text<T>) {
     return View(a) < View(b);
   } else if constexpr (kIsDesc<T>) {

@@ -56,8 +56,8 @@ class Aggregator<Aggregates<R>, T> : public Aggregator<R, T> {
 
 // The rounded product and its rounding error.
 inline std::pair<double, double> ExactProduct(double a, double b) {
-  const volatile double product = a * b;  // so that it is not fused with a later addition
-  return {double{product}, std::fma(a, b, -product)};
+  const double product = Opaque(Opaque(a) * Opaque(b));
+  return {product, Fma(a, b, -product)};
 }
 
 // With exact sums, n * sum(x * x) - sum(x) * sum(x) suffers no cancellation.
@@ -81,10 +81,13 @@ class Aggregator<Dispersion<kTakesRoot, kIsOfSample>, T> {
     const auto step = [&](std::size_t i) { return AddExactly(sums.second[i], next.second[i][0]); };
     return step(0) && step(1) && step(2);
   }
-  void add(const Partial& next) {
+  bool is_wide() const { return sums_[0].is_wide() || sums_[1].is_wide() || sums_[2].is_wide(); }
+  [[gnu::always_inline]] void add(const Partial& next) {
     count_ += next.first;
-    for (std::size_t i = 0; i < next.second.size(); ++i) {
-      for (const double term : next.second[i]) sums_[i].add(term);
+#pragma GCC unroll 3
+    for (std::size_t i = 0; i < 3; ++i) {
+      sums_[i].add(next.second[i][0]);
+      if (next.second[i][1] != 0) sums_[i].add(next.second[i][1]);
     }
   }
   Partial pass(auto put) {
@@ -95,11 +98,12 @@ class Aggregator<Dispersion<kTakesRoot, kIsOfSample>, T> {
   }
   auto result(const auto&) {
     const auto count = static_cast<double>(count_);
-    const double divisor = count * (count - (kIsOfSample ? 1 : 0));
-    double variance = divisor > 0 ? ScaledSquares() / divisor : kNan;
+    const double divisor = count * Opaque(count - (kIsOfSample ? 1 : 0));
+    const double scaled = divisor > 0 ? ScaledSquares() : kNan;
+    if (!IsFinite(scaled)) return OrNull<T>(divisor > 0, kNan);
     // The variance is negative only if squares have underflowed.
-    variance = std::isfinite(variance) ? std::max(variance, 0.0) : kNan;
-    return OrNull<T>(divisor > 0, kTakesRoot ? std::sqrt(variance) : variance);
+    const double variance = std::max(Quotient(scaled, divisor), 0.0);
+    return OrNull<T>(true, kTakesRoot ? std::sqrt(variance) : variance);
   }
 
  private:
@@ -115,12 +119,15 @@ class Aggregator<Dispersion<kTakesRoot, kIsOfSample>, T> {
     };
     for (RealSum<double>* squares : {&sums_[1], &sums_[2]})
       squares->pass([&](double term) { add_product(term, static_cast<double>(count_)); });
-    if (!std::isfinite(total.value())) return kNan;
-    std::vector<double> terms;
-    sums_[0].pass([&terms](double term) { terms.push_back(term); });
-    for (const double a : terms) {
-      for (const double b : terms) add_product(-a, b);
-    }
+    if (!IsFinite(total.value())) return kNan;
+    // The squares are finite, so the sum has fewer than 2,100 bits, and each term takes 53 of them.
+    double terms[40];
+    std::size_t count = 0;
+    sums_[0].pass([&](double term) {
+      for (std::size_t i = 0; i < count; ++i) add_product(-2 * term, terms[i]);
+      add_product(-term, term);
+      terms[count++] = term;
+    });
     return total.value();
   }
 
@@ -137,7 +144,7 @@ class QuantileInput {
   void add(const Partial& next) {
     if (!next.first) return;
     ++count_;
-    if (std::isnan(next.second)) {
+    if (IsNan(next.second)) {
       ++nans_;
     } else {
       numbers_.Add(next.second);
@@ -149,15 +156,16 @@ class QuantileInput {
   double Select() {
     const Uint128 position = Uint128{count_ - 1} * kNumerator;
     const auto rank = static_cast<std::size_t>(position / kDenominator);
-    const double share = static_cast<double>(position % kDenominator) / kDenominator;
+    const double share =
+        Quotient<double>(static_cast<double>(position % kDenominator), kDenominator);
     constexpr double kNan = std::numeric_limits<double>::quiet_NaN();  // NaN sorts last
     const std::size_t next_rank = rank + (share > 0 ? 1 : 0);
     if (next_rank >= count_ - nans_) return kNan;
     const auto [low, high] = numbers_.At(rank, next_rank);
     if (low == high) return low;
-    if (std::isinf(low) && std::isinf(high)) return kNan;
+    if (!IsFinite(low) && !IsFinite(high)) return kNan;
     // Unlike high - low, this cannot overflow. The explicit fma rounds alike on all processors.
-    return std::clamp(std::fma(high, share, low * (1 - share)), low, high);
+    return std::clamp(Fma(high, share, low * Opaque(1 - share)), low, high);
   }
 
  private:

@@ -135,9 +135,13 @@ inline void AddToCounter(std::int64_t& total, std::int64_t by, const auto& name)
 
 // Other threads may call count() and log().
 class Task : public detail::PlanMembers<void> {
+  View own_input_name_;
+
  public:
-  explicit Task(const mr_task* abi)
-      : job_id(detail::ToView(abi->job_id)),
+  // `name`: where to keep input_name, or null.
+  explicit Task(const mr_task* abi, View* name = nullptr)
+      : input_name(name != nullptr ? *name : own_input_name_),
+        job_id(detail::ToView(abi->job_id)),
         job_name(detail::ToView(abi->job_name)),
         worker_name(detail::ToView(abi->worker_name)),
         job_dir(detail::ToView(abi->job_dir)),
@@ -152,7 +156,7 @@ class Task : public detail::PlanMembers<void> {
   Task& operator=(const Task&) = delete;
 
   // The current record, in map(). Empty or 0 elsewhere.
-  View input_name;                       // absolute path of the input file
+  View& input_name;                      // absolute path of the input file
   View input_tag;                        // TAG of -I TAG=PATH
   std::uint64_t record_no = 0;           // within this task's split, from 0
   std::uint64_t record_offset() const {  // of the record's first byte in the (decompressed) file
@@ -234,6 +238,11 @@ class Task : public detail::PlanMembers<void> {
     return value;
   }
 
+  // For the SDK: reports a diagnostic that has no arguments. It is cheap to repeat.
+  void WarnOften(const detail::codes::Code& code) {
+    if (std::exchange(last_warning_, &code) != &code) *cell("warning", code.code) = 1;
+  }
+
   // For the SDK. Cells are written without a lock, so the counts of other threads wait until the
   // task's own thread calls AddDeferredCounts().
   [[gnu::cold, gnu::noinline]] void DeferCount(const detail::TaskLock&, View group, View name,
@@ -291,6 +300,7 @@ class Task : public detail::PlanMembers<void> {
   Cell cells_[kCellsMax];  // the first few, to make count() in map() cheap
   std::size_t cell_count_ = 0;
   Arena names_;  // of the cells
+  const detail::codes::Code* last_warning_ = nullptr;
   const void* const thread_ = detail::ThisThread();
   DeferredCount* deferred_ = nullptr;  // guarded by TaskLock, like its memory
   Arena deferred_memory_;

@@ -202,7 +202,7 @@ void WriteJson(const T& v, W&& write) {
     v.write_to(write);
   } else if constexpr (std::is_floating_point_v<T>) {
     // JSON has neither infinity nor NaN.
-    if (v - v == T{}) {
+    if (IsFinite(v)) {
       WriteText(v, write);
     } else {
       write(View("null"));

@@ -325,10 +325,10 @@ class ColumnBuilder {
         Copy(values_.Extend(width_), cell.bytes.data(), width_);
         return width_;
       case Kind::kReal: {
-        const double real =
-            cell.kind == Kind::kReal
-                ? cell.real
-                : static_cast<double>(cell.number) / static_cast<double>(PowerOfTen(cell.scale));
+        const double real = cell.kind == Kind::kReal
+                                ? cell.real
+                                : Quotient(static_cast<double>(cell.number),
+                                           static_cast<double>(PowerOfTen(cell.scale)));
         return width_ == 4 ? values_.Add(static_cast<float>(real)) : values_.Add(real);
       }
       case Kind::kDecimal:

@@ -10,6 +10,7 @@
 #include <cfloat>
 #include <limits>
 
+#include <mr/detail/ieee.hpp>
 #include <mr/types.hpp>
 
 namespace mr::detail {
@@ -125,7 +126,7 @@ template <class T>
                                        1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14};
   const bool is_exact = sizeof(T) == 8 ? digits >> 53 == 0 : digits >> 24 == 0 && decimals <= 10;
   if (!is_exact) return false;
-  const T magnitude = static_cast<T>(digits) / static_cast<T>(kPowers[decimals]);
+  const T magnitude = Quotient(static_cast<T>(digits), static_cast<T>(kPowers[decimals]));
   value = is_negative ? -magnitude : magnitude;
   return true;
 }

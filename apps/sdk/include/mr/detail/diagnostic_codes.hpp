@@ -97,11 +97,19 @@ inline constexpr Code kLettersDropped{"MR3432",
     "tasks that dropped letters beyond ASCII from words (-P words=unicode keeps them, and "
     "-P words=ascii ends this warning)"};
 inline constexpr Code kInputNameInSetup{"MR3433",
-    "map tasks that read input_name or input_tag in setup(), where they are empty (read "
-    "them in map())"};
+    "map tasks that read input_name in setup(), where it is empty (read it in map())"};
 inline constexpr Code kInputNameInFinish{"MR3434",
-    "map tasks that read input_name or input_tag in finish(), where they describe only the "
-    "last of several files (read them in map(), and keep them with your totals)"};
+    "map tasks that read input_name in finish(), where it names only the last of several "
+    "files (read it in map(), and keep it with your totals)"};
+inline constexpr Code kMinOfNull{"MR3435",
+    "tasks in which mr::Min preferred a null to a value (mr::Aggregates<mr::Min> skips "
+    "nulls)"};
+inline constexpr Code kOperatorUnchecked{"MR3436",
+    "tasks that could not check that operator{} of {} agrees with the listed members, "
+    "which Millrace compares instead (make it constexpr, or declare `static constexpr bool "
+    "kCheckOperators = true`)"};
+inline constexpr Code kOnlyNumberUnread{"MR3437",
+    "mappers that did not read their only number (if the command needs it, use xargs)"};
 
 inline constexpr const Code* kAll[] = {
     &kCsvFormulas,
@@ -138,6 +146,9 @@ inline constexpr const Code* kAll[] = {
     &kLettersDropped,
     &kInputNameInSetup,
     &kInputNameInFinish,
+    &kMinOfNull,
+    &kOperatorUnchecked,
+    &kOnlyNumberUnread,
 };
 // clang-format on
 

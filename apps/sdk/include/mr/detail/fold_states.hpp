@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <new>
 #include <type_traits>
 #include <utility>
 
@@ -91,6 +92,7 @@ class MeanState : public StateOfValues<V> {
     return is_exact;
   }
   void Write(auto put) const {
+    if (count_ == 1) return put(static_cast<V>(terms_[0]));
     put(Mean::Part<V>(terms_[0], count_));
     if (terms_.size() > 1 && terms_.back() != 0) put(Mean::Part<V>(terms_.back(), 0));
   }
@@ -122,26 +124,67 @@ class TopState : public StateOfValues<V> {
   std::size_t count_ = 1;
 };
 
-// For mr::Aggregates with the partial results P. V is the job's Value, or P.
+// For mr::Aggregates with the partial results P. V is the job's Value, or Tagged<P>.
 template <class P, class V>
 class PartialsState {
  public:
   using Value = V;
   static constexpr bool kRunsUserCode = false;
-  static std::size_t SentBytes(const V& value) { return Codec<P>::size(PartialsOf(value), true); }
-  explicit PartialsState(const V& value) : partials_(PartialsOf(value)) {}
-  [[gnu::always_inline]] bool Add(const V& value) { return partials_.Step(PartialsOf(value)); }
-  void Write(auto put) const { put(partials_.Expanded()); }
+  static std::size_t SentBytes(const V& value) { return Codec<V>::size(value, true) + !kIsTagged; }
+  explicit PartialsState(const V& value) : partials_(Convert(value)) {}
+  [[gnu::always_inline]] bool Add(const V& value) { return partials_.Step(Convert(value)); }
+  void Write(auto put) const { put(Tagged<P>(true, partials_.Expanded())); }
 
  private:
-  [[gnu::always_inline]] static P PartialsOf(const V& value) {
-    if constexpr (std::is_same_v<P, V>) {
-      return value;
+  static constexpr bool kIsTagged = std::is_same_v<V, Tagged<P>>;
+  [[gnu::always_inline]] static P Convert(const V& value) {
+    if constexpr (kIsTagged) {
+      return value.second;
     } else {
       return P::Of(value);
     }
   }
   typename P::Compact partials_;
+};
+
+// The same for large partial results: it holds the first values of a key unfolded.
+template <class P, class V>
+class DeferredPartialsState {
+  using Folded = PartialsState<P, V>;
+
+ public:
+  using Value = V;
+  static constexpr bool kRunsUserCode = false;
+  static constexpr bool kDefersFolding = true;
+  static std::size_t SentBytes(const V& value) { return Folded::SentBytes(value); }
+  explicit DeferredPartialsState(const V& value) { new (&held_[0]) V(value); }
+  [[gnu::always_inline]] bool Add(const V& value) {
+    if (held_count_ == 0) return folded_.Add(value);
+    if (held_count_ == std::size(held_)) return FoldHeld(value);
+    new (&held_[held_count_++]) V(value);
+    return true;
+  }
+  void Write(auto put) const {
+    if (held_count_ == 0) folded_.Write(put);
+    for (std::size_t i = 0; i < held_count_; ++i) put(Tagged<V>(false, held_[i]));
+  }
+
+ private:
+  [[gnu::noinline]] bool FoldHeld(const V& value) {
+    Folded all(held_[0]);
+    for (std::size_t i = 1; i <= std::size(held_); ++i) {
+      if (!all.Add(i < std::size(held_) ? held_[i] : value)) return false;
+    }
+    new (&folded_) Folded(all);
+    held_count_ = 0;
+    return true;
+  }
+
+  union {
+    V held_[kValuesPerPartial<P, V>];
+    Folded folded_;
+  };
+  std::uint8_t held_count_ = 1;  // 0 once the values are folded
 };
 
 template <class R>
@@ -155,9 +198,13 @@ auto ChooseFoldState() {
   constexpr bool kIsNative = kCounts<J> || kHasNativeFold<C, V>;
   constexpr bool kHasCacheableKeys = kReadsRows<J> || kReadsTags<J> || IsPlain<typename J::Key>();
   if constexpr (SendsPartials<J>) {
-    using P = Sent<J>;
-    if constexpr (PlainValue<P>)
-      return std::type_identity<PartialsState<P, std::conditional_t<PlainValue<V>, V, P>>>();
+    using P = PartialsOf<J>;
+    if constexpr (ConvertsEachValue<P, V>) {
+      return std::type_identity<PartialsState<P, Tagged<P>>>();
+    } else if constexpr (PlainValue<P> && PlainValue<V>) {
+      return std::type_identity<std::conditional_t<
+          kValuesPerPartial<P, V> == 1, PartialsState<P, V>, DeferredPartialsState<P, V>>>();
+    }
   } else if constexpr (!PlainValue<V> || (kIsNative && !kHasCacheableKeys)) {
     return;  // the host reads text keys in place, and the plugin compiles faster
   } else if constexpr (kCounts<J> || (std::is_same_v<C, Unique> && kIsNative)) {

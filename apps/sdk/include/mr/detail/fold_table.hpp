@@ -50,6 +50,7 @@ class CombinePhase {
 //   kRunsUserCode    whether Add() may crash, and false from it means an error
 //   Write(put)       calls put(x) with the value of each record that replaces the values
 //   SentBytes(value) the size of the value in a record that is not folded
+//   kDefersFolding   optional: a key must repeat several times before the table saves a record
 template <class K, class State>
 class FoldTable : public FoldQueue<K, typename State::Value> {
   using Value = typename State::Value;
@@ -86,6 +87,10 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
   // If fewer than one in kFewHits records were folded, the next records bypass the table.
   static constexpr std::size_t kFewHits = 8;
   static constexpr std::size_t kBypassedPerTried = 32;
+  // They also do if more than one in kFewHits hits restarts its state, as with wide sums.
+  static constexpr std::size_t kRestartsJudged = 256;
+  static constexpr std::size_t kAwaitedRecordsMax = 8 << 20;
+  static constexpr std::size_t kPatience = requires { State::kDefersFolding; } ? 8 : 1;
 
   static bool MayFold(const mr_sink* sink) {
     return sink->size > offsetof(mr_sink, may_fold) && sink->may_fold != 0;
@@ -116,6 +121,10 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
     if (lookups > 0) LookUp(lookups, count);
     this->cache_.Adapt(count, lookups, BudgetOf(sink));
     if (const std::size_t done = FoldAll(count, sink); done < count) GiveUp(done, count, sink);
+    if (restarts_ > kRestartsJudged && restarts_ > (records_ - table_.count()) / kFewHits) {
+      records_to_bypass_ = kBypassedPerTried * records_;
+      Evict(sink);
+    }
     KeepRoom(sink);
   }
 
@@ -173,8 +182,9 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
       if constexpr (State::kRunsUserCode) phase.ShowKey(table_.key_at(entry));
       if (!state.Add(this->values_[i])) [[unlikely]] {
         if (State::kRunsUserCode) return i;
+        ++restarts_;
         Write(table_.key_at(entry), state, sink);
-        state = State(this->values_[i]);
+        new (&state) State(this->values_[i]);
       }
     }
     return count;
@@ -197,9 +207,14 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
   }
   [[gnu::noinline, gnu::cold]] void MakeRoom(mr_sink* sink) {
     const auto grow = [&] { return table_.Grow(Queue::kRecordsMax, Queue::kAllKeysBytesMax); };
-    if (GrowthPays() && grow()) return;
+    const std::size_t keys = EstimateRareKeys();
+    if (keys == 0 && GrowthPays() && grow()) return;
     if (HasFewHits()) records_to_bypass_ = kBypassedPerTried * records_;
-    if (!std::exchange(has_evicted_, true)) ReturnSpareMemory(sink);
+    // The task may end before its keys repeat, so the table waits until it proves long.
+    if (keys > 0) records_to_bypass_ = std::min(keys / 4 * kPatience, kAwaitedRecordsMax);
+    const bool may_grow_later =
+        keys > 0 && keys / 2 / table_.count() < table_.budget() / table_.bytes();
+    if (!std::exchange(has_evicted_, true) && !may_grow_later) ReturnSpareMemory(sink);
     Evict(sink);
     if (!grow()) records_to_bypass_ = SIZE_MAX;
   }
@@ -214,6 +229,16 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
 
   bool HasFewHits() const { return records_ - table_.count() < records_ / kFewHits; }
 
+  // Among N equally frequent keys, n records have n * n / (2 * N) hits. Returns N if the first
+  // table that outgrows the cache has had rare hits, and otherwise 0. Keys that repeat in a long
+  // cycle have had none.
+  std::size_t EstimateRareKeys() const {
+    const std::size_t hits = records_ - table_.count();
+    if (has_evicted_ || table_.bytes() < kCachedBytes || hits < 4 || hits >= records_ / 32)
+      return 0;
+    return records_ * records_ / (2 * hits);
+  }
+
   // If equal keys are neighbours, a small table finds them all, so only hits in the older half of
   // the entries count. Among N equally frequent keys, n entries have had n * n / (4 * N) such hits.
   // Growth pays if the budget holds about half of N.
@@ -224,7 +249,7 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
   }
 
   [[gnu::noinline]] void Evict(mr_sink* sink) {
-    records_ = old_hits_ = 0;
+    records_ = old_hits_ = restarts_ = 0;
     this->cache_.Clear();
     this->cache_.Pause();  // each record that bypasses the table needs its key
     table_.TakeAll(
@@ -246,6 +271,7 @@ class FoldTable : public FoldQueue<K, typename State::Value> {
   void* own_memory_ = nullptr;
   std::size_t records_ = 0;   // since the last eviction
   std::size_t old_hits_ = 0;  // since the last eviction
+  std::size_t restarts_ = 0;  // the same, for states that could not hold an exact sum
 };
 
 }  // namespace mr::detail

@@ -139,7 +139,8 @@ class JobDef : public JobTable {
     }
     if constexpr (kMeans<T>) def_.value_encoding = Keep(Joined({"mean of ", def_.value_type}));
     if constexpr (SendsPartials<T>)
-      def_.value_encoding = Keep(Joined({def_.combine_name, " of ", def_.value_type}));
+      def_.value_encoding =
+          Keep(Joined({def_.combine_name, " of ", def_.value_type, ", version 2"}));
     if constexpr (kCounts<T>) {
       def_.value_encoding = "count";
       def_.fold = MR_FOLD_SUM;

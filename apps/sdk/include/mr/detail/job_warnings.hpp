@@ -110,7 +110,7 @@ template <class T>
 concept MayCallEqual = HasEqual<T> && MayCall<T, std::equal_to<>>;
 
 // Returns true after a warning that an operator of T, or of a struct in it, contradicts the order
-// of the encoded bytes. kGroups: equal objects are expected to form a group.
+// of the encoded bytes, or cannot be checked. kGroups: equal objects are expected to form a group.
 template <class T, bool kGroups>
 bool WarnOfOperators([[maybe_unused]] const T& a, [[maybe_unused]] const T& b) {
   if constexpr (!HasOwnComparison<T>()) {
@@ -121,20 +121,21 @@ bool WarnOfOperators([[maybe_unused]] const T& a, [[maybe_unused]] const T& b) {
     return a && b && WarnOfOperators<Element<T>, kGroups>(*a, *b);
   } else {
     if constexpr (Fields<T>) {
-      bool reorders = HasLess<T>, merges = kGroups && HasEqual<T> && MayInspect<T>;
-      if constexpr (MayCallLess<T>) reorders = Before<T>(a, b) && b < a;
-      if constexpr (kGroups && MayCallEqual<T>) merges = Before<T>(a, b) && a == b;
-      if (reorders || merges) {
-        const bool is_unchecked = reorders ? !MayCallLess<T> : !MayCallEqual<T>;
-        Warn(codes::kOperatorIgnored,
-             {reorders ? "<" : "==", Demangle(typeid(T).name()),
-              is_unchecked && OwnFields<T>
-                  ? "to test that the operator agrees, declare `static constexpr bool "
-                    "kCheckOperators = true`"
-                  : "reorder or normalise them, reverse one with mr::Desc, or group by "
-                    "mr::First<N>"});
+      const auto warn = [](const codes::Code& code, View name, auto... advice) {
+        Warn(code, {name, Demangle(typeid(T).name()), advice...});
         return true;
+      };
+      constexpr View kAdvice =
+          "reorder or normalise them, reverse one with mr::Desc, or group by mr::First<N>";
+      if constexpr (MayCallLess<T>) {
+        if (Before<T>(a, b) && b < a) return warn(codes::kOperatorIgnored, "<", kAdvice);
       }
+      if constexpr (kGroups && MayCallEqual<T>) {
+        if (Before<T>(a, b) && a == b) return warn(codes::kOperatorIgnored, "==", kAdvice);
+      }
+      if (HasLess<T> && !MayCallLess<T>) return warn(codes::kOperatorUnchecked, "<");
+      if (kGroups && HasEqual<T> && MayInspect<T> && !MayCallEqual<T>)
+        return warn(codes::kOperatorUnchecked, "==");
     }
     const auto in_parts = []<std::size_t... I>(const auto& x, const auto& y,
                                                std::index_sequence<I...>) {
@@ -242,6 +243,21 @@ class PartitionCheck {
 template <class J>
 concept MayTearGroups = kHasPartition<J> && !kMapOnly<J>;
 
+// A reduce() that takes a narrower integer than the key is right as long as each key fits.
+template <class J>
+using KeyParameter = std::remove_pointer_t<decltype(DataParameter(&J::reduce))>;
+template <class J>
+concept CombineNarrows = NarrowsData<decltype(&J::combine), typename J::Group>;
+template <class J>
+concept ChecksEachKey =
+    std::is_integral_v<typename J::Group> && std::is_integral_v<KeyParameter<J>> &&
+    NarrowsGroup<J> && !CombineNarrows<J>;
+template <class J>
+void CheckKeyFits(typename J::Group key) {
+  if (std::cmp_not_equal(+static_cast<KeyParameter<J>>(key), +key))
+    Warn(codes::kParameterNarrows, {"key"});
+}
+
 // The checks that need no records. Call it at the start of each task.
 template <class J>
 void CheckDeclarations() {
@@ -257,7 +273,7 @@ void CheckDeclarations() {
     if constexpr (FoldsIntoCopy<J>) Warn(codes::kStepDropsValues);
     if constexpr (StepReturnsOutput<J> && !FoldsIntoCopy<J>) Warn(codes::kStepResultIgnored);
     if constexpr (NarrowsValue<J>) Warn(codes::kParameterNarrows, {"value"});
-    if constexpr (NarrowsGroup<J>) Warn(codes::kParameterNarrows, {"key"});
+    if constexpr (NarrowsGroup<J> && !ChecksEachKey<J>) Warn(codes::kParameterNarrows, {"key"});
     if constexpr (HasWrongCombiner<J>) {
       Warn(codes::kCombinerNotRun, {Demangle(typeid(typename J::Combine).name())});
     } else if constexpr (kHasCombine<J> && ReduceNeeds<J, GroupFacts::kEveryValue>) {

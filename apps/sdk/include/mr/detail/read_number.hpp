@@ -18,6 +18,8 @@
 #include <string_view>
 #include <type_traits>
 
+#include <mr/detail/ieee.hpp>
+
 namespace mr::reading {
 
 using View = std::string_view;
@@ -215,7 +217,7 @@ std::from_chars_result RealFromCharsWithLibc(View text, T& value) {
   } else {
     nearest = std::strtold(plain.c_str(), nullptr);
   }
-  if (__builtin_isinf(nearest) || (nearest == 0 && !is_zero))
+  if (!detail::IsFinite(nearest) || (nearest == 0 && !is_zero))
     return {in.rest().data(), std::errc::result_out_of_range};
   value = is_negative ? -nearest : nearest;
   return {in.rest().data(), std::errc()};

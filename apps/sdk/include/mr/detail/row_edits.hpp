@@ -14,6 +14,7 @@
 
 #include <mr/mr_abi.h>
 #include <mr/detail/csv_fields.hpp>
+#include <mr/detail/ieee.hpp>
 #include <mr/detail/json_column.hpp>
 
 namespace mr::editing {
@@ -220,8 +221,11 @@ class LineEditor {
   }
 
   void AppendReal(double real) {
-    if (real - real != 0) {
-      return AppendQuoted(real > 0 ? "Infinity" : real < 0 ? "-Infinity" : "NaN", result_);
+    if (!detail::IsFinite(real)) {
+      return AppendQuoted(detail::IsNan(real) ? "NaN"
+                          : real > 0          ? "Infinity"
+                                              : "-Infinity",
+                          result_);
     }
     char digits[32];
     char* const end = std::to_chars(digits, digits + sizeof digits, real).ptr;

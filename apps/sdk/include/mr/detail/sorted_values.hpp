@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A plugin that includes this file may have any licence.
 
-// An external merge sort of one group's values, for quantiles and distinct counts.
+// An external merge sort of one group's values, for quantiles, distinct counts and histograms.
 #pragma once
 
 #include <algorithm>
@@ -20,6 +20,12 @@ namespace mr::detail {
 // Resets the task's timeout. A message would stay on display after the group has ended.
 inline void ReportProgress() {
   if (current_task != nullptr) current_task->status("");
+}
+
+// The memory for the values of a group, beyond which they go to the scratch directory.
+inline std::size_t GroupMemoryBytes() {
+  if (current_task == nullptr || current_task->scratch_dir.empty()) return SIZE_MAX;
+  return current_task->memory_budget() / 8;
 }
 
 // Like std::partition, but without a branch that depends on the values.
@@ -134,7 +140,7 @@ class SpillFile {
   // After any exception other than Fatal, --skip-bad-records could leave out the group.
   [[noreturn, gnu::cold]] static void Fail(View verb) {
     const View reason = std::strerror(errno);
-    throw Fatal(Joined({"cannot ", verb, " a spill file for a quantile or distinct count in ",
+    throw Fatal(Joined({"cannot ", verb, " a spill file for the values of a group in ",
                         current_task->scratch_dir, ": ", reason,
                         "; make room in the scratch directory, or raise --task-memory"}));
   }
@@ -148,7 +154,7 @@ class SpillFile {
 };
 
 // The values of one group. T is std::string or trivially copyable. Without a scratch directory, as
-// in mr::test, all values stay in memory. Add() must not follow At() or CountDistinct().
+// in mr::test, all values stay in memory. Add() must not follow a call that reads the values.
 template <class T, class Less, bool kDropsRepeats>
 class SortedValues {
  public:
@@ -180,11 +186,15 @@ class SortedValues {
   }
   std::uint64_t CountDistinct() {
     static_assert(kDropsRepeats);
-    if (!file_) return Sort();
-    MergeDownTo(FanIn());
     std::uint64_t count = 0;
-    MergeLastRuns(runs_, [&count](const T&) { ++count; });
+    Each([&count](const T&) { ++count; });
     return count;
+  }
+  // Calls put(value) in order. Call it only once.
+  void Each(auto put) {
+    if (!file_) return (void)std::for_each_n(data_, Sort(), put);
+    MergeDownTo(FanIn());
+    MergeLastRuns(runs_, put);
   }
 
  private:
@@ -194,12 +204,10 @@ class SortedValues {
 
   static std::size_t HeapBytes(const std::string& text) { return text.capacity() + 16; }
 
-  // All holders together get an eighth of --task-memory. A share has equal parts for the array,
-  // for the bytes of any strings, and for the previous array or the buffers of a merge.
+  // Each holder's share has equal parts for the array, for the bytes of any strings, and for the
+  // previous array or the buffers of a merge.
   std::size_t LimitBytes() const {
-    if (current_task == nullptr || current_task->scratch_dir.empty()) return SIZE_MAX;
-    return std::max<std::size_t>(current_task->memory_budget() / 8 / holders_ / (kIsText ? 3 : 2),
-                                 SpillFile::kBlockBytes);
+    return std::max(GroupMemoryBytes() / holders_ / (kIsText ? 3 : 2), SpillFile::kBlockBytes);
   }
   std::size_t FanIn() const {
     return std::clamp<std::size_t>(limit_bytes_ / (SpillFile::kBlockBytes + 2 * longest_), 2, 64);

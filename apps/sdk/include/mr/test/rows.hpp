@@ -313,7 +313,7 @@ class JsonOfArrays {
     return value;
   }
   static std::string Real(auto value) {
-    if (value - value == 0) return json_text(value);
+    if (mr::detail::IsFinite(value)) return json_text(value);
     return value != value ? "\"NaN\"" : value > 0 ? "\"Infinity\"" : "\"-Infinity\"";
   }
   static std::string Scalar(View format, const ArrowArray& array, std::int64_t i) {

@@ -5,6 +5,11 @@ ROWS = {
     "rounded-fraction": ("MR3303",
         "tasks in which a fraction of JSON lost digits as a float (declare its column as "
         "Decimal)"),
+    "input-name-in-setup": ("MR3433",
+        "map tasks that read input_name in setup(), where it is empty (read it in map())"),
+    "input-name-in-finish": ("MR3434",
+        "map tasks that read input_name in finish(), where it names only the last of several "
+        "files (read it in map(), and keep it with your totals)"),
     "value-converted": ("MR3501",
         "{}. Set keep_value_types = True in the class, or False to accept this"),
     "class-mistake": ("MR3502",
