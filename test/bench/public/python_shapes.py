@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import startup
-from shapes import Shape
+from shapes import FUNCTIONS, SPREAD_FUNCTIONS, Shape
 
 TYPES = {
     **dict.fromkeys(("int", "id", "long"), "int"),
@@ -22,9 +22,13 @@ TYPES = {
     "money": "pa.decimal128(15, 2)",
 }
 SOURCE = """import heapq, statistics, millrace{imports}
+def variance(column):
+    mean = statistics.fmean(column)
+    return statistics.fmean([(float(value) - mean) ** 2 for value in column])
 def apply(name, column):
     column = [value for value in column if value is not None]
-    functions = {{"sum": sum, "min": min, "max": max, "mean": statistics.fmean}}
+    functions = {{"sum": sum, "min": min, "max": max, "mean": statistics.fmean,
+                 "var_pop": variance, "stddev_pop": lambda column: variance(column) ** 0.5}}
     return functions[name](column) if column else None
 class Shape(millrace.{base}):
     columns = {columns}
@@ -52,7 +56,7 @@ def shown(types: dict[str, str]) -> str:
 
 def grouping_body(shape: Shape, result: list[str], by_rows: bool) -> str:
     functions = shape.functions if shape.kind == "aggregates" else ["sum"] * len(shape.values)
-    named = ", ".join(f"millrace.{each.title()}" for each in functions)
+    named = ", ".join(f"millrace.{FUNCTIONS[each]}" for each in functions)
     plain = f"*map(apply, {functions}, zip(*values))"
     reduce, rows = {
         "aggregates": (f"Aggregates(millrace.Count, {named})", f"[(len(values), {plain})]"),
@@ -84,7 +88,8 @@ def source_of(shape: Shape, by_rows: bool) -> str:
     if shape.kind == "aggregates":
         result = keys | {"n": "int"}
         for function, (name, kind) in zip(shape.functions, values.items()):
-            result[name] = "float" if function == "mean" else kind.replace("(15", "(38")
+            is_real = function == "mean" or function in SPREAD_FUNCTIONS
+            result[name] = "float" if is_real else kind.replace("(15", "(38")
     elif shape.kind == "median":
         result["v0"] = "float"
     if shape.kind == "join":
