@@ -38,6 +38,7 @@ class Run final : public Listener {
   // `place` returns where these bytes end, for the message if the command fails on them.
   template <class F>
   void Feed(View bytes, F place) {
+    if (first_lines_ < 2) first_lines_ += std::count(bytes.begin(), bytes.end(), '\n');
     const bool read_before = reads_;
     if (reads_) reads_ = child_.Write(bytes);
     if (reads_) return;
@@ -53,8 +54,11 @@ class Run final : public Listener {
   void Finish(bool gets_numbers = false) {
     const Descriptor unread = gets_numbers ? child_.ReopenInput() : Descriptor();
     const int status = child_.Finish();
-    if (char byte = 0; gets_numbers && (!reads_ || ::read(unread.get(), &byte, 1) > 0))
-      task_.count("warning", mr::detail::codes::kNumbersUnread.code, 1);
+    if (char byte = 0; gets_numbers && (!reads_ || ::read(unread.get(), &byte, 1) > 0)) {
+      namespace codes = mr::detail::codes;
+      const auto& found = first_lines_ == 1 ? codes::kOnlyNumberUnread : codes::kNumbersUnread;
+      task_.count("warning", found.code, 1);
+    }
     errors_.End([this](View line) { OnErrorLine(line); });
     if (not_read_ > 0) task_.count("stream", "records_not_read", not_read_);
     if (child_.left_behind())
@@ -189,7 +193,8 @@ class Run final : public Listener {
   std::string status_;
   std::chrono::steady_clock::time_point next_beat_{};
   std::chrono::steady_clock::time_point silent_since_ = std::chrono::steady_clock::now();
-  std::int64_t not_read_ = 0;  // lines, about: some may wait in the pipe
+  std::int64_t not_read_ = 0;       // lines, about: some may wait in the pipe
+  std::ptrdiff_t first_lines_ = 0;  // of the input; counting stops once there are two
   bool reads_ = true;
   Child child_;  // last: it calls the others
 };

@@ -201,8 +201,12 @@ class StreamBase : public mr::Job<View, View> {
   void AppendRecord(View key, View value, std::string& out) const {
     out.append(key);
     if (!value.empty() || *hadoop_output) reducer_separator_.AppendTo(out);
-    out.append(value) += '\n';
+    if (value != kEmptyValue) out.append(value);
+    out += '\n';
   }
+
+  // Stands for an empty value that follows a separator. No real value contains a line end.
+  static constexpr View kEmptyValue = "\n";
 
   Separator separator_ = '\t';
   Separator reducer_separator_ = '\t';
@@ -229,6 +233,8 @@ class StreamJob : public StreamBase {
     order_.Prepare(separator_, key_separator_);
     // A new parameter would change the recipe of every job, even with its default value.
     drops_returns_ = Variable("MR_STREAM_LINE_ENDS") == "lf";
+    keeps_separators_ =
+        Variable("MR_STREAM_EMPTY_VALUES") == "keep" && *reducer == Reducer::kCommand;
   }
 
   void map(View block, Emit& emit) {
@@ -333,8 +339,13 @@ class StreamJob : public StreamBase {
       lines_.Add(bytes, [this](View line) { OnMappedLine(line); });
     }
   }
+  std::pair<View, View> CutRecord(View line, std::uint32_t fields, const Separator& at) const {
+    const auto [key, value] = CutKey(line, fields, at);
+    const bool is_marked = keeps_separators_ && value.empty() && key.size() < line.size();
+    return {key, is_marked ? kEmptyValue : value};
+  }
   void OnMappedLine(View line) {
-    const auto [key, value] = CutKey(line, *key_fields, separator_);
+    const auto [key, value] = CutRecord(line, *key_fields, separator_);
     if (!value.empty()) {
       has_value_ = true;
     } else if (key.size() < line.size()) {
@@ -355,7 +366,7 @@ class StreamJob : public StreamBase {
         *partitioner == Partitioner::kKeyFields || order_.PartitionsByPartOf(*key_fields);
     std::size_t line_count = 0;
     const auto emit = [&](View line) {
-      const auto [key, value] = CutKey(line, fields, reducer_separator_);
+      const auto [key, value] = CutRecord(line, fields, reducer_separator_);
       if (!may_change_keys && ++line_count <= kCheckedLines && !gathering_.Contains(key))
         mr::detail::Warn(mr::detail::codes::kCombinerChangedKey);
       (*emit_)(order_.Key(key, line), value);
@@ -398,6 +409,7 @@ class StreamJob : public StreamBase {
   }
 
   bool drops_returns_ = false;  // the mapper gets LF instead of CR LF
+  bool keeps_separators_ = false;
   Separator input_separator_ = '\t';
   Separator mapper_separator_ = '\t';
   Emit* emit_ = nullptr;  // of the current call, as is out_

@@ -73,6 +73,8 @@ void ExpandStrict(const Settings& settings, std::string_view release, RunOptions
   // A mapper then gets the same text as with --input-format lines, but still in blocks.
   if (RunsCommands(options.plugin) && !settings.Has("input-format"))
     config.code.environment.emplace("MR_STREAM_LINE_ENDS", "lf");
+  if (RunsCommands(options.plugin) && NumbersOf(release) >= NumbersOf("0.5"))
+    config.code.environment.emplace("MR_STREAM_EMPTY_VALUES", "keep");
 }
 
 }  // namespace

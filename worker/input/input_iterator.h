@@ -75,6 +75,9 @@ struct IterationOptions {
   std::function<void(std::string_view path, std::string_view cause)> warn = [](auto, auto) {};
 };
 
+// The warning for a cause that IterationOptions::warn has received.
+wire::Diagnostic DiagnoseMember(std::string_view cause);
+
 // Streams that stay readable, in any order and on any thread, through `env`.
 struct StreamSample {
   std::shared_ptr<Env> env;

@@ -38,6 +38,7 @@ struct LastFooter {
 
 thread_local LastFooter last_footer;
 thread_local uint64_t started_row_groups = 0;  // of all files
+thread_local bool saw_legacy_value = false;    // since the last batch
 
 // Until EndOpening(), reads through last_footer.
 class FooterCachingFile final : public ForwardingFile {
@@ -74,6 +75,23 @@ class FooterCachingFile final : public ForwardingFile {
 bool HasListColumn(const table::Column& column) {
   return column.kind == table::Kind::kList || column.kind == table::Kind::kMap ||
          std::ranges::any_of(column.children, HasListColumn);
+}
+
+// Whether an array, or one inside it, has a date or a timestamp before 1900.
+bool HasEarlyTime(const table::Column& column, const ArrowArray& array) {
+  for (int64_t i = 0; i < array.n_children; ++i) {
+    if (HasEarlyTime(column.children[i], *array.children[i])) return true;
+  }
+  const bool is_date = column.kind == table::Kind::kDate;
+  if (!is_date && column.kind != table::Kind::kTimestamp) return false;
+  constexpr int64_t kFirstDayOf1900 = -25'567;
+  const int64_t bound = kFirstDayOf1900 * (is_date ? 1 : 86'400 * table::TicksPerSecond(column));
+  for (int64_t at = array.offset; at < array.offset + array.length; ++at) {
+    const int64_t value = is_date ? table::LoadValue<int32_t>(array.buffers[1], at)
+                                  : table::LoadValue<int64_t>(array.buffers[1], at);
+    if (value < bound && !table::IsNullAt(array, at)) return true;
+  }
+  return false;
 }
 
 // Depends only on the footer and the job, so all splits of a file get the same answer.
@@ -231,6 +249,8 @@ class ParquetRows final : public TableReader {
     batch.stored_columns = &stored_columns_;
     Convert(batch, bad, bad,
             deleted_ ? deleted_->Within(next_row_, count) : std::vector<uint32_t>());
+    if (std::exchange(saw_legacy_value, false) && HasEarlyTime(reader_->selected(), batch.stored))
+      table::legacy_value.is_found = true;
     next_row_ += count;
     rows_done_ += count;
     if (rows_done_ < rows_total_)
@@ -308,7 +328,7 @@ OpenedTable OpenReader(FormatTag<wire::FileFormat::kParquet>, const TableInput& 
   if (magic != "PAR1" && (magic != "PARE" || config.reading.skip_header > 0)) return nullptr;
   MR_ASSIGN_OR_RETURN(const uint64_t size, CheckSameInput(split.file, *file, stat, false));
   // Conditions may exclude the rows with such values, and then the result is right.
-  const auto warn = +[] { table::legacy_value.is_found = true; };
+  const auto warn = +[] { saw_legacy_value = true; };
   MR_ASSIGN_OR_RETURN(
       auto reader,
       table::ParquetReader::Open(*file, size, memory, config.reading.where.empty() ? nullptr : warn,

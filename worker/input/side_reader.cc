@@ -140,7 +140,7 @@ class SideTableReader {
 
  private:
   void Warn(std::string_view /*path*/, std::string_view cause) {
-    context_.Warn(wire::Diagnose<"doubtful-members">(cause));
+    context_.Warn(DiagnoseMember(cause));
   }
 
   Status Select(TableReader& reader, const std::optional<table::Column>& declared) const {

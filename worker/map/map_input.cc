@@ -103,8 +103,11 @@ void WarnOfRawFile(AttemptContext& context, const mr_bytes& file) {
       wire::TermOf(code.plugin_build, wire::term::kKeys) != "string" ||
       wire::TermOf(code.plugin_build, wire::term::kValues) != "string")
     return;
-  context.Warn(wire::Diagnose<"raw-bytes">(
-      kind, is_archive ? "add --members '*')" : "save them as UTF-8 without a byte order mark)"));
+  const std::string_view remedy =
+      is_archive ? "add --members '*')" : "save them as UTF-8 without a byte order mark)";
+  context.Warn(is_archive || head.starts_with(kUtf8Mark)
+                   ? wire::Diagnose<"unconverted-file">(kind, remedy)
+                   : wire::Diagnose<"raw-bytes">(kind, remedy));
 }
 
 }  // namespace
@@ -173,7 +176,7 @@ Attempted<void> MapInput::MapStreams(const Target& target, const wire::Split& sp
   if ((def_.flags & MR_JOB_CSV_ROWS) != 0) options.reads_rows = true;
   options.warn = [this](std::string_view path, std::string_view cause) {
     Warn("mr.doubtful_members", StrCat("input file ", Printable(path, 4096), " ", cause));
-    context_.Warn(wire::Diagnose<"doubtful-members">(cause));
+    context_.Warn(DiagnoseMember(cause));
   };
   InputIterator streams(prefetch_, {split}, config_, std::move(options));
   while (!limit_.IsReached(split.file.tag)) {

@@ -155,7 +155,7 @@ case_links_and_names() {
   tar -C d -Pczf a.tgz a hard soft $'\xe4' ../up
   job 0 wordcount a.tgz
   gives one 2 three 1 two 1
-  tells 'left out as a link'
+  tells 'left out as a link.*MR3328'
   expect 0 mr cat a.tgz --members '*'
   tells 'a.tgz!/soft is left out as a link'
   mkdir many && seq 600000 | split -l 1000 - many/ && cp -al many links

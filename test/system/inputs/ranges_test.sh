@@ -53,6 +53,9 @@ case_unread_numbers() {
   says 'left numbers unread.*: 2'
   expect 0 "${stream[@]}" --map 'xargs -n 1 echo'
   ! grep unread err.txt || fail 'xargs reads all numbers'
+  expect 1 "${stream[@]}" --map 'echo' --strict 0.5
+  expect 0 "${stream[@]}" --map 'echo' --strict 0.5 --split-lines 1
+  says MR3437
 }
 
 # save_job LINE…: writes job.py, whose class has these lines.

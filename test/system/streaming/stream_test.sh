@@ -321,6 +321,12 @@ case_python() {
   says 'ZeroDivisionError'
 }
 
+case_strict_mode_keeps_the_separator_before_an_empty_value() {
+  printf 'a\t1\nb\t\nc\n' >in.tsv
+  expect 0 stream in.tsv -o out -r 1 --map cat --combine cat --reduce cat --strict 0.5
+  same out/part-r-00000 in.tsv
+}
+
 case_warns_of_likely_mistakes() {
   printf 'a\t1e+05\nb\t\n' >odd.tsv
   expect 0 stream odd.tsv -o odd -r 1 --map cat --combine 'tr a c' --reduce cat --sort-fields -k2,2n \

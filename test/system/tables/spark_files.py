@@ -113,10 +113,13 @@ class Calendars(unittest.TestCase):
 
     def test_conditions_may_exclude_values_that_cannot_be_converted(self):
         arguments = stored(legacy("CET"), value=[INSTANT, EARLY_TIME]), "--where=value>2000-01-01"
-        self.assertIn("legacy calendar", mr("cat", *arguments).stderr)
+        self.assertNotIn("legacy", mr("cat", *arguments).stderr)
         part, messages = run(COPY, *arguments)
         self.assertEqual(printed(part), ["2026-01-31T10:00:00Z"])
-        self.assertRegex(messages, r"legacy\s+calendar")
+        self.assertNotIn("legacy", messages)
+        arguments = arguments[0], "--where=value<2000-01-01"
+        self.assertIn("legacy calendar", mr("cat", *arguments).stderr)
+        self.assertRegex(run(COPY, *arguments)[1], r"legacy\s+calendar")
 
     def test_the_result_of_a_python_filter(self):
         for time in {}, {"at": [NAIVE]}:

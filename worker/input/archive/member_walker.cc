@@ -14,9 +14,12 @@
 #include "common/output/archive_kind.h"
 #include "common/output/directory_kinds.h"
 #include "common/wire/check_job.h"
+#include "common/wire/diagnose.h"
 
 namespace mr::worker {
 namespace {
+
+constexpr std::string_view kLeftOut = "is left out ";
 
 constexpr uint64_t kBufferedMemberBytes = 4u << 20;  // a larger member is streamed
 
@@ -251,15 +254,15 @@ Result<bool> MemberWalker::TakeEntry(const std::string& name, const Place& place
   wire::InputFile& file = member_.file;
   const bool is_table = wire::ReadsTables(reading) && !reading.files_as_rows;
   const auto skip = [&](std::string_view cause) {
-    options_.warn(file.path, cause);
+    options_.warn(file.path, StrCat(kLeftOut, cause));
     return false;
   };
   if (sought_.empty() && HasSkippedUnderscore(patterns_, name))
-    return skip("is left out for a leading '_'; --members can name it");
-  if (place.number == 0) return skip("is left out as a link or a device");
+    return skip("for a leading '_'; --members can name it");
+  if (place.number == 0) return skip("as a link or a device");
   const bool may_be_stray = reads_rows_ && !IsSpelledOut(patterns_, BaseName(name));
   if (may_be_stray && wire::FormatByName(OriginalOfLeftover(name)))
-    return skip("is left out as a backup or an unfinished download");
+    return skip("as a backup or an unfinished download");
   if (is_table && !wire::ParsePartitionPath(ParentPath(name)).empty())
     return RefuseMember(file.path, "has a partition column, which archives cannot provide");
   if (place.copies > 1) options_.warn(file.path, "repeats a name; each copy is read");
@@ -272,7 +275,7 @@ Result<bool> MemberWalker::TakeEntry(const std::string& name, const Place& place
   member->archive = input_;
   MR_ASSIGN_OR_RETURN(member->content, OpenContent(place));
   if (may_be_stray && IsDatasetCompanion(env_, file.path))
-    return skip("is left out because it only describes a data set");
+    return skip("because it only describes a data set");
   return true;
 }
 
@@ -328,6 +331,11 @@ Result<std::unique_ptr<ReadableFile>> MemberWalker::OpenContent(const Place& pla
   }
   MR_ASSIGN_OR_RETURN(std::string content, ReadStoredHead(*file, size));
   return std::make_unique<FetchedFile>(path, stat, std::move(content));
+}
+
+wire::Diagnostic DiagnoseMember(std::string_view cause) {
+  return cause.starts_with(kLeftOut) ? wire::Diagnose<"members-skipped">(cause)
+                                     : wire::Diagnose<"doubtful-members">(cause);
 }
 
 }  // namespace mr::worker
