@@ -247,6 +247,21 @@ TEST(FoldTable, EachNamedReduceHasTheSameResultAsWithoutIt) {
   CheckState<mr::Decimal<9, 2>, mr::Sum>({"9999999.99"});
 }
 
+struct Pairs : mr::Job<View, std::pair<double, int16_t>> {
+  void map(View line, Emit& emit) {
+    const auto f = mr::fields(line, ',');
+    const auto number = mr::to<double>(f[1]);
+    emit(f[0], {number / 7, std::abs(number) < 1000 ? 1 : number < 0 ? -30'000 : 30'000});
+  }
+  using Reduce = mr::Sum;
+};
+
+TEST(FoldTable, SumsOfPartsAreTheSameAsWithoutIt) {
+  CompareWithoutTable(mr::test::DefOf<Pairs>(), Folding<Pairs>(),
+                      {"1e-30", "1e20", "1e308", "inf"});
+  EXPECT_GT(Folding<Pairs>::folded_records, 1000u);
+}
+
 TEST(FoldTable, IsBypassed_WhileSumsAreTooWide) {
   using Job = Numbers<double, mr::Sum>;
   std::string input;

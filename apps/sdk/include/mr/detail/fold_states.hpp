@@ -81,6 +81,44 @@ class SumState : public StateOfValues<V> {
   SumTerms<Term> terms_;
 };
 
+// For mr::Sum of an array, pair or tuple of doubles and integers.
+template <class V>
+class PartSumsState : public StateOfValues<V> {
+ public:
+  explicit PartSumsState(const V& value) : sums_(value) {}
+  [[gnu::always_inline]] bool Add(const V& value) {
+    return AddParts(value, std::make_index_sequence<std::tuple_size_v<V>>());
+  }
+  void Write(auto put) const {
+    put(sums_);
+    if (lost_ != V{}) put(lost_);
+  }
+
+ private:
+  template <class T>
+  [[gnu::always_inline]] static bool AddPart(T& sum, [[maybe_unused]] T& lost, T value) {
+    if constexpr (Real<T>) {
+      return AddToPair(sum, lost, value);
+    } else {
+      return !__builtin_add_overflow(sum, value, &sum);
+    }
+  }
+  template <std::size_t... I>
+  [[gnu::always_inline]] bool AddParts(const V& value, std::index_sequence<I...>) {
+    V sums = sums_, lost = lost_;
+    if (!(AddPart(std::get<I>(sums), std::get<I>(lost), std::get<I>(value)) && ...)) return false;
+    sums_ = sums;
+    lost_ = lost;
+    return true;
+  }
+
+  V sums_, lost_{};  // lost_: the rounding errors of the doubles
+};
+template <class... T>
+consteval bool AreDoublesOrIntegers(const std::tuple<T...>*) {
+  return ((std::is_same_v<T, double> || Integer<T>)&&...);
+}
+
 // For mr::Mean.
 template <class V>
 class MeanState : public StateOfValues<V> {
@@ -210,8 +248,12 @@ auto ChooseFoldState() {
   } else if constexpr (kCounts<J> || (std::is_same_v<C, Unique> && kIsNative)) {
     return std::type_identity<CountState<V, Sent<J>>>();
   } else if constexpr (ExactFold<C, V>) {
-    if constexpr (std::is_same_v<C, Sum> && !SummedByParts<V>)
+    if constexpr (std::is_same_v<C, Sum> && !SummedByParts<V>) {
       return std::type_identity<SumState<V>>();
+    } else if constexpr (std::is_same_v<C, Sum>) {
+      if constexpr (AreDoublesOrIntegers(static_cast<const Parts<V>*>(nullptr)))
+        return std::type_identity<PartSumsState<V>>();
+    }
   } else if constexpr (Fold<C, V>) {
     return std::type_identity<StepState<C, V>>();
   } else if constexpr (kMeans<J> && std::is_arithmetic_v<V>) {
