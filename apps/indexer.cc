@@ -3,16 +3,19 @@
 // -P full_path=true). Words are the same as in wordcount.
 #include <mr/mr.hpp>
 
+#include "word_splitter.hpp"
+
 // The file is part of the key. So files arrive sorted, Dedup drops duplicates early, and no set is
 // needed in memory.
 struct Indexer : mr::Job<std::tuple<mr::View, mr::View>, mr::None, mr::First<1>> {
   static constexpr const char* kHelp = "lists the files in which each word occurs";
   using Input = mr::Blocks;
   mr::Param<bool> full_path{"full_path", "show the full paths of files", false};
+  WordSplitter splitter;
 
   void map(View text, Emit& emit) {
     const View file = *full_path ? task().input_name : mr::base_name(task().input_name);
-    for (View word : mr::words(text)) emit({word, file});
+    splitter.ForEach(text, [&](View word) { emit({word, file}); });
   }
   using Combine = mr::Dedup;
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Writes unicode_table.hpp and unicode_forms.hpp, from Debian's package unicode-data.
+"""Writes the Unicode tables of the corpus tools and the SDK, from Debian's package unicode-data.
 
-usage: make_unicode_table.py /usr/share/unicode DIRECTORY
+usage: make_unicode_table.py /usr/share/unicode APPS
 
-The tables are committed, because a new version of Unicode changes the signatures of some documents.
+APPS is the directory apps of the source tree. The tables are committed, because a new version of
+Unicode changes the words and the signatures of some documents.
 """
 
 import itertools
@@ -14,21 +15,24 @@ from pathlib import Path
 
 # No letter or digit has a higher code point.
 END = 0x32400
+CODE_POINTS = 0x110000
 ZERO_WIDTH_SPACE = 0x200B
 # Must agree with CharacterKind and kMaxFoldedBytes in unicode.hpp.
 SEPARATOR, LETTER, DIGIT, UNSPACED, IGNORED, SPACE = range(6)
 MAX_FOLDED_BYTES = 8
 # The line breaking classes of scripts without spaces: ideographs, kana, and South East Asia.
 UNSPACED_CLASSES = ("ID", "CJ", "NS", "SA")
+# The properties in the SDK's table, from the lowest bit up.
+PROPERTIES = ("kLetter", "kMark", "kCased", "kCaseIgnorable", "kHasLower")
 
 
-def records(path: Path) -> Iterator[tuple[int, list[str]]]:
+def records(path: Path, end: int = END) -> Iterator[tuple[int, list[str]]]:
     """Yields each code point that the file lists, with its fields."""
     for line in path.read_text(encoding="utf-8").splitlines():
         codes, *fields = (field.strip() for field in line.partition("#")[0].split(";"))
         if codes:
             first, _, last = codes.partition("..")
-            for code in range(int(first, 16), min(int(last or first, 16) + 1, END)):
+            for code in range(int(first, 16), min(int(last or first, 16) + 1, end)):
                 yield code, fields
 
 
@@ -121,16 +125,20 @@ def wrap(items: Iterable[str], width: int) -> Iterator[str]:
     yield line
 
 
-def run_lines(values: list[int], digits: int) -> str:
-    """For each run of equal values: its first code point, and the value in that many digits."""
-    firsts = (next(run) for _, run in itertools.groupby(range(END), values.__getitem__))
-    lines = wrap((f"0x{code:x}{values[code]:0{digits}x}, " for code in firsts), 97)
+def number_lines(numbers: Iterable[str]) -> str:
+    lines = wrap((f"{number}, " for number in numbers), 97)
     return "\n".join(f"    {line.rstrip()}" for line in lines)
 
 
-def string_lines(entries: Iterable[str]) -> str:
-    lines = wrap(entries, 66)  # some characters are two columns wide
-    return "\n".join(f'    "{line}"' for line in lines)
+def run_lines(values: list[int], digits: int) -> str:
+    """For each run of equal values: its first code point, and the value in that many digits."""
+    firsts = (next(run) for _, run in itertools.groupby(range(END), values.__getitem__))
+    return number_lines(f"0x{code:x}{values[code]:0{digits}x}" for code in firsts)
+
+
+def string_lines(entries: Iterable[str], width: int = 66) -> str:
+    """The default width allows for characters that are two columns wide."""
+    return "\n".join(f'    "{line}"' for line in wrap(entries, width))
 
 
 def decomposition_lines(codes: Iterable[int], replacements: dict[int, list[int]]) -> str:
@@ -138,7 +146,59 @@ def decomposition_lines(codes: Iterable[int], replacements: dict[int, list[int]]
     return string_lines(text + "|" for text in texts)
 
 
-def write_header(path: Path, version: str, declarations: str) -> None:
+def share_blocks(values: list[int]) -> tuple[list[int], list[int]]:
+    """Cuts the values into blocks of 64. Returns each block's number, and the distinct blocks."""
+    numbers: dict[tuple[int, ...], int] = {}
+    blocks = (tuple(values[at : at + 64]) for at in range(0, len(values), 64))
+    index = [numbers.setdefault(block, len(numbers)) for block in blocks]
+    return index, list(itertools.chain.from_iterable(numbers))
+
+
+def sdk_declarations(directory: Path) -> str:
+    categories = list(records(directory / "extracted/DerivedGeneralCategory.txt", CODE_POINTS))
+    derived = list(records(directory / "DerivedCoreProperties.txt", CODE_POINTS))
+    characters = records(directory / "UnicodeData.txt", CODE_POINTS)
+    lower = {code: int(fields[12], 16) for code, fields in characters if fields[12]}
+    members: list[Iterable[int]] = [
+        (code for code, fields in categories if fields[0].startswith("L")),
+        (code for code, fields in categories if fields[0].startswith("M")),
+        (code for code, fields in derived if fields[0] == "Cased"),
+        (code for code, fields in derived if fields[0] == "Case_Ignorable"),
+        lower,
+    ]
+    properties = [0] * CODE_POINTS
+    for bit, codes in enumerate(members):
+        for code in codes:
+            properties[code] |= 1 << bit
+    rows, properties = share_blocks(properties)
+    pages, rows = share_blocks(rows)
+    firsts = (next(run) for _, run in itertools.groupby(lower, lambda code: lower[code] - code))
+    bits = (f"inline constexpr unsigned {name} = {1 << i};\n" for i, name in enumerate(PROPERTIES))
+    return f"""\
+{"".join(bits)}
+// A trie. A page has 64 rows, and a row has 64 code points. Equal pages and rows are stored once.
+inline constexpr std::uint8_t kPages[] = {{
+{number_lines(map(str, pages))}
+}};
+inline constexpr std::uint16_t kRows[] = {{
+{number_lines(map(str, rows))}
+}};
+// Each character is '0' plus the properties of one code point.
+inline constexpr char kProperties[] =
+{string_lines((chr(ord("0") + each) for each in properties), 92)};
+
+// From `first` on, the characters with kHasLower are equally far from their simple lower case.
+struct LowerRun {{
+  char32_t first, lower;
+}};
+inline constexpr LowerRun kLowerRuns[] = {{
+{number_lines(f"{{0x{code:x}, 0x{lower[code]:x}}}" for code in firsts)}
+}};"""
+
+
+def write_header(
+    path: Path, version: str, declarations: str, namespace: str = "corpus::unicode_table"
+) -> None:
     text = f"""\
 // Generated by make_unicode_table.py from the Unicode Character Database {version}. Do not edit.
 // The data is copyright Unicode, Inc.: https://www.unicode.org/license.txt
@@ -146,14 +206,15 @@ def write_header(path: Path, version: str, declarations: str) -> None:
 
 #include <cstdint>
 
-namespace corpus::unicode_table {{
+namespace {namespace} {{
 
 // clang-format off
 {declarations}
 // clang-format on
 
-}}  // namespace corpus::unicode_table
+}}  // namespace {namespace}
 """
+    path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text, encoding="utf-8")
 
 
@@ -172,7 +233,7 @@ def main() -> None:
     )
     classes = [database.combining_class.get(code, 0) for code in range(END)]
     write_header(
-        target / "unicode_table.hpp",
+        target / "corpus/unicode_table.hpp",
         version,
         f"""\
 // All code points from this one on are separators.
@@ -189,7 +250,7 @@ inline constexpr char kFolds[] =
 {string_lines(folds)};""",
     )
     write_header(
-        target / "unicode_forms.hpp",
+        target / "corpus/unicode_forms.hpp",
         version,
         f"""\
 // Runs of code points of one canonical combining class, which is the last two hexadecimal digits.
@@ -205,6 +266,12 @@ inline constexpr char kDecompositions[] =
 // express.
 inline constexpr char kCompounds[] =
 {decomposition_lines(sorted(compounds), database.compatible)};""",
+    )
+    write_header(
+        target / "sdk/include/mr/detail/unicode_properties.hpp",
+        version,
+        sdk_declarations(directory),
+        "mr::detail::unicode",
     )
 
 

@@ -1,11 +1,12 @@
-// Decodes UTF-8, and looks characters up in the committed Unicode table. No result depends on the
-// locale or on a library's version.
+// Looks characters up in the committed Unicode table. No result depends on the locale or on a
+// library's version.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <iterator>
+#include <mr/detail/unicode.hpp>
 #include <string_view>
 #include <vector>
 
@@ -25,33 +26,8 @@ enum class CharacterKind : std::uint8_t {
 
 inline constexpr std::size_t kMaxFoldedBytes = 8;
 
-struct Utf8Character {
-  char32_t code = 0;
-  std::uint32_t bytes = 0;
-};
-
-// Decodes the character at `at`, which must be before `end`. A byte that begins no well-formed
-// sequence is U+FFFD, with a length of 1.
-inline Utf8Character DecodeUtf8(const char* at, const char* end) {
-  const auto byte = [at](int i) -> char32_t { return static_cast<unsigned char>(at[i]); };
-  const auto follows = [&](int i) { return end - at > i && (byte(i) & 0xc0) == 0x80; };
-  const char32_t lead = byte(0);
-  if (lead < 0x80) return {lead, 1};
-  if (lead >= 0xc2 && follows(1)) {
-    if (lead < 0xe0) return {(lead & 0x1f) << 6 | (byte(1) & 0x3f), 2};
-    if (follows(2)) {
-      const char32_t rest = (byte(1) & 0x3f) << 6 | (byte(2) & 0x3f);
-      if (lead < 0xf0) {
-        const char32_t code = (lead & 0x0f) << 12 | rest;
-        if (code >= 0x800 && (code < 0xd800 || code > 0xdfff)) return {code, 3};
-      } else if (follows(3)) {
-        const char32_t code = (lead & 0x0f) << 18 | rest << 6 | (byte(3) & 0x3f);
-        if (code >= 0x10000 && code <= 0x10ffff) return {code, 4};
-      }
-    }
-  }
-  return {0xfffd, 1};
-}
+using mr::detail::DecodeUtf8;
+using mr::detail::Utf8Character;
 
 // Calls take(char32_t, std::string_view) for each entry of a table of decompositions.
 template <class Take>

@@ -445,7 +445,7 @@ Result<RunOptions> ReadRunOptions(Env& env, const Settings& settings,
   MR_RETURN_IF_ERROR(ReadSizingOptions(settings, options));
   MR_ASSIGN_OR_RETURN(config.code.environment, ReadEnvironment(settings));
   AdaptInlineInput(config);
-  MR_RETURN_IF_ERROR(ReadWarningOptions(settings, options));
+  MR_RETURN_IF_ERROR(ReadWarningOptions(env, settings, options));
   MR_RETURN_IF_ERROR(wire::ReadSecrets(settings.All("secret")));  // fail before any stage runs
   for (const std::string& name : settings.All("secret")) config.code.environment.erase(name);
   MR_RETURN_IF_ERROR(ReadSideFiles(env, settings, config));

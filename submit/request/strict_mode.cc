@@ -7,6 +7,7 @@
 
 #include "common/base/local_conventions.h"
 #include "common/base/strings.h"
+#include "common/io/paths.h"
 #include "common/options/job_options.h"
 #include "common/wire/diagnostic.h"
 #include "common/wire/key_types.h"
@@ -47,7 +48,30 @@ bool RunsCommands(const std::string& plugin) {
          wire::IsStreamingJob(named.job);
 }
 
-void ExpandStrict(const Settings& settings, std::string_view release, RunOptions& options) {
+// Whether PLUGIN[:JOB] is the bundled wordcount or indexer, and not a user's plugin of that name.
+bool SplitsWords(Env& env, const std::string& plugin) {
+  const std::string programs = ProgramDirectory().value_or("/");
+  const Result<std::string> path =
+      FindPlugin(env, env.Exists(plugin) ? plugin : ParsePluginReference(plugin).plugin, programs);
+  if (!path) return false;
+  const std::string file = RealPath(*path);
+  return std::ranges::any_of(PluginFolders(programs), [&](const std::string& folder) {
+    return file == RealPath(JoinPath(folder, "wordcount.so")) ||
+           file == RealPath(JoinPath(folder, "indexer.so"));
+  });
+}
+
+// The last value of a parameter wins, and --like copies the default value, auto.
+void ChooseUnicodeWords(std::vector<std::string>& params) {
+  std::string_view chosen = "words=auto";
+  for (const std::string& param : params) {
+    if (param.starts_with("words=")) chosen = param;
+  }
+  if (chosen == "words=auto") params.emplace_back("words=unicode");
+}
+
+void ExpandStrict(Env& env, const Settings& settings, std::string_view release,
+                  RunOptions& options) {
   wire::JobConfig& config = options.config;
   for (const wire::DiagnosticRow& row : wire::DiagnosticRows()) {
     if (row.kind == wire::DiagnosticClass::kMayBeWrong && row.can_be_denied() &&
@@ -73,11 +97,19 @@ void ExpandStrict(const Settings& settings, std::string_view release, RunOptions
   // A mapper then gets the same text as with --input-format lines, but still in blocks.
   if (RunsCommands(options.plugin) && !settings.Has("input-format"))
     config.code.environment.emplace("MR_STREAM_LINE_ENDS", "lf");
+  if (NumbersOf(release) < NumbersOf("0.5")) return;
+  bool splits_words = SplitsWords(env, options.plugin);
+  if (splits_words) ChooseUnicodeWords(options.params);
+  for (StageOptions& stage : options.then) {
+    // ":JOB" is a job of the previous stage's plugin.
+    if (!stage.plugin.starts_with(':')) splits_words = SplitsWords(env, stage.plugin);
+    if (splits_words) ChooseUnicodeWords(stage.params);
+  }
 }
 
 }  // namespace
 
-Status ReadWarningOptions(const Settings& settings, RunOptions& options) {
+Status ReadWarningOptions(Env& env, const Settings& settings, RunOptions& options) {
   MR_RETURN_IF_ERROR(CheckCodes(settings, "allow"));
   MR_RETURN_IF_ERROR(CheckCodes(settings, "deny"));
   MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("strict").option));
@@ -86,7 +118,7 @@ Status ReadWarningOptions(const Settings& settings, RunOptions& options) {
   MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("round-seeds").option));
   if (settings.Has("round-seeds")) options.own_round_seeds = settings.Get("round-seeds") == "own";
   if (const std::string release = settings.Get("strict", "off"); release != "off")
-    ExpandStrict(settings, release, options);
+    ExpandStrict(env, settings, release, options);
   wire::DiagnosticPolicy& policy = options.config.faults.warnings;
   std::erase_if(policy.denied, [&](const std::string& code) { return policy.Allows(code); });
   std::ranges::sort(policy.denied);

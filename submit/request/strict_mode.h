@@ -11,6 +11,6 @@ namespace mr::submit {
 
 // Checks the codes that `options` allows and denies, reads --warning, and expands --strict into
 // ordinary options, which never replace one that the user has given. Errors: kInvalidArgument.
-Status ReadWarningOptions(const Settings& settings, RunOptions& options);
+Status ReadWarningOptions(Env& env, const Settings& settings, RunOptions& options);
 
 }  // namespace mr::submit

@@ -149,7 +149,9 @@ case_unicode_table() {
   compgen -G 'unicode-data_15.0.0-*' >/dev/null || skip 'this system has another version of Unicode'
   dpkg-deb -x unicode-data_*.deb files
   "$source_dir/apps/corpus/make_unicode_table.py" files/usr/share/unicode .
-  for table in unicode_{table,forms}.hpp; do same "$source_dir/apps/corpus/$table" "$table"; done
+  for table in corpus/unicode_{table,forms}.hpp sdk/include/mr/detail/unicode_properties.hpp; do
+    same "$source_dir/apps/$table" "$table"
+  done
 }
 
 run_cases

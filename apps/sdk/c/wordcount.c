@@ -1,6 +1,6 @@
 /*
- * Counts how often each word occurs, like the bundled plugin wordcount, with nothing but the C
- * interface. docs/reference/plugin-abi.md explains each call.
+ * Counts how often each run of ASCII letters occurs, like the bundled plugin wordcount, with
+ * nothing but the C interface. docs/reference/plugin-abi.md explains each call.
  *
  *   cc -std=c11 -O2 -shared -fPIC wordcount.c -o wordcount.so
  */

@@ -8,6 +8,11 @@ TEST(MyJob, CountsWords) {
   EXPECT_EQ(result.sorted_text(), "be\t2\nnot\t1\nor\t1\nto\t2\n");
 }
 
+TEST(MyJob, KeepsLettersBeyondAscii) {
+  const auto result = mr::test::Run<MyJob>().input("a.txt", "naïve, мир — мир").run();
+  EXPECT_EQ(result.sorted_text(), "naïve\t1\nмир\t2\n");
+}
+
 // The output must not depend on how the work is divided among tasks.
 TEST(MyJob, IsLawful) {
   const auto verdict = mr::test::laws<MyJob>(

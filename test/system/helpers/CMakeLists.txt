@@ -8,7 +8,7 @@ target_link_libraries(store_faults PRIVATE mr_flags)
 
 # For dedup_oracle.py.
 add_executable(print_signatures print_signatures.cc)
-target_link_libraries(print_signatures PRIVATE mr_flags)
+target_link_libraries(print_signatures PRIVATE mr_flags mr::sdk)
 
 # For tables/readers.py.
 add_executable(read_in_test_host read_in_test_host.cc)

@@ -197,6 +197,40 @@ case_strict_chain_formats_only_its_result() {
   same <(sorted_parts out/_stage1) <(printf 'a\t2\nb\t1\n')
 }
 
+case_strict_mode_counts_unicode_words() {
+  echo 'été мир' >a
+  printf 'été\t1\nмир\t1\n' >unicode
+  printf 't\t1\n' >ascii
+  # counts WORDS ARGUMENT…: the job's output equals the file WORDS.
+  counts() {
+    expect 0 mr run --local=1 "${@:2}" -o out --overwrite
+    same <(sorted_parts out | cut -f 1,2) "$1"
+  }
+  for plugin in wordcount indexer "$plugins/wordcount.so:WordCount"; do
+    counts unicode "$plugin" a --strict 0.5
+  done
+  counts unicode wordcount a --strict 0.5 -P words=auto
+  counts unicode wordcount a --then wordcount --then :WordCount --strict 0.5
+  counts ascii wordcount a --strict 0.5 -P words=ascii
+  ! grep MR3432 err.txt || fail 'words=ascii warns'
+  counts ascii wordcount a --strict 0.4
+  says MR3432
+  expect 2 mr run --local=1 wordcount a -o wrong -P words=utf8
+  says 'unicode.*ascii'
+
+  stages a
+  expect 0 mr make --local=1 p.toml -o made --strict 0.5
+  same <(sorted_parts made) unicode
+  stages a 'params = { words = "ascii" }'
+  expect 0 mr make --local=1 p.toml -o made --strict 0.5
+  same <(sorted_parts made) ascii
+
+  # A user's plugin gets no parameter, whatever its name.
+  cp "$plugins/wordcount.so" wordcount.so
+  expect 1 mr run --local=1 wordcount.so a -o own --strict 0.5
+  says 'MR3432 is denied'
+}
+
 case_examples_pass_in_strict_mode() {
   cp "$source_dir/apps/examples/pagerank_lookup.toml" "$plugins/pagerank_lookup.so" .
   printf '1\t2\n2\t3\n3\t1\n' >edges.tsv

@@ -53,6 +53,8 @@ case_failing_fold() {
 using namespace mr;  // must not hide the plugin's own names
 struct Median {};
 Median median;
+struct utf8_words {};
+utf8_words own_words;
 struct Picky {
   static void step(int64_t& sum, int64_t value) {
     if (value == -1) throw mr::Fatal("a negative value");

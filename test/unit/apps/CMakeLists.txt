@@ -37,7 +37,7 @@ mr_test(unit_apps_shared_lookup SOURCES shared_lookup_test.cc DEPS mr::sdk)
 
 # The scanners, with vector instructions and with the portable code. These are two programs, because
 # MR_PORTABLE_SCAN changes the SDK's inline functions.
-set(SCANNER_TESTS allocations_test.cc csv_python_test.cc csv_row_test.cc fields_test.cc)
+set(SCANNER_TESTS allocations_test.cc csv_python_test.cc csv_row_test.cc fields_test.cc utf8_test.cc)
 mr_test(unit_scanners SOURCES ${SCANNER_TESTS} DEPS mr::sdk)
 add_executable(unit_scanners_portable ${SCANNER_TESTS})
 target_compile_definitions(unit_scanners_portable PRIVATE MR_PORTABLE_SCAN)
@@ -53,7 +53,7 @@ target_compile_definitions(unit_apps_json PRIVATE MR_JSON_CASES="${CMAKE_CURRENT
 
 # Words, MinHash, the parts of dedup and the Gopher rules of apps/corpus.
 mr_test(unit_corpus_text SOURCES
-  corpus_dedup_test.cc corpus_gopher_test.cc corpus_minhash_test.cc corpus_words_test.cc)
+  corpus_dedup_test.cc corpus_gopher_test.cc corpus_minhash_test.cc corpus_words_test.cc DEPS mr::sdk)
 
 # The parts of the plugin "stream" that start no command.
 mr_test(unit_streaming

@@ -15,6 +15,38 @@ TEST(WordCount, Lower_FoldsCase) {
             "to\t3\n");
 }
 
+TEST(WordCount, Words_SelectsTheLetters) {
+  const std::vector<Input> in{{"/a", "Été été МИР ΟΔΟΣ.ΟΔΟΣ\n", ""}, {"/b", "ÉTÉ мир\n", ""}};
+  EXPECT_EQ(RunPlugin("wordcount", in).sorted_text(), "T\t1\nt\t2\n");
+  EXPECT_EQ(RunPlugin("wordcount", in, {{"words", "ascii"}, {"lower", "true"}}).text(), "t\t3\n");
+  EXPECT_EQ(RunPlugin("wordcount", in, {{"words", "unicode"}}).sorted_text(),
+            "ÉTÉ\t1\nÉté\t1\nété\t1\nΟΔΟΣ\t2\nМИР\t1\nмир\t1\n");
+  EXPECT_EQ(RunPlugin("wordcount", in, {{"words", "unicode"}, {"lower", "true"}}).sorted_text(),
+            "été\t3\nοδος\t2\nмир\t2\n");
+  EXPECT_EQ(RunPlugin("indexer", in, {{"words", "unicode"}}).sorted_text(),
+            "ÉTÉ\t1\tb\nÉté\t1\ta\nété\t1\ta\nΟΔΟΣ\t1\ta\nМИР\t1\ta\nмир\t1\tb\n");
+}
+
+TEST(WordCount, WithoutWords_WarnsOnlyOfDroppedLetters) {
+  for (const char* plugin : {"wordcount", "indexer"}) {
+    const auto warns = [plugin](const std::string& text, const std::string& words = "auto") {
+      const auto result = RunPlugin(plugin, {{"/a", text, ""}}, {{"words", words}});
+      return std::ranges::any_of(result.counters, [](const auto& counter) {
+        return counter.first.find("MR3432") != std::string::npos;
+      });
+    };
+    for (const std::size_t offset : {0u, 63u, 64u, 200u}) {
+      const std::string spaces(offset, ' ');
+      for (const char* text : {"é", "“a” мир", "e\u0301"})
+        EXPECT_TRUE(warns(spaces + text + spaces)) << plugin << " " << text;
+      for (const char* text : {"“a” — b…", "\u0301a", "❤\ufe0f 1\u20e3", "caf\xe9 \xd0"})
+        EXPECT_FALSE(warns(spaces + text + spaces)) << plugin << " " << text;
+    }
+    EXPECT_FALSE(warns("été", "ascii"));
+    EXPECT_FALSE(warns("été", "unicode"));
+  }
+}
+
 TEST(WordCount, ObeysTheLaws) {
   const std::vector<Input> corpus{{"/a", "a b a\nb c\na a\nc\nb\n\nd d d", ""},
                                   {"/b", "a\nz\n", ""}};

@@ -4,9 +4,10 @@
 // The whole API for plugin authors. A plugin includes this header and links no Millrace library.
 //
 //   #include <mr/mr.hpp>
+//   #include <mr/utf8.hpp>
 //   struct WordCount : mr::Job<mr::View, uint64_t> {
 //     void map(View line, Emit& emit) {
-//       for (View word : mr::words(line)) emit(word, 1);
+//       for (View word : mr::utf8_words(line)) emit(word, 1);
 //     }
 //     using Reduce = mr::Sum;  // a fold, so it is also the combiner
 //   };
@@ -27,7 +28,8 @@
 // job folds                     the base classes of jobs, and the named reduces
 // aggregates                    several sums, counts and the like in one named reduce
 // statistics                    variances, quantiles and distinct values; needs its own #include
-// text                          words, fields, to<T>
+// text                          ASCII words, fields, to<T>
+// utf8                          words and lower case in any language; needs its own #include
 // task param                    the attempt, parameters, counters, side files
 // real_counter                  counters of doubles
 // plugin                        MR_JOB

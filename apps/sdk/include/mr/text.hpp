@@ -46,95 +46,101 @@ inline std::uint64_t LetterBits(const char* p) {
   return bits;
 }
 
+struct AsciiLetters {
+  static std::uint64_t Bits(const char* block, const char* end, bool /*in_word*/) {
+    if (end - block >= 64) return LetterBits(block);
+    char tail[64] = {};
+    std::memcpy(tail, block, static_cast<std::size_t>(end - block));
+    return LetterBits(tail);
+  }
+};
+
+// Finds words in blocks of 64 bytes. Letters::Bits(block, end, in_word) returns a bit for each byte
+// of `block` that is part of a word. `in_word` says whether the byte before `block` is.
+template <class Letters>
+class WordIterator {
+ public:
+  using value_type = View;
+  using difference_type = std::ptrdiff_t;
+  using reference = View;
+  using pointer = const View*;
+  using iterator_category = std::forward_iterator_tag;
+  WordIterator() = default;
+  explicit WordIterator(View text) : block_(text.data()), end_(text.data() + text.size()) {
+    if (!text.empty()) bits_ = Letters::Bits(block_, end_, /*in_word=*/false);
+    Step();
+  }
+  View operator*() const { return word_; }
+  const View* operator->() const { return &word_; }
+  WordIterator& operator++() {
+    Step();
+    return *this;
+  }
+  WordIterator operator++(int) {
+    const WordIterator before = *this;
+    Step();
+    return before;
+  }
+  bool operator==(const WordIterator& other) const { return word_.data() == other.word_.data(); }
+  bool operator==(std::default_sentinel_t) const { return word_.empty(); }
+  template <ContainerOf<View> C>
+  operator C() const {  // see RangeEnd
+    return C(*this, WordIterator());
+  }
+
+ private:
+  bool NextBlock(bool in_word) {
+    if (end_ - block_ <= 64) return false;
+    block_ += 64;
+    bits_ = Letters::Bits(block_, end_, in_word);
+    return true;
+  }
+  void Step() {
+    while (bits_ == 0) {
+      if (!NextBlock(/*in_word=*/false)) {
+        word_ = View();
+        return;
+      }
+    }
+    const int first = __builtin_ctzll(bits_);
+    const char* const begin = block_ + first;
+    const std::uint64_t after = ~(bits_ >> first);  // bit 0 is clear: begin is a letter
+    int length = after == 0 ? 64 : __builtin_ctzll(after);
+    if (first + length < 64) {
+      bits_ &= bits_ + (std::uint64_t{1} << first);  // the carry clears the run
+      word_ = View(begin, static_cast<std::size_t>(length));
+      return;
+    }
+    word_ = View(begin, static_cast<std::size_t>(AcrossBlocks() - begin));
+  }
+  // The run reaches the end of this block: finds its end in the following blocks.
+  const char* AcrossBlocks() {
+    for (;;) {
+      bits_ = 0;
+      if (!NextBlock(/*in_word=*/true)) return end_;
+      if (~bits_ == 0) continue;
+      const int length = __builtin_ctzll(~bits_);
+      bits_ &= bits_ + 1;
+      return block_ + length;
+    }
+  }
+  const char* block_ = nullptr;
+  const char* end_ = nullptr;
+  std::uint64_t bits_ = 0;  // the block's letters that are not yet part of a returned word
+  View word_;
+};
+
 }  // namespace detail
 
 // The words of a text: maximal runs of the ASCII letters A-Z and a-z, with their case unchanged.
-// Digits, apostrophes and all bytes above 127 separate words: "don't" is "don" and "t". Does not
+// Digits, apostrophes and all bytes above 127 separate words: "don't" is "don" and "t", and "naïve"
+// is "na" and "ve". For text in any language, use mr::utf8_words of <mr/utf8.hpp>. Does not
 // allocate.
 //   for (mr::View word : mr::words(line)) …
 class words {
  public:
   explicit words(View text) : text_(text) {}
-  class Iterator {
-   public:
-    using value_type = View;
-    using difference_type = std::ptrdiff_t;
-    using reference = View;
-    using pointer = const View*;
-    using iterator_category = std::forward_iterator_tag;
-    Iterator() = default;
-    explicit Iterator(View text) : block_(text.data()), end_(text.data() + text.size()) {
-      if (!text.empty()) Load();
-      Step();
-    }
-    View operator*() const { return word_; }
-    const View* operator->() const { return &word_; }
-    Iterator& operator++() {
-      Step();
-      return *this;
-    }
-    Iterator operator++(int) {
-      const Iterator before = *this;
-      Step();
-      return before;
-    }
-    bool operator==(const Iterator& other) const { return word_.data() == other.word_.data(); }
-    bool operator==(std::default_sentinel_t) const { return word_.empty(); }
-    template <detail::ContainerOf<View> C>
-    operator C() const {  // see RangeEnd
-      return C(*this, Iterator());
-    }
-
-   private:
-    void Load() {
-      if (end_ - block_ >= 64) {
-        bits_ = detail::LetterBits(block_);
-      } else {
-        char tail[64] = {};
-        std::memcpy(tail, block_, static_cast<std::size_t>(end_ - block_));
-        bits_ = detail::LetterBits(tail);
-      }
-    }
-    bool NextBlock() {
-      if (end_ - block_ <= 64) return false;
-      block_ += 64;
-      Load();
-      return true;
-    }
-    void Step() {
-      while (bits_ == 0) {
-        if (!NextBlock()) {
-          word_ = View();
-          return;
-        }
-      }
-      const int first = __builtin_ctzll(bits_);
-      const char* const begin = block_ + first;
-      const std::uint64_t after = ~(bits_ >> first);  // bit 0 is clear: begin is a letter
-      int length = after == 0 ? 64 : __builtin_ctzll(after);
-      if (first + length < 64) {
-        bits_ &= bits_ + (std::uint64_t{1} << first);  // the carry clears the run
-        word_ = View(begin, static_cast<std::size_t>(length));
-        return;
-      }
-      word_ = View(begin, static_cast<std::size_t>(AcrossBlocks() - begin));
-    }
-    // The run reaches the end of this block: finds its end in the following blocks.
-    const char* AcrossBlocks() {
-      for (;;) {
-        bits_ = 0;
-        if (!NextBlock()) return end_;
-        if (~bits_ == 0) continue;
-        const int length = __builtin_ctzll(~bits_);
-        bits_ &= bits_ + 1;
-        return block_ + length;
-      }
-    }
-    const char* block_ = nullptr;
-    const char* end_ = nullptr;
-    std::uint64_t bits_ = 0;  // the block's letters that are not yet part of a returned word
-    View word_;
-  };
+  using Iterator = detail::WordIterator<detail::AsciiLetters>;
   Iterator begin() const { return Iterator(text_); }
   detail::RangeEnd end() const { return {}; }
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The TF-IDF weights of each document, from lines of NAME<TAB>TEXT: python3 tf_idf.py INPUT OUTPUT
 
-Words, smoothing and scaling are the defaults of scikit-learn's TfidfVectorizer.
+Words, smoothing and scaling are the defaults of scikit-learn's TfidfVectorizer. Its words end at
+combining marks, so Hindi or Thai needs another pattern.
 """
 
 import math

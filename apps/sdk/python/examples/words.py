@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Counts words: python3 words.py --local books/*.txt -o out"""
+"""Counts the words between white space: python3 words.py --local books/*.txt -o out"""
 import millrace
 
 

@@ -10,6 +10,7 @@
 //!         Ok(WordCount)
 //!     }
 //!     fn map(&mut self, line: &[u8], emit: &mut Emit) -> Result {
+//!         // Only ASCII letters count.
 //!         for word in line.split(|c| !c.is_ascii_alphabetic()).filter(|word| !word.is_empty()) {
 //!             emit.put(word, 1u64);
 //!         }

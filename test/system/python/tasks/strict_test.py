@@ -62,6 +62,14 @@ class Warnings(JobTest):
         self.assertEqual(result.warnings[1].kind, "may_be_wrong")
         self.assertIn("warning.reduce() returned a tuple", "".join(result.counters))
 
+    def test_the_bundled_word_count_takes_all_letters_in_strict_mode(self):
+        self.write("in", "мир\n")
+        self.assertEqual(codes(millrace.make("wordcount", "in", "a", **STRICT)), ["MR3432"])
+        result = millrace.make("wordcount", "in", "b", **QUIET, strict="0.5")
+        self.assertEqual(codes(result), [])
+        output = b"".join(map(Path.read_bytes, Path().glob("b/part-*")))
+        self.assertEqual(output.decode(), "мир\t1\n")
+
     def test_allow_and_deny(self):
         allowed = {"allow": ["MR3568", "MR3533"], "params": {"least": 2}}
         with mock.patch("millrace._api._warnings.log") as log:
