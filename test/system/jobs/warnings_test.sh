@@ -215,7 +215,7 @@ case_strict_mode_counts_unicode_words() {
   ! grep MR3432 err.txt || fail 'words=ascii warns'
   counts ascii wordcount a --strict 0.4
   says MR3432
-  expect 2 mr run --local=1 wordcount a -o wrong -P words=utf8
+  expect 6 mr run --local=1 wordcount a -o wrong -P words=utf8
   says 'unicode.*ascii'
 
   stages a

@@ -100,6 +100,7 @@ case_word_count() {
   printf 'na\xc3\xafve \x80a\xffb caf\xc3\xa9 %s\n' {A..Z}{a..z} >high.txt
   both_give_the_same words wordcount "$data"/kjv/*.txt high.txt -r 5 --split-size 1Mi
   same <(wordcount_oracle "$data"/kjv/*.txt high.txt) <(sorted_parts words-arm)
+  both_give_the_same unicode wordcount high.txt -r 1 -P words=unicode -P lower=true
   both_give_the_same zstd wordcount "$data/kjv/05-psalms.txt" -r 2 --compress-output zstd --shuffle-codec lz4
 }
 

@@ -135,7 +135,7 @@ run --like la | last
 run wordc | wordcount
 run wordcount bo | books
 run wordcount -o bo | books
-run wordcount -P "" | lower=
+run wordcount -P "" | lower= words=
 run --local grep --param pat | pattern=
 run -r 2 wordcount books --then topk -P "" | k=
 run ./wordcount -P "" |
@@ -213,7 +213,7 @@ case_zsh_completes() {
     compadd() { print -r -- "${(q)@}" }
     words=(mrsubmit run wordcount -P "") CURRENT=5 PREFIX=""
     _mrsubmit_words params' - "$build_dir/completions/_mrsubmit"
-  same out.txt <(echo "-S '' -- lower=")
+  same out.txt <(echo "-S '' -- lower= words=")
   [[ ! -s err.txt ]] || fail "zsh remarks: $(cat err.txt)"
 }
 
@@ -226,7 +226,7 @@ case_fish_completes() {
     [[ $(cut -f1 out.txt | paste -sd' ') == "$2" && ! -s err.txt ]] || fail "fish completes '$1' to: $(cat out.txt err.txt)"
   }
   completes 'mrsubmit expl' explain
-  completes 'mrsubmit run wordcount -P ' lower=
+  completes 'mrsubmit run wordcount -P ' 'lower= words='
   completes 'mrsubmit tasks --phase ' 'map reduce'
 }
 

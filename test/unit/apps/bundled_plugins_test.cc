@@ -32,7 +32,7 @@ TEST(WordCount, WithoutWords_WarnsOnlyOfDroppedLetters) {
     const auto warns = [plugin](const std::string& text, const std::string& words = "auto") {
       const auto result = RunPlugin(plugin, {{"/a", text, ""}}, {{"words", words}});
       return std::ranges::any_of(result.counters, [](const auto& counter) {
-        return counter.first.find("MR3432") != std::string::npos;
+        return counter.first.starts_with("warning.tasks that dropped letters");
       });
     };
     for (const std::size_t offset : {0u, 63u, 64u, 200u}) {
