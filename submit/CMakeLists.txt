@@ -27,7 +27,8 @@ mr_room(mr_submit_inputs
   SOURCES request/inputs/directory_filter.cc request/inputs/input_content.cc request/inputs/input_files.cc
     request/inputs/input_lists.cc request/inputs/input_marks.cc
     request/inputs/input_objects.cc request/inputs/input_pages.cc request/inputs/input_receipts.cc
-    request/inputs/name_patterns.cc request/inputs/spark_outputs.cc request/inputs/stray_files.cc
+    request/inputs/name_patterns.cc request/inputs/repeated_files.cc
+    request/inputs/spark_outputs.cc request/inputs/stray_files.cc
     request/inputs/lake_tables.cc request/inputs/table_files.cc ${LAKE_PROGRAM_SOURCE}
   DEPS mr_submit_errors mr_submit_local mr_common_codec mr_common_conditions mr_common_io mr_common_json mr_common_output mr_common_parts
     mr_common_store)
@@ -51,7 +52,7 @@ mr_room(mr_submit_request
 
 mr_room(mr_submit_views
   SOURCES views/byte_progress.cc views/console.cc views/counter_text.cc views/export_file.cc views/hot_key_text.cc views/job_toml.cc views/json_views.cc views/law_report.cc views/line_diff.cc views/log_filter.cc views/output_reader.cc views/pipeline_view.cc views/planning_progress.cc views/progress.cc views/redaction.cc views/report.cc views/report_kept.cc views/saved_job.cc views/stack_text.cc
-          views/table.cc views/top_screen.cc views/top_workers.cc views/trace.cc
+          views/plan_view.cc views/table.cc views/top_screen.cc views/top_workers.cc views/trace.cc
   DEPS mr_submit_request mr_common_api mr_common_charts mr_common_codec mr_common_json mr_common_parts
   PRIVATE mr_common_gzip)
 

@@ -13,7 +13,7 @@ namespace {
 constexpr uint64_t kRoomPerExtraByte = kMaxRequestBytes / kMemoryPerMessage;
 
 template <class T>
-uint64_t CountRoom(const T& value) {
+MessageCost MeasureCost(const T& value) {
   thread_local std::string out;  // its memory is used again: a job may have millions of inputs
   out.clear();
   fields::Appender appender{out};
@@ -25,13 +25,15 @@ uint64_t CountRoom(const T& value) {
   T copy;
   CHECK(decoder.Get(copy)) << decoder.TakeError().text;
   const uint64_t memory = sizeof(T) + (kUnlimited - decoder.memory_left());
-  const uint64_t extra = memory - std::min(memory, kMemoryPerByte * out.size());
-  return out.size() + kRoomPerExtraByte * extra;
+  return {out.size(), memory - std::min(memory, kMemoryPerByte * out.size())};
 }
 
 }  // namespace
 
-uint64_t RoomFor(const AttemptOutcome& outcome) { return CountRoom(outcome); }
-uint64_t RoomFor(const InputFile& input) { return CountRoom(input); }
+MessageCost CostOf(const InputFile& input) { return MeasureCost(input); }
+uint64_t RoomFor(const MessageCost& cost) {
+  return cost.bytes + kRoomPerExtraByte * cost.extra_memory;
+}
+uint64_t RoomFor(const AttemptOutcome& outcome) { return RoomFor(MeasureCost(outcome)); }
 
 }  // namespace mr::wire

@@ -38,6 +38,14 @@ inline constexpr size_t kMaxInputPages = 512;  // of one job
 // How much of a message's room the value takes: its encoded bytes, or more if it is very short for
 // the memory that it needs. Values of up to kMaxRequestBytes / 2 together are within both limits.
 uint64_t RoomFor(const AttemptOutcome& outcome);
-uint64_t RoomFor(const InputFile& input);
+
+// The size of a value in a message, and the memory that it needs beyond kMemoryPerByte for each of
+// these bytes. The values of one message share kMemoryPerMessage for that.
+struct MessageCost {
+  uint64_t bytes = 0;
+  uint64_t extra_memory = 0;
+};
+MessageCost CostOf(const InputFile& input);
+uint64_t RoomFor(const MessageCost& cost);
 
 }  // namespace mr::wire

@@ -116,6 +116,8 @@ void CoordinatorCore::On(const RequestReceived& event) {
           clients_.Handle(asker, body);
       },
       request.body);
+  // Fast tasks can report many times the limit between two ticks.
+  if (std::holds_alternative<wire::ReportRequest>(request.body)) lifecycle_.EnforceReportedBytes();
 }
 
 void CoordinatorCore::On(const BlobStored& event) {

@@ -90,16 +90,7 @@ ProtocolNeed ProtocolOfJob(const wire::JobSpec& spec) {
   return has_new_codec ? ProtocolNeed{1, "input in deflate or snappy"} : ProtocolNeed{};
 }
 
-// `inputs`: how many the job has; most of them may be in pages.
-Status CheckSize(const wire::SubmitJobRequest& request, size_t inputs) {
-  if (request.input_pages.size() > wire::kMaxInputPages) {
-    const size_t per_page = (inputs + request.input_pages.size() - 1) / request.input_pages.size();
-    return Fail(ErrorCode::kInvalidArgument,
-                StrCat("the job has ", FormatCounted(inputs, "input file"),
-                       "; with names of this length, the limit is about ",
-                       FormatCount(per_page * wire::kMaxInputPages),
-                       ". Split the job, or merge small files"));
-  }
+Status CheckSize(const wire::SubmitJobRequest& request) {
   const uint64_t bytes = wire::Encode(wire::Request{.cluster = {}, .body = request}).size();
   if (bytes <= wire::kMaxRequestBytes) return {};
   return Fail(
@@ -337,11 +328,11 @@ Result<wire::SubmitJobResponse> Cluster::Submit(const wire::JobSpec& spec, uint6
     request.spec.config.plan.needs_minor = need.minor;
     MR_RETURN_IF_ERROR(AwaitProtocol(need.minor, need.feature));
   }
-  const auto pages = DivideIntoPages(spec.inputs);
+  MR_ASSIGN_OR_RETURN(const auto pages, DivideIntoPages(spec.inputs));
   if (pages.empty()) request.spec.inputs = spec.inputs;
   // To save memory, a page is encoded only when it is sent. Until then, its hash is a placeholder.
   request.input_pages.assign(pages.size(), Sha256Hex(""));
-  MR_RETURN_IF_ERROR(CheckSize(request, spec.inputs.size()));
+  MR_RETURN_IF_ERROR(CheckSize(request));
   wire::InputPage page;
   // The coordinator removes pages if the submission does not follow soon.
   for (int tries_left = 5;; --tries_left) {

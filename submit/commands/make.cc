@@ -457,7 +457,8 @@ void CleanWorkDirectories(const RunSite& site, const MakePlan& plan) {
   const std::string& output = plan.pipeline.whole.config.writing.output_dir;
   const std::string inside = DefaultWorkDirectory(output, /*dataset_layout=*/false);
   const std::string beside = DefaultWorkDirectory(output, /*dataset_layout=*/true);
-  constexpr std::string_view kKept = "--clean keeps what no receipt lists: ";
+  // The message names no option, because Python's make() also cleans up without being asked.
+  constexpr std::string_view kKept = "the clean-up of the work files keeps what no receipt lists: ";
   if (cleans)
     clean_up(plan.work, BaseName(plan.work) == kWorkDirectory || plan.work == beside, kKept);
   if (plan.dataset_layout && !IsWithin(RealPath(plan.work), RealPath(inside)))

@@ -88,7 +88,7 @@ Result<wire::JobSpec> MakeSpec(const Invocation& in, const RunOptions& options,
     patterns.push_back({std::move(path), ""});
   }
   const RowReading reading = RowReadingOf(plugin.job, options.config);
-  MR_ASSIGN_OR_RETURN(SelectedInputs inputs, ListInputs(in, patterns, reading, options.config, ""));
+  MR_ASSIGN_OR_RETURN(SelectedInputs inputs, ListInputs(in, patterns, reading, options, ""));
   MR_ASSIGN_OR_RETURN(wire::JobSpec spec,
                       BuildSpec(options, plugin.job, plugin.copy.source(), plugin.copy.sha256(),
                                 std::move(inputs.files), ClusterSize{1, true}));

@@ -1,14 +1,12 @@
 #include "submit/pipeline/stage_sources.h"
 
 #include <algorithm>
-#include <unordered_map>
 #include <unordered_set>
 
 #include "common/base/counter_values.h"
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/io/paths.h"
-#include "common/io/real_path_cache.h"
 #include "common/output/archive_kind.h"
 #include "common/output/labels.h"
 #include "common/output/names.h"
@@ -17,6 +15,8 @@
 #include "common/wire/read_request.h"
 #include "submit/errors/error_codes.h"
 #include "submit/request/inputs/input_receipts.h"
+#include "submit/request/inputs/repeated_files.h"
+#include "submit/request/job_inputs.h"
 
 namespace mr::submit {
 namespace {
@@ -235,8 +235,7 @@ Status StageSources::ListOwnInputs(const StageJob& job) {
 
 Status StageSources::CheckUniqueInputs(const StageJob& job) {
   const std::string output = RealPath(output_dir_);
-  std::unordered_map<std::string, std::vector<wire::InputFile>> seen;  // by real path
-  RealPathCache real_paths;
+  std::vector<const wire::InputFile*> files;
   for (size_t at = 0; at < job.inputs.size();) {
     if (job.inputs[at].output) {
       ++at;
@@ -252,17 +251,19 @@ Status StageSources::CheckUniqueInputs(const StageJob& job) {
                            "Choose an -o outside of it"));
     }
     MR_ASSIGN_OR_RETURN(const Listing* const listing, List(patterns, job));
-    for (const RecipeFile& each : listing->files) {
-      const std::string& path = each.file.path;
-      std::vector<wire::InputFile>& uses = seen[real_paths.Resolve(path)];
-      for (const wire::InputFile& earlier : uses) {
-        if (SelectDifferentMembers(job.options.config.reading, earlier, each.file)) continue;
+    for (const RecipeFile& each : listing->files) files.push_back(&each.file);
+  }
+  const auto path_of = [&](size_t i) -> const std::string& { return files[i]->path; };
+  for (const std::vector<size_t>& same : FindSameFiles(files.size(), path_of)) {
+    for (size_t i = 1; i < same.size(); ++i) {
+      for (size_t k = 0; k < i; ++k) {
+        const wire::InputFile &file = *files[same[i]], &earlier = *files[same[k]];
+        if (SelectDifferentMembers(job.options.config.reading, earlier, file)) continue;
         return Refuse(kCodePipeline, ErrorCode::kInvalidArgument,
-                      StrCat("the input ", path, " is given twice",
-                             earlier.path == path ? "" : StrCat(", also as ", earlier.path),
+                      StrCat("the input ", file.path, " is given twice",
+                             earlier.path == file.path ? "" : StrCat(", also as ", earlier.path),
                              ". Name each file only once"));
       }
-      uses.push_back(each.file);
     }
   }
   return {};
@@ -325,17 +326,20 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
   ResolvedJob resolved{job.options};
   SkippedInputs skipped;
   bool has_lost_input = false;
+  std::vector<InputPattern> patterns;  // a reference names each of its parts
   for (size_t at = 0; at < job.inputs.size();) {
     const StageInput& input = job.inputs[at];
     if (input.output) {
       std::vector<RecipeFile> parts = Parts(*input.output, input.pattern.tag);
       MR_RETURN_IF_ERROR(SelectParts(resolved.options.config, parts, skipped));
       resolved.inputs.insert(resolved.inputs.end(), parts.begin(), parts.end());
+      for (const RecipeFile& part : parts) patterns.push_back({part.file.path, part.file.tag});
       resolved.has_empty_reference |= parts.empty();
       ++at;
       continue;
     }
     MR_ASSIGN_OR_RETURN(Listing* const listing, List(TakeOwnInputs(job.inputs, at), job));
+    patterns.insert(patterns.end(), listing->patterns.begin(), listing->patterns.end());
     skipped.Add(listing->skipped);
     where::MergeTypes(listing->condition_types, resolved.options.config.plan.condition_types);
     const size_t before = resolved.inputs.size();
@@ -344,6 +348,12 @@ Result<ResolvedJob> StageSources::Resolve(const StageJob& job) {
   }
   // A job without any input left would succeed with an empty output.
   if (has_lost_input && resolved.inputs.empty()) return RefuseOnlyDamagedFiles(damaged_);
+  wire::Diagnostics warnings;
+  const auto file_of = [&](size_t i) -> const wire::InputFile& { return resolved.inputs[i].file; };
+  EraseMarked(FindSurplusFiles(env_, patterns, resolved.inputs.size(), file_of,
+                               KeepsOverlaps(job.options), warnings),
+              resolved.inputs);
+  warn_(warnings);
   wire::JobConfig& config = resolved.options.config;
   for (const StageSideFile& side : job.side_files) MR_RETURN_IF_ERROR(AddSideFile(side, config));
   for (const CounterParam& param : job.counters)

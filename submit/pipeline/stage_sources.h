@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -101,7 +102,7 @@ class StageSources {
   DamagedFiles damaged_;
   std::map<size_t, StageResult> results_;
   std::set<std::pair<size_t, std::string>> checked_counters_;  // so that a loop warns only once
-  std::vector<Listing> lists_;
+  std::deque<Listing> lists_;  // adding one does not move the others
 };
 
 }  // namespace mr::submit

@@ -1,6 +1,7 @@
 // The input files of a job, and what is already known about them.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,6 +37,11 @@ inline uint32_t RecordLinesToCheck(const RunOptions& options, const PluginJob& j
   wire::ReadingConfig reading = options.config.reading;
   if (!options.input_format_given && !ParseInputFormat(job.input_format, reading)) return 0;
   return options.input_compression || reading.growing_inputs ? 0 : reading.record_lines;
+}
+
+// Hadoop reads a file once for each input that leads to it.
+inline bool KeepsOverlaps(const RunOptions& options) {
+  return std::ranges::count(options.params, "as_hadoop=true") > 0;
 }
 
 struct JobInputs {

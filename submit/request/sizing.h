@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "common/options/sizing.h"
 
@@ -52,12 +53,16 @@ struct SizingFacts {
   std::optional<uint32_t> reducers = {};
 };
 
+// In Sizing::maps_reason, this claims that the maps have the user's size. PrintPlan() checks it.
+inline constexpr std::string_view kAsGiven = ", as given";
+
 struct Sizing {
   uint64_t split_bytes = 0;
   uint32_t reducers = 0;
   // For --dry-run.
   std::string maps_reason;
   std::string reduces_reason;
+  uint64_t task_records = 0;  // with --split-lines: the most that the cuts give to one task
   // See wire::PlanResults.
   uint32_t open_bytes = 0;
   uint64_t divided_group_bytes = 0;

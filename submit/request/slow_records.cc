@@ -107,16 +107,17 @@ uint64_t CountRangeTasks(const wire::JobLimits& limits, uint32_t slots) {
   return std::max(kUsualRangeTasks, std::bit_ceil(uint64_t{2} * slots));
 }
 
-void CutRanges(wire::JobSpec& spec) {
+uint64_t CutRanges(wire::JobSpec& spec) {
   const wire::JobConfig& config = spec.config;
   const wire::SplitConfig& splits = config.splits;
   const auto ranges = static_cast<uint64_t>(std::ranges::count_if(spec.inputs, IsRangeInput));
-  if (ranges == 0) return;
+  if (ranges == 0) return 0;
   const uint64_t most = std::min<uint64_t>(kLineCutsMax, splits.max_splits) / ranges;
   // If there are files too, the split size was chosen for them.
   const uint64_t fewest = ranges < spec.inputs.size() ? kUsualRangeTasks / ranges : 1;
   const uint64_t group =
       splits.split_lines > 0 ? splits.split_lines : std::max(wire::BatchRowsOf(config.code), 1u);
+  uint64_t largest = 0;
   for (wire::InputFile& file : spec.inputs) {
     if (!IsRangeInput(file) || file.size_bytes == 0 || !CanBeCut(config, file) ||
         FormatOfFile(config.reading, file.path).end != wire::Format::End::kLineEnd)
@@ -129,7 +130,9 @@ void CutRanges(wire::JobSpec& spec) {
     for (uint64_t i = 1; i < tasks; ++i)
       file.cuts.push_back(range.OffsetOf(groups * i / tasks * group));
     file.cuts.push_back(file.size_bytes);  // without any cut, the planner would make its own
+    largest = std::max(largest, ((groups - 1) / std::max<uint64_t>(tasks, 1) + 1) * group);
   }
+  return largest;
 }
 
 }  // namespace mr::submit

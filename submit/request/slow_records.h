@@ -29,6 +29,7 @@ bool ReadsOnlyRanges(const wire::JobSpec& spec);
 // SizingFacts::range_tasks for a job that reads only ranges.
 uint64_t CountRangeTasks(const wire::JobLimits& limits, uint32_t slots);
 // Sets InputFile::cuts of the ranges. They follow from the split size, which continued jobs keep.
-void CutRanges(wire::JobSpec& spec);
+// Returns the most numbers that one task gets.
+uint64_t CutRanges(wire::JobSpec& spec);
 
 }  // namespace mr::submit

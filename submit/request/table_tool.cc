@@ -227,16 +227,15 @@ uint64_t EstimateRows(const wire::JobSpec& spec) {
   return bytes > 0 ? static_cast<uint64_t>(report.value("rows", 0.0) * (all_bytes / bytes)) : 0;
 }
 
-Status FindRowCuts(wire::JobSpec& spec) {
-  if (!wire::SplitsByRows(spec.config)) return {};
-  if (wire::ReadsFilesAsRows(spec.config.reading) ||
+Result<uint64_t> FindRowCuts(wire::JobSpec& spec) {
+  if (!wire::SplitsByRows(spec.config) || wire::ReadsFilesAsRows(spec.config.reading) ||
       spec.inputs.size() >= spec.config.splits.max_splits)
-    return {};
+    return 0;
   MR_ASSIGN_OR_RETURN(const Json report,
                       RunTableTool("rows", {ForCountingRows(spec.config), spec.inputs}, ""));
   for (size_t i = 0; i < spec.inputs.size(); ++i)
     spec.inputs[i].cuts = report.at("cuts").at(i).get<std::vector<uint64_t>>();
-  return {};
+  return report.value("step", uint64_t{0});
 }
 
 Result<TableCheck> CheckMembersMatch(const wire::JobSpec& spec) {

@@ -63,8 +63,9 @@ Result<ConditionReport> CheckConditions(wire::JobSpec spec);
 
 // About how many rows or lines the inputs have; 0 if that cannot be found out.
 uint64_t EstimateRows(const wire::JobSpec& spec);
-// Sets InputFile::cuts if the job has wire::SplitsByRows().
-Status FindRowCuts(wire::JobSpec& spec);
+// Sets InputFile::cuts if the job has wire::SplitsByRows(). Returns the rows between two cuts, or
+// 0.
+Result<uint64_t> FindRowCuts(wire::JobSpec& spec);
 // Returns {"files", "rest"}: how many inputs hold the first ReadingConfig::limit rows, and how much
 // of the limit remains for the last of these inputs.
 Result<Json> FindFirstRows(const wire::JobSpec& spec);

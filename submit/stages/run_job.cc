@@ -39,7 +39,9 @@
 #include "submit/request/csv_splits.h"
 #include "submit/request/hot_keys.h"
 #include "submit/request/inputs/input_marks.h"
+#include "submit/request/inputs/input_pages.h"
 #include "submit/request/inputs/input_receipts.h"
+#include "submit/request/inputs/repeated_files.h"
 #include "submit/request/job_variables.h"
 #include "submit/request/join_plan.h"
 #include "submit/request/lake_side_tables.h"
@@ -52,8 +54,7 @@
 #include "submit/stages/cluster_size.h"
 #include "submit/stages/gpu_checks.h"
 #include "submit/stages/kept_plan.h"
-#include "submit/views/hot_key_text.h"
-#include "submit/views/json_views.h"
+#include "submit/views/plan_view.h"
 #include "submit/views/planning_progress.h"
 
 namespace mr::submit {
@@ -112,34 +113,6 @@ void TellReuse(const Console& console, const wire::JobConfig& config,
                             ". Every task runs"));
   if (submitted.reusable_maps > 0 && !submitted.resume_note.empty())
     console.Note(StrCat("others run again: ", submitted.resume_note));
-}
-
-void PrintPlan(const Console& console, const ReadyJob& job, const wire::SubmitJobResponse& plan) {
-  const wire::JobSpec& spec = job.spec;
-  if (console.json()) {
-    console.Out(PlanJson(plan, spec, job.sizing) + "\n");
-    return;
-  }
-  std::string text = StrCat(
-      "plan for ", spec.config.name, " (", spec.config.code.plugin_name,
-      "): ", Counted(plan.map_count, "map task"), ", ", Counted(plan.reduce_count, "reduce task"),
-      ", ", FormatSize(plan.input_bytes), " in ", Counted(spec.inputs.size(), "file"), "\n");
-  text += StrCat("  maps     ", job.sizing.maps_reason, "\n");
-  text += StrCat("  reduces  ", job.sizing.reduces_reason, "\n");
-  if (!job.plan_fixed_by.empty()) {
-    text += StrCat("           their number is fixed by ", job.plan_fixed_by, "\n");
-  } else if (spec.config.plan.forms_reduces && spec.config.plan.partitions_per_reduce > 1) {
-    text += "           they may be divided while the job runs, unless you give -r\n";
-  }
-  if (const std::string skipped = LabelOf(spec.config.labels, kSkippedInputsLabel);
-      !skipped.empty())
-    text += StrCat("  where    left out ", skipped, "\n");
-  text += HotKeyPlanLines(spec.config);
-  for (const std::string& line : TellCompression(spec)) text += StrCat("  ", line, "\n");
-  for (const std::string& line : plan.preview) text += StrCat("  ", line, "\n");
-  if (plan.preview.size() < plan.map_count)
-    text += StrCat("  … and ", plan.map_count - plan.preview.size(), " more\n");
-  console.Out(text + "no job was created\n");
 }
 
 // Lets workers find out whether they see the same output directory as this machine.
@@ -266,7 +239,8 @@ Step<void> RefuseIfDenied(const Invocation& invocation, std::string_view context
 
 Result<SelectedInputs> ListInputs(const Invocation& invocation,
                                   const std::vector<InputPattern>& patterns, RowReading reading,
-                                  const wire::JobConfig& config, const std::string& output_dir) {
+                                  const RunOptions& options, const std::string& output_dir) {
+  const wire::JobConfig& config = options.config;
   const auto tell = [&](wire::Diagnostics& warnings) {
     invocation.console.Warn(std::exchange(warnings, {}));
   };
@@ -290,6 +264,10 @@ Result<SelectedInputs> ListInputs(const Invocation& invocation,
       SelectedInputs selected,
       SelectInputs(invocation.env, reading == RowReading::kNone ? wire::JobConfig() : config,
                    list));
+  const auto file_of = [&](size_t i) -> const wire::InputFile& { return selected.files[i]; };
+  EraseMarked(FindSurplusFiles(invocation.env, patterns, selected.files.size(), file_of,
+                               KeepsOverlaps(options), selected.warnings),
+              selected.files);
   tell(selected.warnings);
   return selected;
 }
@@ -324,7 +302,7 @@ Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options,
   const RowReading reading =
       options.config.stage > 1 ? RowReading::kNone : RowReadingOf(job, options.config);
   MR_ASSIGN_OR_RETURN(SelectedInputs selected,
-                      ListInputs(site.in, patterns, reading, options.config, output));
+                      ListInputs(site.in, patterns, reading, options, output));
   JobInputs inputs{.files = std::move(selected.files),
                    .skipped = std::move(selected.skipped),
                    .condition_types = std::move(selected.condition_types)};
@@ -394,6 +372,10 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
     return StopBefore(site.in, WithPrefix(site.context, std::move(error)), looks_like);
   };
   Env& env = site.in.env;
+  // Too many files are refused before any is opened. A trial submits only the first ones.
+  if (options.config.reading.limit == 0) {
+    if (const auto pages = DivideIntoPages(inputs.files); !pages) return refuse(pages.error());
+  }
   const Result<ClusterSize> target = ReachCluster(site);
   if (!target) return tl::unexpected(StopWith(site.in, target.error()));
   const RevalidateOnce once;
@@ -450,8 +432,9 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
     if (!warning) return refuse(warning.error());
     site.in.console.Warn(*warning);
   }
-  if (const Status cut = FindRowCuts(*spec); !cut) return refuse(cut.error());
-  CutRanges(*spec);
+  const Result<uint64_t> task_rows = FindRowCuts(*spec);
+  if (!task_rows) return refuse(task_rows.error());
+  sizing.task_records = std::max(*task_rows, CutRanges(*spec));
   if (follows) {
     sizing.splits_small_tables = config.plan.split_csv;
     sizing.maps_reason = "as in the job whose work is kept";
@@ -460,7 +443,7 @@ Step<ReadyJob> PrepareJob(RunSite& site, const RunOptions& options, const Loaded
     return refuse(has_gpus.error());
   const uint32_t slots = options.split_given ? 0 : options.expected_slots.value_or(target->slots);
   const auto mark = [&](const InputProgress& progress) {
-    return MarkInputs(env, *spec, progress, slots);
+    return MarkInputs(env, *spec, progress, slots, &sizing.task_records);
   };
   const Status marked = WithProgress(site.in.console, "reading the first bytes", files, mark);
   if (!marked) return refuse(marked.error());
@@ -583,7 +566,7 @@ Step<JobId> SubmitJob(const RunSite& site, const RunOptions& options, const Load
   }
   TellReuse(site.in.console, config, *answer, options.resume);
   if (options.dry_run) {
-    PrintPlan(site.in.console, job, *answer);
+    PrintPlan(site.in.console, job.spec, job.sizing, job.plan_fixed_by, *answer);
     return tl::unexpected(kExitDone);
   }
   if (site.local)

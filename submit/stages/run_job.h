@@ -99,7 +99,7 @@ Step<void> RefuseIfDenied(const Invocation& invocation, std::string_view context
 // Lists the files that a job reads, and warns of those that it leaves out.
 Result<SelectedInputs> ListInputs(const Invocation& invocation,
                                   const std::vector<InputPattern>& patterns, RowReading reading,
-                                  const wire::JobConfig& config, const std::string& output_dir);
+                                  const RunOptions& options, const std::string& output_dir);
 Result<JobInputs> CollectInputs(const RunSite& site, const RunOptions& options,
                                 const PluginJob& job);
 // Applies the rules for directories to the side tables of `code`.

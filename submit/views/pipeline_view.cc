@@ -208,10 +208,10 @@ std::string StageTroubleLines(const PipelineView& pipeline, const Style& style) 
           StrCat(name, "the output of ", FormatCounted(stage.failed_tasks, "failed task")));
     }
     if (stage.skipped_records > 0) {
-      const std::string where =
-          stage.skipped_in.empty()
-              ? "; --clean has removed this stage's list, so run without it to see them"
-              : StrCat(", see ", InOneLine(stage.skipped_in), "/_bad");
+      const std::string where = stage.skipped_in.empty()
+                                    ? "; their list was removed with the work files, which a run "
+                                      "with an output directory keeps by default"
+                                    : StrCat(", see ", InOneLine(stage.skipped_in), "/_bad");
       skipped.push_back(StrCat(name, FormatCounted(stage.skipped_records, "bad record"), where,
                                SkippedGroupsNote(stage.skipped_groups)));
     }

@@ -81,7 +81,7 @@ std::string SealResultsOf(const JobEntry& job, const std::vector<AttemptId>& map
     std::string identity = wire::IdentityOfMap(config, map.task.index, job.plan[map.task.index]);
     if (has_skipped) identity = wire::IdentityWithSkips(config, identity);
     wire::EarlierOutput output{map, std::get<wire::MapResult>(task.completion->result),
-                               task.completion->counters};
+                               task.completion->AllCounters()};
     output.result.groups = {};  // they are large, and only give advice
     const std::string sealed = wire::SealResult(identity, output);
     if (list.size() + sealed.size() <= kListBytesMax) wire::AppendSealedResult(sealed, list);
@@ -251,7 +251,7 @@ std::optional<wire::EarlierOutput> Takeovers::OutputFor(const AttemptId& attempt
   const Completion* won = task != nullptr ? task->Latest() : nullptr;
   if (won == nullptr || won->attempt != source->attempt) return std::nullopt;
   return wire::EarlierOutput{source->attempt, std::get<wire::MapResult>(won->result),
-                             won->counters};
+                             won->AllCounters()};
 }
 
 void Takeovers::Unlink(const TaskId& map) {

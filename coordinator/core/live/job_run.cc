@@ -126,7 +126,7 @@ void JobRun::CountMap(const JobEntry& job, uint32_t index, const Completion& com
 }
 
 void JobRun::CountMapAgain(const JobEntry& job, uint32_t index, const Completion& completion) {
-  AddCounters(counters, completion.counters, +1);
+  AddCounters(counters, completion.AllCounters(), +1);
   reported_bytes += ReportedBytes(completion);
   input_bytes_done += job.plan.BytesOf(index);
   DCHECK_LE(input_bytes_done, input_bytes) << ToString(completion.attempt) << " is counted twice";
@@ -150,7 +150,7 @@ void JobRun::SortReduces(const JobEntry& job) {
 }
 
 void JobRun::UncountMap(const JobEntry& job, uint32_t index, const Completion& completion) {
-  AddCounters(counters, completion.counters, -1);
+  AddCounters(counters, completion.AllCounters(), -1);
   reported_bytes -= ReportedBytes(completion);
   input_bytes_done -= job.plan.BytesOf(index);
   finish_bytes -= std::min(finish_bytes, FinishBytesOf(job, {id, Phase::kMap, index}));
@@ -158,13 +158,15 @@ void JobRun::UncountMap(const JobEntry& job, uint32_t index, const Completion& c
   hot_groups.Subtract(std::get<wire::MapResult>(completion.result).groups);
 }
 
-void JobRun::ForgetCounters(const JobEntry& job, const wire::Counters& discarded) {
-  for (const auto& counter : discarded) {
-    const auto has_it = [&counter](const TaskEntry& map) {
-      return map.completion && map.completion->counters.contains(counter.first);
-    };
-    if (std::none_of(job.maps.begin(), job.maps.end(), has_it)) counters.erase(counter.first);
+void JobRun::ForgetCounters(const JobEntry& job, wire::Counters discarded) {
+  for (const TaskEntry& map : job.maps) {
+    if (!map.completion || discarded.empty()) continue;
+    const wire::Counters packed = map.completion->UnpackCounters();
+    std::erase_if(discarded, [&](const auto& counter) {
+      return map.completion->counters.contains(counter.first) || packed.contains(counter.first);
+    });
   }
+  for (const auto& [name, value] : discarded) counters.erase(name);
 }
 
 uint64_t JobRun::MapsDigest(const JobEntry& job, uint32_t reduce) const {
@@ -178,7 +180,7 @@ uint64_t JobRun::MapsDigest(const JobEntry& job, uint32_t reduce) const {
 }
 
 void JobRun::CountReduce(const Completion& completion) {
-  AddCounters(counters, completion.counters, +1);
+  AddCounters(counters, completion.AllCounters(), +1);
   reported_bytes += ReportedBytes(completion);
   // Otherwise, each reduce that really runs would look like a straggler.
   if (!completion.counters.contains("mr.reused_reduce_tasks"))
@@ -186,7 +188,7 @@ void JobRun::CountReduce(const Completion& completion) {
 }
 
 void JobRun::UncountReduce(const JobEntry& job, const Completion& completion) {
-  AddCounters(counters, completion.counters, -1);
+  AddCounters(counters, completion.AllCounters(), -1);
   reported_bytes -= ReportedBytes(completion);
   finish_bytes -= std::min(finish_bytes, FinishBytesOf(job, completion.attempt.task));
 }

@@ -128,7 +128,7 @@ struct JobRun {
   void CountMapAgain(const JobEntry& job, uint32_t index, const Completion& completion);
   void UncountMap(const JobEntry& job, uint32_t index, const Completion& completion);
   // After UncountMap: removes those of these counters that no completed map has.
-  void ForgetCounters(const JobEntry& job, const wire::Counters& discarded);
+  void ForgetCounters(const JobEntry& job, wire::Counters discarded);
   // Orders the reduces by the sums of their partitions. Call it when a map has ended for good.
   void OrderReduces(const JobEntry& job);
   void SortReduces(const JobEntry& job);  // the same, whether or not the sums have changed

@@ -81,7 +81,7 @@ void Lifecycle::RestoreOutput(Worker& worker, const AttemptId& map) {
   core_.Commit(wire::MapCompleted{map,
                                   worker.ref(),
                                   std::get<wire::MapResult>(won.result),
-                                  won.counters,
+                                  won.AllCounters(),
                                   won.times,
                                   {},
                                   worker.info.name});

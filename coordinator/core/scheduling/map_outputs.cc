@@ -112,7 +112,7 @@ void MapOutputs::RemoveFromHolder(const AttemptId& map) {
 void MapOutputs::Discard(const TaskId& map, const std::string& reason) {
   const JobEntry& job = core_.JobOf(map.job);
   const TaskEntry& entry = job.At(map);
-  const wire::Counters counters = entry.Latest() ? entry.Latest()->counters : wire::Counters();
+  const wire::Counters counters = entry.Latest() ? entry.Latest()->AllCounters() : wire::Counters();
   if (entry.completion) Withdraw(entry.completion->attempt, reason);
   if (!entry.copy.empty()) ++core_.supply;  // old workers may run a job without copies
   core_.Commit(wire::MapDiscarded{map});

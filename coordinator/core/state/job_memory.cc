@@ -17,6 +17,8 @@ constexpr uint64_t kPackedBand = 14;    // mostly the digest, which cannot be co
 constexpr uint64_t kReportedItem = 80;  // a node of a map, or an element with a string
 constexpr uint64_t kReportedAllowance = 1024;
 constexpr uint64_t kReportedPacking = 4;  // packing leaves at most about a quarter
+// Snapshots and the log's recent records hold packed counters at full size, but not for long.
+constexpr uint64_t kRecordDivisor = 2;
 constexpr uint64_t kPiece = sizeof(SplitPlan::Piece);
 
 uint64_t SpecBytes(const wire::JobConfig& config, const InputList& inputs) {
@@ -34,7 +36,8 @@ JobMemory& JobMemory::operator-=(const JobMemory& other) {
 }
 
 uint64_t ReportedBytes(const Completion& completion) {
-  uint64_t bytes = 0;
+  uint64_t bytes =
+      completion.packed_counters.size() + completion.packed_record_bytes / kRecordDivisor;
   for (const auto& [name, value] : completion.counters) {
     if (!wire::IsEngineCounter(name)) bytes += kReportedItem + name.size();
   }
@@ -79,7 +82,7 @@ JobMemory ActiveJobMemory(const wire::JobConfig& config, const InputList& inputs
 
 JobMemory EndedJobMemory(const JobEntry& job) {
   return {(job.maps.size() + job.reduces.size()) * kPackedTask + job.plan.piece_count() * kPiece +
-              job.sums.reported_bytes / kReportedPacking,
+              job.sums.reported_bytes / kReportedPacking + job.sums.packed_counter_bytes,
           job.maps_completed * wire::BandCount(job.partitions.bytes.size()) * kPackedBand,
           SpecBytes(job.spec.config, job.plan.inputs())};
 }

@@ -33,6 +33,8 @@ void FailToUnpack(std::string_view why) { CHECK(false) << "packed tasks have cha
 
 template std::string PackElements(std::span<const wire::InputFile>);
 template std::vector<wire::InputFile> UnpackElements(std::string_view);
+template std::string PackElements(std::span<const wire::Counters>);
+template std::vector<wire::Counters> UnpackElements(std::string_view);
 template std::string PackElements(std::span<const TaskEntry>);
 template std::vector<TaskEntry> UnpackElements(std::string_view);
 

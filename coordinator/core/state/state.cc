@@ -1,15 +1,40 @@
 #include "coordinator/core/state/state.h"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/wire/bands.h"
+#include "common/wire/engine_counters.h"
 #include "common/wire/request_size.h"
 #include "coordinator/core/state/job_memory.h"
 
 namespace mr::coordinator {
+
+void Completion::PackCounters() {
+  constexpr ptrdiff_t kUnpackedMax = 32;
+  constexpr uint64_t kRecordBytesPerValue = 3;
+  const auto is_users = [](const auto& counter) { return !wire::IsEngineCounter(counter.first); };
+  if (std::ranges::count_if(counters, is_users) <= kUnpackedMax) return;
+  wire::Counters users = counters;
+  std::erase_if(users, std::not_fn(is_users));
+  std::erase_if(counters, is_users);
+  for (const auto& [name, value] : users) packed_record_bytes += name.size() + kRecordBytesPerValue;
+  packed_counters = PackElements<wire::Counters>({&users, 1});
+}
+
+wire::Counters Completion::UnpackCounters() const {
+  if (packed_counters.empty()) return {};
+  return std::move(UnpackElements<wire::Counters>(packed_counters).front());
+}
+
+wire::Counters Completion::AllCounters() const {
+  wire::Counters all = UnpackCounters();
+  all.insert(counters.begin(), counters.end());
+  return all;
+}
 
 bool TaskEntry::FailedOn(const std::string& worker_name) const {
   return std::any_of(failures.begin(), failures.end(), [&](const FailedAttempt& failed) {
@@ -96,15 +121,20 @@ uint64_t JobEntry::ReducedBytes() const {
 
 EndedSums JobEntry::SumTasks() const {
   EndedSums all;
+  const auto add_counters = [&all](const Completion& won) {
+    AddCounters(all.counters, won.counters);
+    AddCounters(all.counters, won.UnpackCounters());
+    all.packed_counter_bytes += won.packed_counters.size();
+  };
   for (size_t i = 0; i < maps.size(); ++i) {
     const uint64_t bytes = plan.BytesOf(i);
     all.input_bytes += bytes;
     if (!maps[i].completion) continue;
     all.mapped_bytes += bytes;
-    AddCounters(all.counters, maps[i].completion->counters);
+    add_counters(*maps[i].completion);
   }
   for (const TaskEntry& reduce : reduces) {
-    if (reduce.completion) AddCounters(all.counters, reduce.completion->counters);
+    if (reduce.completion) add_counters(*reduce.completion);
   }
   all.reduced_bytes = ReducedBytes();
   all.reported_bytes = ReportedBytes(*this);

@@ -38,11 +38,19 @@ struct FailedAttempt {
 struct Completion {
   AttemptId attempt;
   wire::AttemptResult result;  // a banded MapResult (common/wire/bands.h), or a ReduceResult
-  wire::Counters counters;
+  wire::Counters counters;     // without the packed ones; the engine's counters are never packed
   wire::AttemptTimes times;
   wire::EventNumber event = {};
   std::string worker_name = {};
-  MR_FIELDS(Completion, attempt, result, counters, times, event, worker_name)
+  std::string packed_counters = {};
+  uint64_t packed_record_bytes = 0;  // roughly what the packed counters take in a record
+  MR_FIELDS(Completion, attempt, result, counters, times, event, worker_name, packed_counters,
+            packed_record_bytes)
+
+  // Compresses the user's counters, if there are many.
+  void PackCounters();
+  wire::Counters UnpackCounters() const;  // only the packed ones
+  wire::Counters AllCounters() const;
 };
 
 struct TaskEntry {
@@ -91,6 +99,7 @@ struct EndedSums {
   uint64_t mapped_bytes = 0;    // the input of completed maps
   uint64_t reduced_bytes = 0;   // the input of completed reduces
   uint64_t reported_bytes = 0;  // see job_memory.h
+  uint64_t packed_counter_bytes = 0;
   friend bool operator==(const EndedSums&, const EndedSums&) = default;
 };
 

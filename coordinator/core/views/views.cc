@@ -308,7 +308,7 @@ wire::TaskView MakeTaskView(const JobEntry& job, const JobRun& run, const TaskId
   const TaskEntry* entry = CompletedEntry(job, id);
   if (entry == nullptr) return view;
   const Completion& won = *entry->completion;
-  if (with_counters) view.counters = wire::WithWarningSentences(won.counters);
+  if (with_counters) view.counters = wire::WithWarningSentences(won.AllCounters());
   if (won.attempt.number < view.attempts.size())
     FillInput(won, job.InputBytesOf(id), view.attempts[won.attempt.number]);
   return view;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <deque>
-#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -30,6 +29,7 @@
 #include "submit/request/inputs/input_receipts.h"
 #include "submit/request/inputs/lake_tables.h"
 #include "submit/request/inputs/name_patterns.h"
+#include "submit/request/inputs/repeated_files.h"
 #include "submit/request/inputs/shell_markers.h"
 #include "submit/request/inputs/table_files.h"
 #include "submit/request/inputs/whereabouts.h"
@@ -162,14 +162,9 @@ class Search {
     return {};
   }
 
-  // How closely a path resembles the real one. Of several paths to one file, the closest is kept.
-  static int Likeness(const std::string& path, const std::string& real) {
-    return path == real ? 2 : BaseName(path) == BaseName(real) ? 1 : 0;
-  }
-
-  // Drops links to files that are already in the set. Hard links count as separate files, because
-  // tools that save space hard-link files with equal content.
-  Result<std::vector<Found>> DropRepeated() {
+  // Drops links to files that are already in the set. Of several paths to one file, the one that
+  // most resembles the real path is kept.
+  std::vector<Found> DropRepeated() {
     if (!std::ranges::is_sorted(found_, {}, &Found::path))
       std::ranges::sort(found_, {}, &Found::path);
     std::vector<uint64_t> inodes;
@@ -177,22 +172,17 @@ class Search {
     for (const Found& one : found_) inodes.push_back(one.stat.inode);
     std::ranges::sort(inodes);
     if (std::ranges::adjacent_find(inodes) == inodes.end()) return std::move(found_);
-    std::map<std::string, size_t> places;  // real path -> index in `kept`
-    std::vector<Found> kept;
-    for (Found& one : found_) {
-      if (std::ranges::equal_range(inodes, one.stat.inode).size() > 1) {
-        MR_ASSIGN_OR_RETURN(const std::string real, FollowLinks(one.path));
-        const auto [same, is_new] = places.emplace(real, kept.size());
-        if (!is_new) {
-          Found& other = kept[same->second];
-          if (Likeness(one.path, real) > Likeness(other.path, real)) other = std::move(one);
-          continue;
-        }
-      }
-      kept.push_back(std::move(one));
+    const auto path_of = [&](size_t i) -> const std::string& { return found_[i].path; };
+    std::vector<bool> is_surplus(found_.size());
+    for (const std::vector<size_t>& same : FindSameFiles(found_.size(), path_of)) {
+      const std::string real = RealPath(path_of(same.front()));
+      const size_t kept = std::ranges::max(same, {}, [&](size_t i) {
+        return std::pair(path_of(i) == real, BaseName(path_of(i)) == BaseName(real));
+      });
+      for (const size_t i : same) is_surplus[i] = i != kept;
     }
-    std::ranges::sort(kept, {}, &Found::path);
-    return kept;
+    EraseMarked(is_surplus, found_);
+    return std::move(found_);
   }
 
   Env& env_;

@@ -33,12 +33,13 @@ using InputProgress = std::function<void(uint64_t done, uint64_t total)>;
 // Returns files in the user's order; those of one directory or pattern are sorted by path.
 // Directories and patterns skip names that begin with '_' or '.': other tools use them for markers
 // and unfinished files. They also skip the manifest of `mrsubmit gen`. Links are followed, but one
-// directory or pattern yields each file only once, however many links lead to it. Returned paths
-// are absolute, and Compression::kAuto means that the file has not been inspected yet. Directories
-// and patterns skip the content of `output_dir` (absolute, or empty). An input that names it is
-// refused: the job would read an earlier result and then replace it. Errors: kNotFound naming an
-// input that is missing or matches nothing. Anything that cannot be read is also an error and never
-// silently skipped: unreadable directories, dangling links, pipes and devices.
+// directory or pattern yields each file only once, however many links lead to it. For the overlap
+// of several, see repeated_files.h. Returned paths are absolute, and Compression::kAuto means that
+// the file has not been inspected yet. Directories and patterns skip the content of `output_dir`
+// (absolute, or empty). An input that names it is refused: the job would read an earlier result and
+// then replace it. Errors: kNotFound naming an input that is missing or matches nothing. Anything
+// that cannot be read is also an error and never silently skipped: unreadable directories, dangling
+// links, pipes and devices.
 //
 // As in Hadoop, it is enough if one alternative of {a,b} matches; `warnings` names the others. A
 // marker such as _SUCCESS that is named together with the parts beside it is skipped too, because

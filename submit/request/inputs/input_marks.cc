@@ -146,7 +146,7 @@ size_t ThinLineCuts(std::vector<wire::InputFile>& files) {
 
 // Reads the uncompressed files, and notes where each group of split_lines lines begins. Groups are
 // doubled as often as necessary to keep the number of tasks within its limits.
-Status FindLineCuts(Env& env, wire::JobSpec& spec) {
+Status FindLineCuts(Env& env, wire::JobSpec& spec, uint64_t* task_lines) {
   const wire::JobConfig& config = spec.config;
   const uint32_t record_lines =
       IsLineFormat(config.reading.input_format) ? 1 : config.reading.record_lines;
@@ -175,6 +175,7 @@ Status FindLineCuts(Env& env, wire::JobSpec& spec) {
       return true;
     }));
   }
+  if (task_lines != nullptr) *task_lines = std::max(*task_lines, group);
   return {};
 }
 
@@ -189,9 +190,10 @@ void CutZipArchive(const wire::SplitConfig& splits, wire::InputFile& file) {
 
 }  // namespace
 
-Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress, uint32_t slots) {
+Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress, uint32_t slots,
+                  uint64_t* task_lines) {
   if (spec.config.splits.split_lines > 0 && !wire::ReadsTables(spec.config.reading))
-    MR_RETURN_IF_ERROR(FindLineCuts(env, spec));
+    MR_RETURN_IF_ERROR(FindLineCuts(env, spec, task_lines));
   else if (spec.config.reading.input_format == wire::InputFormat::kLineGroups)
     MR_RETURN_IF_ERROR(FindRecordCuts(env, spec, slots));
   const wire::JobConfig& config = spec.config;

@@ -14,11 +14,11 @@ namespace mr::submit {
 // --growing-inputs, all files get one, because nothing else tells whether a grown file is the same.
 //
 // Sets InputFile::cuts for --split-lines and lines:N. Unless `slots` is 0, files of lines:N stay
-// whole if they keep that many slots busy.
+// whole if they keep that many slots busy. Raises `task_lines` to the lines between two cuts.
 //
 // Call it after JudgeInputs(). Errors: kInvalidArgument if a header is longer than 1 MiB; those of
 // Env::OpenForRead() and ReadAt().
 Status MarkInputs(Env& env, wire::JobSpec& spec, const InputProgress& progress = {},
-                  uint32_t slots = 0);
+                  uint32_t slots = 0, uint64_t* task_lines = nullptr);
 
 }  // namespace mr::submit

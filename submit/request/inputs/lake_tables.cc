@@ -211,7 +211,7 @@ Status CheckRoomForDeletes(std::span<const wire::InputFile> inputs) {
   uint64_t group_bytes = 0;
   for (size_t i = 0; i < inputs.size(); ++i) {
     if (i % wire::kMaxInputsPerAnswer == 0) group_bytes = 0;
-    const uint64_t bytes = inputs[i].deletes.empty() ? 0 : wire::RoomFor(inputs[i]);
+    const uint64_t bytes = inputs[i].deletes.empty() ? 0 : wire::RoomFor(wire::CostOf(inputs[i]));
     group_bytes += bytes;
     if (bytes <= kFileBytesMax && group_bytes <= kGroupBytesMax) continue;
     return Refuse(kCodeTable, ErrorCode::kUnsupported,

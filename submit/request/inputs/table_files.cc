@@ -227,12 +227,6 @@ void WarnOfHiddenFiles(Env& env, const std::vector<wire::InputFile>& files,
       ShellWord(JoinPath(ParentPath(hidden[0]), "_*.*"))));
 }
 
-// The path that the input's file has, if the input names a single one.
-std::string PinnedPathOf(Env& env, const InputPattern& pattern) {
-  const std::string path = DataPath(pattern.text).value_or("");
-  return CapabilitiesOf(path).has_revisions ? env.PinRevision(path).value_or("") : path;
-}
-
 // The README.md and the like at the root of a repository are no data, even for a job on text.
 void LeaveOutDatasetCards(Env& env, const std::vector<InputPattern>& patterns,
                           std::vector<wire::InputFile>& files, wire::Diagnostics& warnings) {
@@ -267,6 +261,11 @@ std::string_view RowSuffixOf(std::string_view path) {
     }
   }
   return {};
+}
+
+std::string PinnedPathOf(Env& env, const InputPattern& pattern) {
+  const std::string path = DataPath(pattern.text).value_or("");
+  return CapabilitiesOf(path).has_revisions ? env.PinRevision(path).value_or("") : path;
 }
 
 Status KeepCommittedFiles(Env& env, const std::vector<InputPattern>& patterns,

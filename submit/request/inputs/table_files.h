@@ -29,6 +29,9 @@ enum class RowReading : uint8_t {
 // does not, because it is also the suffix of a single document.
 std::string_view RowSuffixOf(std::string_view path);
 
+// The path that the input's file has, if the input names a single one.
+std::string PinnedPathOf(Env& env, const InputPattern& pattern);
+
 // Applies the commit logs of lake tables and Spark outputs, as ExpandInputs() describes. `files`
 // were expanded from `patterns`, and `lakes` holds the listings made for them.
 Status KeepCommittedFiles(Env& env, const std::vector<InputPattern>& patterns,

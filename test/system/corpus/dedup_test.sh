@@ -419,7 +419,7 @@ case_bad_records_of_other_files() {
   says 'sign: 1 bad record, see .*/out/_work/sign/batch-[^/]*/_bad'
   says old/a.jsonl out/_work/sign/batch-*/_bad/*
   expect 0 dedup in -I against=old -o cleaned --skip-bad-records 10% --clean
-  says "sign: 1 bad record; --clean has removed this stage's list"
+  says "sign: 1 bad record; their list was removed with the work files"
   { page 2 && echo '{bad'; } >in/b.jsonl
   expect 1 dedup in -I against=old -o out --skip-bad-records 10%
   says '1 of 2 records is bad.*only the new or changed files of this batch count'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests counters whose groups or names have dots.
+# Tests counters whose groups or names have dots, and tasks with many counters.
 # shellcheck source=test/system/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
@@ -33,6 +33,20 @@ case_hadoop_prints_the_groups() {
   awk -F '\t' 'NF == 2 { group = $2 } NF == 3 && group != "Millrace" { print group " " $3 }' err.txt >counters.txt
   same counters.txt <(printf '%s\n' 'a b.c=10' 'a.b c=1' 'g n=6' 'g x.y=3' 'org.example.Stats rows=5' \
     'user g.n=5' 'user logins=2')
+}
+
+case_many_counters_fit_into_little_memory() {
+  start_coordinator --active-memory 4Mi
+  start_worker w1 --slots 2
+  seq 150 >in
+  seq -f 'reporter:counter:user,c%g,2' 900 >counters
+  expect 0 mr stream in -o out --split-lines 1 --map "cat; cat $work/counters >&2" --reduce cat
+  crash_coordinator
+  revive_coordinator --active-memory 4Mi
+  expect 0 mr counters j1 --csv
+  same <(grep '^c[0-9]' out.txt | sort) <(seq -f 'c%g,300' 900 | sort)
+  expect 0 mr counters j1 c900 --by-task --csv
+  [[ $(grep -c ',c900,2$' out.txt) == 150 ]] || fail 'each map keeps its own counters'
 }
 
 run_cases

@@ -45,6 +45,25 @@ case_cluster() {
   plan 12 3 "${copy[@]}" small -o out
 }
 
+case_sizes_that_the_plan_does_not_keep() {
+  maps() {
+    expect 0 mr "${copy[@]}" --local=1 -o out --dry-run "${@:2}"
+    says "^  maps     $1\$" out.txt
+  }
+  seq 30000 >in
+  gzip -k in
+  maps '3 lines each, as given' in --split-lines 3
+  maps '1 line each was asked for, but tasks get up to 4, to limit their number' in --split-lines 1
+  maps '1 line each was asked for, but tasks get up to 3, to limit their number' range://0:30000 --split-lines 1
+  maps '9 lines each was asked for, but 1 file cannot be split' in.gz --split-lines 9
+  maps '1 line each was asked for, but the plan has 1 task for 2 files, to stay within --max-splits' \
+    in range://0:9 --split-lines 1 --max-splits 1
+  maps '1 KiB each was asked for, but the average task gets .* KiB' in.gz --split-size 1Ki
+  sed 's/.*/{"n":"&"}/' in >in.jsonl
+  expect 0 mr --json "${copy[@]}" --local=1 in.jsonl --columns n -o out --dry-run --split-lines 1
+  says '"maps_reason": ?"1 [a-z]* each was asked for, but tasks get up to [34],' out.txt
+}
+
 case_refusals() {
   echo word >in
   expect 2 mr run --local wordcount in -o out --part-size 1023Ki

@@ -108,7 +108,7 @@ case_until_work_and_clean() {
   ran left both
   holds out _SUCCESS part-r-00000
   same <(find tmp/w -type f) <(echo tmp/w/right/notes)
-  says 'keeps what no receipt lists: .*notes'
+  says 'the clean-up of the work files keeps what no receipt lists: .*notes'
 }
 
 case_wrong_options_are_refused() {

@@ -556,7 +556,7 @@ Result<Json> MeasureRows(const TableFiles& tables) {
   MR_ASSIGN_OR_RETURN(files, measure(UINT64_MAX, factor * step));
   Json cuts = Json::array();
   for (const MeasuredRows& file : files) cuts.push_back(Json(file.cuts));
-  return Json{{"cuts", std::move(cuts)}};
+  return Json{{"cuts", std::move(cuts)}, {"step", factor * step}};
 }
 
 Result<Json> DescribeTableFiles(const TableFiles& tables, std::string_view name,

@@ -43,9 +43,9 @@ struct TableFiles {
 // type.
 Result<Json> CheckTableFiles(const TableFiles& tables, std::string_view declared);
 
-// With SplitConfig::split_lines, returns {"cuts": [...]}: InputFile::cuts of each file. Otherwise,
-// returns {"rows", "bytes"} of a sample: all of each Parquet file, and the beginning of each text.
-// Files that cannot be cut are left out of both.
+// With SplitConfig::split_lines, returns {"cuts", "step"}: InputFile::cuts of each file, and the
+// rows between two cuts. Otherwise, returns {"rows", "bytes"} of a sample: all of each Parquet
+// file, and the beginning of each text. Files that cannot be cut are left out of both.
 Result<Json> MeasureRows(const TableFiles& tables);
 
 // Returns {"tables": [...]}, with an object for the files of each format and set of columns:

@@ -108,7 +108,7 @@ void SnapshotWriter::AddMapCompleted(const Completion& won) {
   auto& completed = std::get<wire::MapCompleted>(map_completed_.body);
   completed.attempt = won.attempt;
   completed.result = std::get<wire::MapResult>(won.result);
-  completed.counters = won.counters;
+  completed.counters = won.AllCounters();
   completed.times = won.times;
   completed.event = won.event;
   completed.worker_name = won.worker_name;

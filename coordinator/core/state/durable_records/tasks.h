@@ -125,6 +125,7 @@ struct Rules<wire::MapCompleted> {
     task.completion = Completion{record.attempt,  wire::Banded(result, bytes, records),
                                  record.counters, record.times,
                                  record.event,    record.worker_name};
+    task.completion->PackCounters();
     task.lost.clear();
     ForgetDeathsOf(state, record.attempt.task);
     ++state.At(record.attempt.task.job).maps_completed;
@@ -245,6 +246,7 @@ struct Rules<wire::ReduceCommitted> {
     state.At(record.attempt.task).completion =
         Completion{record.attempt, record.result, record.counters,
                    record.times,   record.event,  record.worker_name};
+    state.At(record.attempt.task).completion->PackCounters();
     ForgetDeathsOf(state, record.attempt.task);
     ++state.At(record.attempt.task.job).reduces_completed;
   }
@@ -256,7 +258,7 @@ struct Rules<wire::ReduceCommitted> {
     if (!task.completion || id.phase != Phase::kReduce) return;
     const Completion& won = *task.completion;
     snapshot.Add(wire::ReduceCommitted{won.attempt, std::get<wire::ReduceResult>(won.result),
-                                       won.counters, won.times, won.event, won.worker_name});
+                                       won.AllCounters(), won.times, won.event, won.worker_name});
   }
 };
 

@@ -20,10 +20,12 @@ std::vector<wire::InputFile> Inputs(size_t count) {
   return inputs;
 }
 
-TEST(InputPages, ShortListStaysInTheRequest) { EXPECT_TRUE(DivideIntoPages(Inputs(1000)).empty()); }
+TEST(InputPages, ShortListStaysInTheRequest) {
+  EXPECT_TRUE(DivideIntoPages(Inputs(1000))->empty());
+}
 
 void ExpectPagesThatFit(const std::vector<wire::InputFile>& all) {
-  const auto pages = DivideIntoPages(all);
+  const auto pages = DivideIntoPages(all).value();
   EXPECT_GT(pages.size(), 3u);
   std::vector<wire::InputFile> together;
   for (const auto inputs : pages) {
@@ -38,6 +40,30 @@ void ExpectPagesThatFit(const std::vector<wire::InputFile>& all) {
 }
 
 TEST(InputPages, LongListTravelsInPagesThatFitIntoOnePiece) { ExpectPagesThatFit(Inputs(100'000)); }
+
+// The documented limit of 2 million files needs full pages.
+TEST(InputPages, PathsOfUpTo200BytesFillTheirPages) {
+  for (const size_t length : {2, 20, 200}) {
+    const std::vector<wire::InputFile> inputs(4 * wire::kMaxInputsPerPage,
+                                              {std::string(length, '/'), ""});
+    EXPECT_EQ(DivideIntoPages(inputs)->size(), 4u) << length;
+    ExpectPagesThatFit(inputs);
+  }
+}
+
+TEST(InputPages, FilesThatNeedMuchMemoryGetSmallerPages) {
+  std::vector<wire::InputFile> inputs = Inputs(4000);
+  for (wire::InputFile& input : inputs) input.blocks.assign(10, {1, {"a", "b", "c"}});
+  ExpectPagesThatFit(inputs);
+}
+
+TEST(InputPages, TooManyFilesAreRefused) {
+  std::vector<wire::InputFile> inputs = Inputs(wire::kMaxInputPages + 1);
+  for (wire::InputFile& input : inputs) input.blocks.resize(15'000);
+  EXPECT_EQ(DivideIntoPages(inputs).error().text,
+            "the job has 513 input files; with names of this length, the limit is 512. Split the "
+            "job, or merge small files");
+}
 
 TEST(InputPages, EverythingThatIsKnownAboutAFileCounts) {
   std::vector<wire::InputFile> inputs = Inputs(10'000);
