@@ -59,7 +59,7 @@ TEST(InputPages, FilesThatNeedMuchMemoryGetSmallerPages) {
 
 TEST(InputPages, TooManyFilesAreRefused) {
   std::vector<wire::InputFile> inputs = Inputs(wire::kMaxInputPages + 1);
-  for (wire::InputFile& input : inputs) input.blocks.resize(15'000);
+  for (wire::InputFile& input : inputs) input.path.resize(wire::kBlobChunkBytes / 2, 'x');
   EXPECT_EQ(DivideIntoPages(inputs).error().text,
             "the job has 513 input files; with names of this length, the limit is 512. Split the "
             "job, or merge small files");
