@@ -29,6 +29,8 @@ def run(reduce, pairs=SALES, **members):
 class InProcess(unittest.TestCase):
     def test_output(self):
         self.assertEqual(run(Mean), ["ale|2.0", "gin", "rum|2.0", "tea|2.0"])
+        self.assertEqual(run(Min), ["ale|2", "gin", "rum|2", "tea|1"])
+        self.assertEqual(run(Max), ["ale|2", "gin", "rum|2", "tea|3"])
         self.assertEqual(run(Top(2)), ["ale|2", "rum|2", "tea|3", "tea|1"])
         fold = Aggregates(Count, CountValues, Sum)
         self.assertEqual(run(fold)[1::2], ["gin|1|0|", "tea|3|2|4"])
@@ -130,6 +132,14 @@ class InEngine(JobTest):
             """,
             "from millrace import Aggregates, Count, Mean, Median, Sum, Top\n" + before,
         )
+
+    def test_min_skips_nulls(self):
+        pq.write_table(pa.table([*map(list, zip(*SALES))], ["k", "v"]), "in.parquet")
+        expected = ["ale\t2", "gin", "rum\t2", "tea\t1"]
+        self.passing_job("millrace.Min")
+        self.assertCountEqual(self.both("in.parquet"), expected)
+        self.job("columns = 'all'\nreduce = millrace.Min\ndef map(self, r): yield r['k'], r['v']")
+        self.assertCountEqual(self.both("in.parquet"), expected)
 
     def test_small_memory_and_no_objects(self):
         rng, groups = random.Random(1), defaultdict(list)

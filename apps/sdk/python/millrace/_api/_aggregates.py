@@ -1,4 +1,4 @@
-"""The named reduces that skip None, as SQL skips nulls: Aggregates, its members, and Top."""
+"""Aggregates, its members, and Top. They skip None, as SQL skips nulls."""
 
 from __future__ import annotations
 

@@ -306,7 +306,7 @@ def as_float(number: Any) -> float:
 
 
 class _Extreme(Fold):
-    """Values are ordered like keys, and NaN is greater than all numbers."""
+    """Skips None. Other values are ordered like keys, and NaN is greater than all numbers."""
 
     def prepare(self, value: Any) -> Any:
         if type(value) in (int, float, str):
@@ -319,6 +319,7 @@ class _Extreme(Fold):
 
     def shorten(self, values: list[Any]) -> list[Any]:
         choose = min if self is Min else max
+        values = [each for each in values if each is not None] or [None]
         kinds = set(map(type, values))
         if kinds == {int} or (kinds == {float} and not any(map(math.isnan, values))):
             return [choose(values)]
