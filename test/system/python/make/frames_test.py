@@ -171,6 +171,7 @@ class Trials(ProgramTest):
             with self.assertLogs("millrace") as logs:
                 make(job, inputs, job.__name__, files=files)
             self.assertIn("output of a trial", logs.output[0])
+        self.assertEqual(make(jobs.Rows, totals, "tried", limit=1, deny=["MR3514"]).limit, 1)
         full = make(jobs.Same, PAIRS)
         self.assertEqual((full.limit, column(full, "value")), (None, [3, 5]))
         with self.assertRaisesRegex(millrace.JobFailed, "output of a full run"):

@@ -50,6 +50,15 @@ class MisreadInput(SchemaTest):
             self.values("in.txt")
             self.assertEqual("consumes the values" in self.report, warns)
 
+    def test_a_search_and_a_pass_for_different_keys(self) -> None:
+        self.write("in.txt", "1\n2\n")
+        self.job("""
+            def map(self, line): yield from (("has", int(line)), ("sum", int(line)))
+            def reduce(self, key, values):
+                if key == "has": yield key, int(2 in values)
+                else: yield key, sum(values)""")
+        self.assertCountEqual(self.engine("in.txt", "--strict=0.4"), ["has\t1", "sum\t3"])
+
     def test_errors_name_the_remedy(self) -> None:
         self.show('"all"')
         for name, text, remedy in (

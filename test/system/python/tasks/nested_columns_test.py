@@ -36,6 +36,8 @@ class Nested(JobTest):
         self.job(body)
         self.submit("a.parquet")
         self.assertIn("each item of the key", self.report)
+        pq.write_table(pa.table({"items": [[7, 8], [7, 9], [7, 8]], "id": [1, 2, 3]}), "b.parquet")
+        self.assertCountEqual(self.engine("b.parquet", "--strict=0.4"), ["7\t8\t4", "7\t9\t2"])
 
     def test_maps_in_a_frame(self):
         table = self.result("columns = 'all'\ndef map_batch(self, b): return b.to_pandas()")

@@ -277,6 +277,13 @@ class Results(JobTest):
             lines = run([data], lambda _, key, values: pd.Series(next(values)))
             self.assertEqual((lines, len(_warnings.texts())), (["1", "2"], warnings))
 
+    def test_a_series_in_a_declared_list_does_not_warn(self):
+        for schema, warnings in (None, 1), ({"x": [int]}, 0):
+            job = job_of(map=lambda _, n: [{"x": pd.Series({"a": n, "b": 2})}], schema=schema)
+            table = millrace.run(job, [1], as_table=True)
+            self.assertEqual(table.to_pydict(), {"x": [[1, 2]]})
+            self.assertEqual(len(_warnings.texts()), warnings)
+
     def test_metadata_stays_while_it_is_true(self):
         label = {"names": ["no", "yes"], "_type": "ClassLabel"}
         for name in "ab":

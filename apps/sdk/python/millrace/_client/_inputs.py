@@ -90,7 +90,7 @@ class Tables:
             open_rows, identity = functools.partial(open_frame, value), ""
         elif by_columns and (receipt := self._receipt_of_tsv(value)):
             path = os.fspath(value)
-            if tried := limit_of(receipt):
+            if (tried := limit_of(receipt)) and limit is None:  # a trial may read another
                 warn("frame-of-trial", path, tried)
             open_rows = functools.partial(
                 open_table, path, receipt, self._configuration, watches_keys=self._is_exact

@@ -77,7 +77,7 @@ class Method:
         """Returns two functions: the method, which takes a key and an iterator and returns an
         iterable; and the function that makes that iterator from a group's values."""
         function, code = self._function, self._code
-        as_iterator: Any = iter if code is None or _reads_values_once(code) else _watched_values
+        as_iterator: Any = iter if code is None else _iterator_for(code)
         if self._is_plain_generator:
             return function, as_iterator
 
@@ -202,24 +202,26 @@ def _returned_tuple_lengths(code: types.CodeType) -> set[int]:
 # ---- the values of a group
 
 
-def _reads_values_once(code: types.CodeType) -> bool:
-    """Whether a function evidently uses its last parameter for one pass, perhaps in steps.
-    Warns if it uses what a search has left."""
+def _iterator_for(code: types.CodeType) -> Callable[[Any], Any]:
+    """Returns iter() if a function evidently uses its last parameter for one pass, perhaps in
+    steps, and otherwise a function that makes a ReduceValues."""
     name = code.co_varnames[code.co_argcount - 1] if code.co_argcount else ""
     steps = _code.steps(code)
     end = next((index for index, step in enumerate(steps) if step.stores(name)), len(steps))
     uses = [index for index in range(end) if steps[index].loads(name)]
     if any(steps[index + 1].name == "CONTAINS_OP" for index in uses[:-1]):
-        warn("values-searched", name, name, name)
+        return functools.partial(_searched_values, name)
     if not uses or name in code.co_cellvars:
-        return False
+        return _watched_values
     for index in uses:
         before, following = steps[index - 1], steps[index + 1]
         is_argument = before.name in ("LOAD_GLOBAL", "LOAD_ATTR") and before.argument in _READERS
         if not is_argument and following.name not in ("GET_ITER", "GET_YIELD_FROM_ITER"):
-            return False
+            return _watched_values
     is_in_loop = any(steps[uses[0]].offset in loop for loop in _code.loops(code))
-    return (len(uses) == 1 and not is_in_loop) or _may_stop_early(code)
+    if (len(uses) == 1 and not is_in_loop) or _may_stop_early(code):
+        return iter
+    return _watched_values
 
 
 class ReduceValues(itertools.chain):  # type: ignore[type-arg]
@@ -231,7 +233,9 @@ class ReduceValues(itertools.chain):  # type: ignore[type-arg]
     readers: tuple[types.CodeType, ...]
 
     def __iter__(self) -> ReduceValues:
-        reader = sys._getframe(1).f_code
+        return self._begin_pass(sys._getframe(1).f_code)
+
+    def _begin_pass(self, reader: types.CodeType) -> ReduceValues:
         if self.is_open or not self.readers:
             if reader not in self.readers:
                 self.readers += (reader,)
@@ -244,10 +248,35 @@ class ReduceValues(itertools.chain):  # type: ignore[type-arg]
         return "<an iterator over all values of the key: use sum(values) or list(values)>"
 
 
-def _watched_values(values: Iterable[Any]) -> ReduceValues:
+class SearchedReduceValues(ReduceValues):
+    """Also detects a pass that follows a search with `in`. `name`: that of the parameter."""
+
+    __slots__ = ("is_searched", "name")
+    is_searched: bool
+    name: str
+
+    def __contains__(self, wanted: object) -> bool:
+        self._begin_pass(sys._getframe(1).f_code)
+        self.is_searched = True
+        rest: Iterator[Any] = map(next, itertools.repeat(self))  # avoids __iter__()
+        return wanted in rest
+
+    def _begin_pass(self, reader: types.CodeType) -> ReduceValues:
+        if self.is_searched:
+            warn("values-searched", self.name, self.name, self.name)
+        return super()._begin_pass(reader)
+
+
+def _watched_values(values: Iterable[Any], kind: type[ReduceValues] = ReduceValues) -> Any:
     is_open = [True]
-    iterator = ReduceValues(values, iter(is_open.clear, None))
+    iterator = kind(values, iter(is_open.clear, None))
     iterator.is_open, iterator.readers = is_open, ()
+    return iterator
+
+
+def _searched_values(name: str, values: Iterable[Any]) -> Any:
+    iterator = _watched_values(values, SearchedReduceValues)
+    iterator.is_searched, iterator.name = False, name
     return iterator
 
 

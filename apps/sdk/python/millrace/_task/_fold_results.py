@@ -113,7 +113,9 @@ class FoldResults:
             return key, list(result) if isinstance(result, tuple) else result
         parts = key if isinstance(key, tuple) and not self._has_list_key else (key,)
         if self._key_column and parts is key and not self._width:
-            warn("key-lists-differ", repr(self._key_column))
+            self._key_lengths.add(len(key))
+            if len(self._key_lengths) > 1:
+                warn("key-lists-differ", repr(self._key_column))
         if self._query.fold is Unique:
             return tuple(parts)
         is_spread = isinstance(result, (list, tuple))

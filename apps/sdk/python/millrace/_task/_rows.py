@@ -161,7 +161,7 @@ class RowOutput:
 
     def _copy_unusual(self, value: Any) -> Any:
         if (converted := _values.plain(value)) is not value:
-            if type(converted) is list:
+            if type(converted) is list and self._declared is None:  # a schema asks for the list
                 _results.warn_of_labels(value)
             return self._copy(converted)
         if (members := _results.members(value)) is not None:
