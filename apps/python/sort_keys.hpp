@@ -8,6 +8,7 @@
 #include <string>
 
 #include <mr/detail/calendar.hpp>
+#include <mr/task.hpp>
 
 #include "numbers.hpp"
 
@@ -175,7 +176,20 @@ inline void RestoreKey(View code, View record, Buffer& out) {
   out.Put(kEnd);
 }
 
-// Compares two encoded values as their sort keys would compare.
+// The beginning of a token's sort key that stands for its type. Empty for None and kEnd.
+inline View TypeOfKey(View key) {
+  if (key.starts_with('a')) return {};
+  return key.starts_with('o') ? "n" : key.substr(0, key.starts_with('z') ? 2 : 1);
+}
+
+// As warn_of_mixed_types() in millrace/_api/_folds.py.
+inline void WarnOfMixedTypes(View first_key, View second_key) {
+  static constexpr mr::detail::codes::Code kMixedOrder{"MR3578", {}};
+  const View first = TypeOfKey(first_key), second = TypeOfKey(second_key);
+  if (first != second && !first.empty() && !second.empty()) mr::detail::Warn(kMixedOrder);
+}
+
+// Compares two encoded values as their sort keys would compare. Warns if their types decide.
 inline std::partial_ordering CompareValues(View first, View second) {
   for (Reader of_first(first), of_second(second); !of_first.done();) {
     const Value a = of_first.Token(), b = of_second.Token();
@@ -188,6 +202,7 @@ inline std::partial_ordering CompareValues(View first, View second) {
       AppendTokenKey(a, key_a);
       AppendTokenKey(b, key_b);
       order = key_a.bytes() <=> key_b.bytes();
+      WarnOfMixedTypes(key_a.bytes(), key_b.bytes());
     }
     if (std::is_neq(order)) return order;
   }

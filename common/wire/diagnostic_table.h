@@ -769,7 +769,7 @@ delays all of them.
      "{}() has @once, and keeps a {} that an earlier call or task may have used up; keep a list "
      "instead",
      "Keep a list instead of the iterator."},
-    {"MR3504", "false-parameter", kMayBeWrong, kPython, "0.4",
+    {"MR3504", "false-parameter", kSuspicion, kPython, "0.4",
      "param() is false for the number 0, so `or` replaces that value. Pass a default as the "
      "second argument, or convert the text before testing it",
      "Pass the default to param()."},
@@ -783,16 +783,16 @@ delays all of them.
      "each running task makes a call, so with max_running_maps={}, the job may exceed its "
      "concurrency of {}: leave out that option",
      "Leave out max_running_maps."},
-    {"MR3508", "categories-lost", kMayBeWrong, kPython, "0.4",
+    {"MR3508", "categories-lost", kSuspicion, kPython, "0.4",
      "the column {} arrives without its categories and their order, so comparisons, sorting, "
      "codes and dummies differ. Restore them in map_batch(), as with pandas.Categorical(values, "
      "categories, ordered=…)",
      "Restore the categories in map_batch(), and allow this code."},
-    {"MR3509", "frame-column-renamed", kMayBeWrong, kPython, "0.4",
+    {"MR3509", "frame-column-renamed", kSuspicion, kPython, "0.4",
      "the column {} of the data frame arrives as {}, so get() finds it only by that text. To "
      "accept this, pass frame.rename(columns=str)",
      "Give the columns of the frame text names."},
-    {"MR3510", "frame-cells-changed", kMayBeWrong, kPython, "0.4",
+    {"MR3510", "frame-cells-changed", kSuspicion, kPython, "0.4",
      "in the column {} of the data frame, {}. To accept this, pass pyarrow.table(frame)",
      "Pass a table of pyarrow instead of the frame."},
     {"MR3511", "same-draws", kMayBeWrong, kPython, "0.4",
@@ -803,7 +803,7 @@ delays all of them.
      "{} has a random generator that gives each task the same numbers. For repeatable numbers "
      "that differ between tasks, use self.task.random",
      "Use self.task.random."},
-    {"MR3513", "global-seed", kMayBeWrong, kPython, "0.4",
+    {"MR3513", "global-seed", kSuspicion, kPython, "0.4",
      "the program calls {}(), but tasks do not continue its sequence: they repeat each other's "
      "random numbers, or ignore the seed. For repeatable numbers that differ between tasks, use "
      "self.task.random",
@@ -826,11 +826,11 @@ delays all of them.
     {"MR3518", "setting-not-run", kSuspicion, kPython, "0.4",
      "tasks do not run the program's {}. If it sets up {} for the job, move it into setup()",
      "Move the call into setup(). If tasks do not need it, allow this code."},
-    {"MR3519", "hash-differs", kMayBeWrong, kPython, "0.4",
+    {"MR3519", "hash-differs", kSuspicion, kPython, "0.4",
      "the program and its tasks both call hash(), whose values for text differ between them. Use "
      "zlib.crc32(), or start the program with PYTHONHASHSEED=0",
      "Use a stable hash, such as zlib.crc32()."},
-    {"MR3520", "changes-lost", kMayBeWrong, kPython, "0.4",
+    {"MR3520", "changes-lost", kSuspicion, kPython, "0.4",
      "{}, so each task creates its own, without any changes that the program has made since. "
      "Create it in setup() instead",
      "Create the object in setup()."},
@@ -915,7 +915,7 @@ delays all of them.
      "Return values that pickle can copy."},
     {"MR3543", "schema-rounds", kSuspicion, kPython, "0.4",
      "the schema has {} for {}, which rounds some of its values", "Declare a wider type."},
-    {"MR3544", "schema-without-zone", kMayBeWrong, kPython, "0.4",
+    {"MR3544", "schema-without-zone", kSuspicion, kPython, "0.4",
      "the schema has a timestamp without a zone, so times with one are written in UTC",
      "Declare the timestamp with a zone."},
     {"MR3545", "schema-rounds-times", kSuspicion, kPython, "0.4",
@@ -933,7 +933,7 @@ delays all of them.
      "each item of the key {} becomes a field, so lists of different lengths shift the results. "
      "To keep the lists, use output_format=\"parquet\"",
      "Use Parquet."},
-    {"MR3549", "dict-keys-as-text", kMayBeWrong, kPython, "0.4",
+    {"MR3549", "dict-keys-as-text", kSuspicion, kPython, "0.4",
      "JSON turns the keys of a dict into text, so readers find 1 only as '1'. To keep them, use "
      "output_format=\"parquet\"; to accept this, convert them with str()",
      "Use Parquet, or convert the keys."},
@@ -948,7 +948,7 @@ delays all of them.
      "the job has yielded or returned a Series, whose labels are not written. Yield its "
      "to_dict() for one row, reset_index() for several, or tolist() for only the values",
      "Convert the Series before you yield it."},
-    {"MR3553", "dict-keys-added", kMayBeWrong, kPython, "0.4",
+    {"MR3553", "dict-keys-added", kSuspicion, kPython, "0.4",
      "dicts in the column {} get the keys of other rows, as null. To keep them, yield "
      "json.dumps(row) with output_format=\"tsv\"; to accept this, set `schema`",
      "Give the job a schema."},
@@ -1042,6 +1042,15 @@ delays all of them.
      "tasks in which no item has a value in the column '{}' (check the names in `columns`; the "
      "parts of a tuple are called key, value, value2 and so on)",
      "Check the names in `columns`."},
+    {"MR3578", "mixed-order", kMayBeWrong, kPython, "0.5",
+     "Min, Max, Top or top() has ordered values by their types, which Python cannot compare: "
+     "any text is greater than any number. Convert the values to one type",
+     "Convert the values to one type."},
+    {"MR3579", "member-unused", kSuspicion, kPython, "0.5",
+     "{}.{}", "Rename the member if Millrace should use it."},
+    {"MR3580", "parameter-spare", kSuspicion, kPython, "0.5",
+     "the job has no parameter {}, so the value has no effect",
+     "Leave out the parameter, or declare it."},
 
     // ---- events of the cluster
     {"MR3701", "worker-quarantined", kOperation, kCluster, "0.4",

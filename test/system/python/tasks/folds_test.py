@@ -1,6 +1,9 @@
 """Named reduces: their output, then() and top(), their memory, and their errors."""
 
+import datetime
+import itertools
 import logging
+import math
 import os
 import random
 import re
@@ -16,9 +19,24 @@ import millrace
 import pyarrow as pa
 import pyarrow.parquet as pq
 from millrace import Aggregates, Count, CountValues, Max, Mean, Median, Min, Sum, Top
+from millrace._api import _warnings
+from millrace._api._folds import Query
 from support import JobTest
 
 SALES = [("tea", 3), ("tea", 1), ("rum", 2), ("tea", None), ("gin", None), ("ale", 2)]
+NOON = datetime.datetime(2024, 1, 1, 12)
+# Values, and whether their types decide their order.
+MIXTURES = [
+    ([100, "9", 20], True),
+    ([(1, "a"), (1, 5)], True),
+    ([(1, (2, "a\n")), (1, (2, b"b"))], True),
+    ([NOON, NOON.date()], True),
+    ([NOON, NOON.replace(tzinfo=datetime.timezone.utc)], True),
+    ([1, 2.5, True, Decimal(3), math.nan, None], False),
+    (["t", "u\0", "", None], False),
+    ([(1, "a"), (2, 5), (2, None), (2,), ()], False),
+]
+ORDERING = Min, Max, Top(2), Max.top(1), Max.top(9)
 
 
 def run(reduce, pairs=SALES, **members):
@@ -41,6 +59,14 @@ class InProcess(unittest.TestCase):
         self.assertEqual(run(Aggregates(Sum), [(0, 10**400), (0, 1)]), [f"0|{10**400 + 1}"])
         for values in [1, 1.0, -0.0, 0.0], [0.0, -0.0, 1.0, 1]:
             self.assertEqual(run(Aggregates(Min, Max), [(0, v) for v in values]), ["0|0.0|1.0"])
+
+    def test_types_that_python_cannot_compare_draw_a_warning(self):
+        for (values, is_mixed), fold in itertools.product(MIXTURES, ORDERING):
+            with self.subTest(values=values, fold=fold):
+                is_ranked = isinstance(fold, Query)
+                pairs = [(at * is_ranked, each) for at, each in enumerate(values)]
+                run(fold, pairs, keep_value_types=True)
+                self.assertEqual(("mixed-order",) in _warnings.issued, is_mixed)
 
     def test_with_methods(self):
         self.assertEqual(run(Aggregates(Sum, Median), combine=Top(5))[-1], "tea|4|2.0")
@@ -140,6 +166,41 @@ class InEngine(JobTest):
         self.assertCountEqual(self.both("in.parquet"), expected)
         self.job("columns = 'all'\nreduce = millrace.Min\ndef map(self, r): yield r['k'], r['v']")
         self.assertCountEqual(self.both("in.parquet"), expected)
+
+    def test_strict_mode_denies_mixed_types(self):
+        self.write("in", '100\n"9"\n20\n')
+        pairs = "def map(self, line): yield 0, json.loads(line)\n"
+        ranks = "def map(self, line): yield line, json.loads(line)\n"
+        batches = (
+            "key = []\ndef map_batch(self, batch):\n"
+            "    return [{'v': [json.loads(each)]} for each in batch['line'].to_pylist()]\n"
+        )
+        own = "def reduce(self, key, values): yield key, len(list(values))\n"
+        for body, options in [
+            (pairs + "reduce = millrace.Min", ["--split-lines=1"]),
+            (pairs + "reduce = millrace.Top(2)", ["--split-size=1M"]),
+            (pairs + "reduce = millrace.Aggregates(millrace.Count, millrace.Max)", []),
+            (pairs + own + "combine = millrace.Max", ["--split-size=1M"]),
+            (ranks + "reduce = millrace.Max.top(1)", []),
+            (batches + "reduce = millrace.Max", ["--input-format=lines"]),
+        ]:
+            with self.subTest(body):
+                self.job(body)
+                self.assertIn("MR3578 is denied", self.fails("in", "--strict=0.5", *options))
+        self.job(pairs + "reduce = millrace.Max")
+        self.assertEqual(self.engine("in", "--strict=0.4"), ["0\t9"])
+        self.assertIn("MR3578", self.report)
+
+    def test_the_plugin_finds_the_same_mixtures(self):
+        self.write("in", "a\n")
+        for is_mixed in True, False:
+            groups = [values for values, mixed in MIXTURES if mixed == is_mixed]
+            for chosen in ([each] for each in groups) if is_mixed else [groups]:
+                pairs = [(key, each) for key, values in enumerate(chosen) for each in values]
+                body = f"def map(self, line): return {pairs!r}\nreduce = millrace.Top(9)"
+                self.job(body, "import datetime\nfrom decimal import Decimal\nnan = float('nan')\n")
+                self.submit("in")
+                self.assertEqual("MR3578" in self.report, is_mixed, chosen)
 
     def test_small_memory_and_no_objects(self):
         rng, groups = random.Random(1), defaultdict(list)

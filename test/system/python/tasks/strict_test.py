@@ -73,6 +73,35 @@ class Warnings(JobTest):
             self.assertEqual(codes(raised.exception), [code])
             self.assertEqual([*Path().glob("b/part-*")], [])
 
+    def test_a_spare_parameter_is_denied_only_if_it_may_be_misspelt(self):
+        class Long(millrace.Job):
+            least: int = 3
+
+            def map(self, line):
+                yield self.least
+
+        result = millrace.make(Long, "in", "a", params={"least": 2, "top": 9}, **STRICT)
+        self.assertEqual((list(result), codes(result)), ([2], ["MR3580"]))
+        with self.assertRaisesRegex(millrace.JobFailed, "MR3568 is denied"):
+            millrace.make(Long, "in", "b", params={"laest": 2}, **STRICT)
+
+    def test_an_unused_member_with_an_everyday_name_is_accepted(self):
+        self.job("def map(self, line): yield line\ndef close(self): pass")
+        self.assertEqual(self.engine("in", "--strict=0.5"), ["a"])
+        self.assertIn("MR3579", self.report)
+        self.job("def map(self, line): yield line, 1\ndef reducer(self, key, values): pass")
+        self.submit("in", "--strict=0.5", code=1)
+        self.assertIn("MR3502 is denied", self.report)
+
+    def test_a_guess_does_not_fail_a_job(self):
+        self.job(
+            "def map(self, line): yield {'sizes': {1: int(self.task.random.random() < 2)}}",
+            "import random\nrandom.seed(0)\n",
+        )
+        rows = self.engine("in", "--strict=0.5", "--output-format=jsonl")
+        self.assertEqual(rows, ['{"sizes":{"1":1}}'])
+        self.assertRegex(self.report, "(?s)MR3513.*MR3549")
+
     def test_a_map_that_returns_a_dict_is_refused(self):
         self.job("def map(self, line): return {'a': 1, 'b': 2}")
         self.assertIn("MR3533 is denied", self.fails("in", "--strict=0.4"))

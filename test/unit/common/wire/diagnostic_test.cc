@@ -78,12 +78,12 @@ TEST(Diagnostic, StrictModeDeniesTheResultsThatStayedTheSame) {
     if (row.kind == DiagnosticClass::kMayBeWrong && row.can_be_denied()) denied.insert(row.name);
   }
   constexpr std::string_view kNames =
-      "generator-copied global-seed value-converted batch-order schema-order batch-orders-differ "
+      "generator-copied value-converted batch-order schema-order batch-orders-differ "
       "frame-column-coerced records-as-lines operator-ignored member-omitted fraction-dropped "
       "other-thread step-drops-values step-result-ignored parameter-narrows group-split "
       "shipped-file-removed combiner-changed-key exponent-ignored separator-dropped changed-files "
-      "input-unpublished input-lacks-tasks categories-lost json-keys-added stray-quotes "
-      "unnamed-column surrogates raw-bytes key-lengths-differ line-break dict-keys-as-text "
+      "input-unpublished input-lacks-tasks json-keys-added stray-quotes "
+      "unnamed-column surrogates raw-bytes key-lengths-differ line-break "
       "values-searched series-labels-lost files-added counter-overflow same-draws series-unaligned "
       "pruned-partition-type partition-local-time backslash-escapes where-literal "
       "where-word-for-null where-truth-as-text inherited-format stage-outputs-removed "

@@ -7,7 +7,7 @@ import itertools
 import math
 
 from . import _codec
-from ._folds import as_float, exact_terms, value_order
+from ._folds import as_float, exact_terms, value_order, warn_of_mixed_types
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -65,7 +65,12 @@ def _select(choose: Callable[..., list[Any]], limit: int, terms: Sequence[Any]) 
     values = [each for each in terms if each is not None]
     kinds = set(map(type, values))
     is_plain = kinds == {int} or (kinds == {float} and not any(map(math.isnan, values)))
-    chosen = choose(limit, values, key=None if is_plain or len(values) < 2 else _strict_order)
+    if is_plain or len(values) < 2:
+        chosen = choose(limit, values)
+    else:
+        ranks = list(map(_strict_order, values))
+        warn_of_mixed_types([rank for rank, _ in ranks])
+        chosen = [values[at] for at in choose(limit, range(len(values)), key=ranks.__getitem__)]
     return list(map(_without_negative_zero, chosen)) or [None]
 
 

@@ -217,4 +217,11 @@ ROWS = {
     "item-column-absent": ("MR3577",
         "tasks in which no item has a value in the column '{}' (check the names in `columns`; "
         "the parts of a tuple are called key, value, value2 and so on)"),
+    "mixed-order": ("MR3578",
+        "Min, Max, Top or top() has ordered values by their types, which Python cannot compare: "
+        "any text is greater than any number. Convert the values to one type"),
+    "member-unused": ("MR3579",
+        "{}.{}"),
+    "parameter-spare": ("MR3580",
+        "the job has no parameter {}, so the value has no effect"),
 }

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import itertools
 import math
+import re
 import sys
 
 from . import _codec, _conversions, _keys, _values
 from ._job import BadRecord, Fatal
+from ._warnings import warn
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,6 +24,9 @@ ORDERED_TYPES = _codec.SCALARS | _codec.SEQUENCES
 NUMBERS = frozenset((int, float))
 _SEQUENCES = frozenset((tuple, list))
 _CHUNK_VALUES = 4096
+# In a result of _keys.order(): the beginning of a sequence, the end of a part, or a single value.
+_TOKEN = rb"[tu]|\0|\x01\x01|(?:[^\0\x01]+|\x01[^\x01])+"
+_SAME_TYPE = {b"o": b"n", b"r": b"s"}  # NaN is a number, and text has two encodings
 
 
 class Fold:
@@ -323,7 +328,9 @@ class _Extreme(Fold):
         kinds = set(map(type, values))
         if kinds == {int} or (kinds == {float} and not any(map(math.isnan, values))):
             return [choose(values)]
-        return [choose(values, key=value_order)]
+        ranks = list(map(value_order, values))
+        warn_of_mixed_types(ranks)
+        return [values[ranks.index(choose(ranks))]]
 
 
 def value_order(value: object) -> bytes:
@@ -334,6 +341,19 @@ def value_order(value: object) -> bytes:
             "Top, top(), CountDistinct, Min and Max need values that could be keys, "
             f"but got {_values.brief(value)}"
         ) from None
+
+
+def warn_of_mixed_types(ranks: Sequence[bytes]) -> None:
+    """Warns if types decide the order of two results of value_order(), where Python's sorted()
+    would raise TypeError. None may meet any type."""
+    if {each[:1] for each in ranks} in ({b"n"}, {b"s"}):
+        return
+    ordered = list(map(re.compile(_TOKEN).findall, sorted(set(ranks))))
+    for first, second in zip(ordered, ordered[1:]):
+        deciding = next((pair for pair in zip(first, second) if pair[0] != pair[1]), ())
+        types = {each[:2] if each[:1] == b"z" else each[:1] for each in deciding}
+        if len({_SAME_TYPE.get(each, each) for each in types} - {b"a", b"\0", b"\1"}) > 1:
+            return warn("mixed-order")
 
 
 class _Count(Fold):

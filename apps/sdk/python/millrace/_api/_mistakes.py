@@ -47,6 +47,7 @@ _OTHER_NAMES = {
     "schema": "outputschema",
 }
 _MEANT = {name: ours for ours, names in _OTHER_NAMES.items() for name in names.split()}
+_EVERYDAY_NAMES = "open", "close", "flush", "configure", "fields"  # any class may have these
 _NO_COUNTERPART = {
     "reducerfinal": "For a method that runs after the last key, add @millrace.after_reduce",
     "combinerfinal": "No method runs after the last key",
@@ -83,6 +84,11 @@ def check(job: type[Job], is_instantiated: bool = False) -> None:
         raise TypeError(f"{job.__name__}.{problem}")
     for suspicion in _suspicions(job, members, called, is_instantiated):
         warn("class-mistake", job.__name__, suspicion)
+    for name, problem in _ignored_members(job, members, called):
+        if name in _EVERYDAY_NAMES:
+            warn("member-unused", job.__name__, problem)
+        else:
+            warn("class-mistake", job.__name__, problem)
 
 
 def _members(job: type) -> dict[str, Any]:
@@ -241,7 +247,6 @@ def _suspicions(
         yield from _batch_problems(members["map_batch"].__code__, job.finish is not Job.finish)
     if members.get("combine") is Count and members.get("reduce") is Count:
         yield "reduce counts the results of combine: remove combine"
-    yield from _ignored_members(job, members, called)
     yield from _setting_problems(job, members, called)
     if not is_instantiated:
         yield from _state_between_tasks(members)
@@ -356,7 +361,9 @@ def _unread_changes(code: types.CodeType, row: str) -> list[Any]:
 # ---- members that nothing uses
 
 
-def _ignored_members(job: type[Job], members: dict[str, Any], called: set[str]) -> Iterator[str]:
+def _ignored_members(
+    job: type[Job], members: dict[str, Any], called: set[str]
+) -> Iterator[tuple[str, str]]:
     suspects = []
     for owner in job.__mro__:
         if _is_ours(owner) or not (issubclass(owner, Job) or owner.__module__ == job.__module__):
@@ -378,7 +385,7 @@ def _ignored_members(job: type[Job], members: dict[str, Any], called: set[str]) 
         member = members.get(name)
         is_alias = callable(member) and any(each is member for each in others)
         if not is_alias and not _may_be_read(job, owner, name):
-            yield problem
+            yield name, problem
 
 
 def _advice(name: str, member: object, members: dict[str, Any], called: set[str]) -> str | None:

@@ -51,6 +51,15 @@ def warn_of_unused(job: type[Job], given: Mapping[str, object], snapshot: Any) -
             warn("parameter-unused", repr(name), advice)
 
 
+def sets_all(job: type[Job], given: Mapping[str, object], words: set[str]) -> bool:
+    """Whether the job has parameters and gets a value for each, so that no unused name can be a
+    misspelling. `words`: the names in the job's code."""
+    declared = _typed.declared(job).keys()
+    if "param" in words or any(hasattr(job, name) for name in given.keys() - declared):
+        return False
+    return bool(declared) and declared <= given.keys()
+
+
 def without_none(job: object, given: Mapping[str, object]) -> dict[str, object]:
     """In params=, None stands for the default, unless a typed parameter can be None."""
     optional = _typed.optional(job) if isinstance(job, type) else ()

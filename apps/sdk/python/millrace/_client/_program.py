@@ -10,6 +10,7 @@ from .._api import _warnings
 from .._api._join import lookups_of
 from .._api._plan import PYTHON_FORMAT
 from .._task import _items
+from ._parameters import sets_all
 from ._seeds import Seeds
 from ._sources import Form, Reading, Source, connect, output_format_for, source_of_step
 from ._steps import SHIP_OPTIONS, Step, split_lookups, stage_text, words_of_step
@@ -125,6 +126,10 @@ class Program:
         self.link = self.link._replace(modules=submission.modules())
         if snapshot := submission.snapshot:
             self.link = self.link._replace(carried=snapshot.data_classes)
+            # Several calls of make() may share a dict of parameters.
+            if not step.name and sets_all(step.job, step.parameters, snapshot.words):
+                for _, name, _ in sorted(self._warnings.take("parameter-unused")):
+                    _warnings.warn("parameter-spare", name)
         if frames and snapshot and step.plan().method != "map_batch":
             from ._frames import warn_of_cells
 

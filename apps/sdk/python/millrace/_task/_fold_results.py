@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 import types
 
-from .._api._folds import Fold, Query, Sum, Unique, value_order
+from .._api._folds import Fold, Query, Sum, Unique, value_order, warn_of_mixed_types
 from .._api._warnings import warn
 from . import _calls, _protocol
 
@@ -99,6 +99,7 @@ class FoldResults:
 
     def finish(self) -> list[Any]:
         """The items that top() has held back."""
+        warn_of_mixed_types([rank for rank, _, _ in self._best])
         return [item for _, _, items in sorted(self._best, reverse=True) for item in items]
 
     def _item(self, key: Any, result: Any) -> Any:
@@ -140,6 +141,8 @@ class FoldResults:
             by = self._query.by
             rank = value_order(result if by is None else by(key, *self._arguments(result)))
             is_full = len(self._best) == limit
+            if is_full:
+                warn_of_mixed_types((rank, self._best[0][0]))
             if is_full and rank <= self._best[0][0]:
                 list(items)  # the method runs to its end, because it may update counters
                 return
