@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 import types
 
-from .._api._folds import Fold, Query, Sum, Unique, value_order
+from .._api._folds import Fold, Query, Sum, Unique, value_order, warn_of_mixed_types
 from .._api._warnings import warn
 from . import _calls, _protocol
 
@@ -99,6 +99,7 @@ class FoldResults:
 
     def finish(self) -> list[Any]:
         """The items that top() has held back."""
+        warn_of_mixed_types([rank for rank, _, _ in self._best])
         return [item for _, _, items in sorted(self._best, reverse=True) for item in items]
 
     def _item(self, key: Any, result: Any) -> Any:
@@ -113,7 +114,9 @@ class FoldResults:
             return key, list(result) if isinstance(result, tuple) else result
         parts = key if isinstance(key, tuple) and not self._has_list_key else (key,)
         if self._key_column and parts is key and not self._width:
-            warn("key-lists-differ", repr(self._key_column))
+            self._key_lengths.add(len(key))
+            if len(self._key_lengths) > 1:
+                warn("key-lists-differ", repr(self._key_column))
         if self._query.fold is Unique:
             return tuple(parts)
         is_spread = isinstance(result, (list, tuple))
@@ -138,6 +141,8 @@ class FoldResults:
             by = self._query.by
             rank = value_order(result if by is None else by(key, *self._arguments(result)))
             is_full = len(self._best) == limit
+            if is_full:
+                warn_of_mixed_types((rank, self._best[0][0]))
             if is_full and rank <= self._best[0][0]:
                 list(items)  # the method runs to its end, because it may update counters
                 return
