@@ -254,6 +254,8 @@ class Best {
  private:
   struct IsBetter {
     bool operator()(View a, View b) const {
+      if (!rule.is_max && (a[0] == kNone) != (b[0] == kNone) && mr::detail::current_task != nullptr)
+        mr::detail::current_task->WarnOften(mr::detail::codes::kMinOfNull);
       std::partial_ordering order = CompareValues(a, b);
       if (std::is_eq(order) && rule.is_strict) order = a <=> b;
       return rule.is_max ? std::is_gt(order) : std::is_lt(order);

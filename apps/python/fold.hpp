@@ -66,7 +66,7 @@ class Fold {
 
   // Adds a value or a term to a Sum or a Best. Returns false if it needs Add().
   bool TryAdd(const Step& step, char* states, const Value& value) const {
-    if (value.tag == kNone) return skips_none || step.kind == Step::kBest;
+    if (value.tag == kNone) return skips_none;
     if (step.kind != Step::kBest) return step.In<Sum>(states).TryAdd(value);
     return step.In<Best>(states).TryAdd(value, step.rule) != Best::Outcome::kUnordered;
   }
@@ -104,8 +104,8 @@ class Fold {
     return View(states, state_bytes).find_first_not_of('\0') == View::npos;
   }
 
-  const bool has_rows;    // a shuffled value is a list with a term of each step, not just one term
-  const bool skips_none;  // plain Min and Max lack this flag, but also skip None
+  const bool has_rows;  // a shuffled value is a list with a term of each step, not just one term
+  const bool skips_none;
   std::vector<Aggregate> aggregates;
   std::vector<Step> steps;
   std::size_t part_count = 0, state_bytes = 0;

@@ -1,8 +1,8 @@
 // Every warning that Millrace gives. `mrsubmit help CODE`, the reference and the constants of the
 // SDKs derive from this table: after a change, build the target update-reference.
 //
-// Programs rely on a released code and on its class, so neither ever changes. The text of a task's
-// diagnostic is also the name of a counter (see WithWarningSentences).
+// Programs rely on a released code, so it never changes, and its class never becomes stricter. The
+// text of a task's diagnostic is also the name of a counter (see WithWarningSentences).
 //
 // Only diagnose.cc includes this file. Other code includes diagnose.h.
 #pragma once
@@ -765,8 +765,9 @@ delays all of them.
      "(read it in map(), and keep it with your totals)",
      "Keep a total for each file. If the job means only the last file, allow this code."},
     {"MR3435", "min-of-null", kMayBeWrong, kPlugin, "0.5",
-     "tasks in which mr::Min preferred a null to a value (mr::Aggregates<mr::Min> skips nulls)",
-     "Use mr::Aggregates<mr::Min>. If a null should be the least value, allow this code."},
+     "tasks in which Min preferred a null to a value (inside of Aggregates, it skips nulls)",
+     "Write mr::Aggregates<mr::Min>, or Aggregates(Min) in Python. If a null should be the least "
+     "value, allow this code."},
     {"MR3436", "operator-unchecked", kSuspicion, kPlugin, "0.5",
      "tasks that could not check that operator{} of {} agrees with the listed members, which "
      "Millrace compares instead (make it constexpr, or declare `static constexpr bool "

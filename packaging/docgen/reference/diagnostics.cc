@@ -99,8 +99,8 @@ std::string PythonDiagnosticCodes() {
 ROWS = {
 )";
   for (const wire::DiagnosticRow& row : wire::DiagnosticRows()) {
-    // Python parses some JSON itself, and has its own Task.
-    if (row.source == kPython || row.name == "rounded-fraction" ||
+    // Python parses some JSON itself, and has its own Min and Task.
+    if (row.source == kPython || row.name == "rounded-fraction" || row.name == "min-of-null" ||
         row.name.starts_with("input-name-"))
       text += StrCat("    \"", row.name, "\": (\"", row.code, "\",\n",
                      WrappedLiteral(row.text, "        "), "),\n");

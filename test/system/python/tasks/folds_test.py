@@ -47,8 +47,6 @@ def run(reduce, pairs=SALES, **members):
 class InProcess(unittest.TestCase):
     def test_output(self):
         self.assertEqual(run(Mean), ["ale|2.0", "gin", "rum|2.0", "tea|2.0"])
-        self.assertEqual(run(Min), ["ale|2", "gin", "rum|2", "tea|1"])
-        self.assertEqual(run(Max), ["ale|2", "gin", "rum|2", "tea|3"])
         self.assertEqual(run(Top(2)), ["ale|2", "rum|2", "tea|3", "tea|1"])
         fold = Aggregates(Count, CountValues, Sum)
         self.assertEqual(run(fold)[1::2], ["gin|1|0|", "tea|3|2|4"])
@@ -67,6 +65,11 @@ class InProcess(unittest.TestCase):
                 pairs = [(at * is_ranked, each) for at, each in enumerate(values)]
                 run(fold, pairs, keep_value_types=True)
                 self.assertEqual(("mixed-order",) in _warnings.issued, is_mixed)
+
+    def test_min_of_none_and_a_value_draws_a_warning(self):
+        for values, warns in ([1, None], True), ([None, None], False):
+            self.assertEqual(run(Min, [(0, each) for each in values]), ["0"])
+            self.assertEqual(("min-of-null",) in _warnings.issued, warns)
 
     def test_with_methods(self):
         self.assertEqual(run(Aggregates(Sum, Median), combine=Top(5))[-1], "tea|4|2.0")
@@ -159,13 +162,15 @@ class InEngine(JobTest):
             "from millrace import Aggregates, Count, Mean, Median, Sum, Top\n" + before,
         )
 
-    def test_min_skips_nulls(self):
-        pq.write_table(pa.table([*map(list, zip(*SALES))], ["k", "v"]), "in.parquet")
-        expected = ["ale\t2", "gin", "rum\t2", "tea\t1"]
+    def test_min_warns_if_a_null_hides_a_value(self):
+        pq.write_table(pa.table({"k": ["a", "a"], "v": [1, None]}), "in.parquet")
         self.passing_job("millrace.Min")
-        self.assertCountEqual(self.both("in.parquet"), expected)
+        self.assertIn("MR3435 is denied", self.fails("in.parquet", "--strict=0.5"))
         self.job("columns = 'all'\nreduce = millrace.Min\ndef map(self, r): yield r['k'], r['v']")
-        self.assertCountEqual(self.both("in.parquet"), expected)
+        self.assertIn("MR3435 is denied", self.fails("in.parquet", "--strict=0.5"))
+        for fold in "millrace.Max", "Aggregates(millrace.Min)":
+            self.passing_job(fold)
+            self.assertEqual(self.engine("in.parquet", "--strict=0.5"), ["a\t1"])
 
     def test_strict_mode_denies_mixed_types(self):
         self.write("in", '100\n"9"\n20\n')

@@ -168,10 +168,6 @@ def aggregates(rows):
     return [results]
 
 
-def least(rows):
-    return [[min((each for each in rows if each is not None), key=order, default=None)]]
-
-
 def top_three(rows):
     return [[each] for each in sorted(rows, key=order, reverse=True)[:3]]
 
@@ -181,7 +177,7 @@ ALL = millrace.Aggregates(millrace.Count, *(each[0] for each in AGGREGATES))
 CASES = {
     "aggregates": (ALL, [each[1] for each in AGGREGATES], aggregates, True),
     "sum": (millrace.Sum, [NUMBERS] * 2, lambda rows: [[list(map(total, zip(*rows)))]], False),
-    "min": (millrace.Min, [ANY], least, True),
+    "min": (millrace.Min, [ANY], lambda rows: [[min(rows, key=order)]], True),
     "top": (millrace.Top(3), [ANY] * 2, top_three, True),
 }
 

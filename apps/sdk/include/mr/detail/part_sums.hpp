@@ -27,15 +27,17 @@ concept HasOwnAddition = requires(V& sum, const V& next) { sum += next; };
 template <Real T>
 class CompactRealSum {
  public:
-  void add(double v) {
-    if (AddToPair(plain_, lost_, v)) return;
-    rest_.resize(1);
-    rest_.front().add(v);
+  [[gnu::always_inline]] void add(double v) {
+    if (!AddToPair(plain_, lost_, v)) AddToRest(v);
   }
   T value() const { return Whole().value(); }
   void pass(auto put) const { Whole().pass(put); }
 
  private:
+  [[gnu::noinline]] void AddToRest(double v) {
+    rest_.resize(1);
+    rest_.front().add(v);
+  }
   RealSum<T> Whole() const {
     RealSum<T> sum;
     if (!rest_.empty()) sum = rest_.front();

@@ -1,4 +1,4 @@
-"""Aggregates, its members, and Top. They skip None, as SQL skips nulls."""
+"""The named reduces that skip None, as SQL skips nulls: Aggregates, its members, and Top."""
 
 from __future__ import annotations
 

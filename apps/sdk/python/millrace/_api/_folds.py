@@ -311,7 +311,7 @@ def as_float(number: Any) -> float:
 
 
 class _Extreme(Fold):
-    """Skips None. Other values are ordered like keys, and NaN is greater than all numbers."""
+    """Values are ordered like keys, and NaN is greater than all numbers."""
 
     def prepare(self, value: Any) -> Any:
         if type(value) in (int, float, str):
@@ -324,10 +324,11 @@ class _Extreme(Fold):
 
     def shorten(self, values: list[Any]) -> list[Any]:
         choose = min if self is Min else max
-        values = [each for each in values if each is not None] or [None]
         kinds = set(map(type, values))
         if kinds == {int} or (kinds == {float} and not any(map(math.isnan, values))):
             return [choose(values)]
+        if self is Min and type(None) in kinds and len(kinds) > 1:
+            warn("min-of-null")
         ranks = list(map(value_order, values))
         warn_of_mixed_types(ranks)
         return [values[ranks.index(choose(ranks))]]

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 
+from ._warnings import warn
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     import random
@@ -24,9 +26,20 @@ class Task:
         self.cpus = cpus or _usable_cpus()
         self.gpus = int(gpus) if gpus == int(gpus) else gpus
         self.tag = ""
-        self.input_name = ""
+        self._input_name = ""
+        self._misuse = ""  # the warning for a read of input_name, if it is misleading now
         self._seed = seed
         self._random: random.Random | None = None
+
+    @property
+    def input_name(self) -> str:
+        if self._misuse:
+            warn(self._misuse)
+        return self._input_name
+
+    @input_name.setter
+    def input_name(self, name: str) -> None:
+        self._input_name = name
 
     @property
     def random(self) -> random.Random:

@@ -73,6 +73,7 @@ class Attempt:
         self._records: Callable[[], list[Any]] = list
         self._target = _protocol.TO_TSV
         self._largest_batch = 0
+        self._has_several_inputs = False
         self._batcher: Batcher | None = None  # for map_batch(); created at the first rows
         self._window: Window | None = None  # for an async method, or one with Calls
         self._verdicts: list[Any] = []  # of keep(), from the window
@@ -84,12 +85,15 @@ class Attempt:
         self.input: Field | None = None  # the columns that the maps get, if they have types
 
     def setup(self) -> None:
+        task = self._job._context.task
+        task._misuse = "input-name-in-setup" if self._is_map else ""
         if is_async(getattr(self._job, self._plan.method, None)):
             from . import _loop
 
             _loop.run(_loop.awaited(self._job.setup))  # some clients need a running loop
         else:
             _calls.finished(self._job.setup())
+        task._misuse = ""
         if any(type(e) is Calls and e is not self._plan.calls for e in vars(self._job).values()):
             warn("calls-assigned")
         self._began_at = time.monotonic()
@@ -144,6 +148,7 @@ class Attempt:
         if tag != task.tag:  # only python.so sends END_BATCH
             self._map_held_rows()
         self._plan.enter(tag)
+        self._has_several_inputs |= task.input_name not in ("", input_name)
         task.tag, task.input_name = tag, input_name
         self._decode_errors = "strict"
 
@@ -240,6 +245,8 @@ class Attempt:
         # They refer to this object, which would keep the job's files open.
         self._batcher = self._window = None
         self._host.position[0] = _protocol.NOWHERE
+        if self._has_several_inputs and self._is_map:
+            self._job._context.task._misuse = "input-name-in-finish"
         if self._plan.method == "keep":
             for result in self._final_results():
                 raise Fatal(
