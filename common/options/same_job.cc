@@ -28,6 +28,7 @@ wire::JobConfig WithoutCircumstances(wire::JobConfig config) {
   config.plan.map_memory_bytes = config.plan.first_run = 0;
   config.plan.watched_files.clear();
   config.plan.diagnostics.clear();
+  config.plan.sampled_names.clear();
   config.plan.zone_offsets = config.plan.collation = config.plan.submitter_directory = "";
   config.plan.hides_parts = config.plan.mixes_versions = config.plan.mixes_if_reusing = false;
   // The keys name snapshots, which count only by their schemas, files and deletes.

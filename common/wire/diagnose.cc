@@ -53,5 +53,6 @@ consteval auto AddressesOfRows(std::index_sequence<kIndex...>) {
     AddressesOfRows(std::make_index_sequence<std::size(kRows)>());
 
 std::span<const DiagnosticRow> DiagnosticRows() { return kRows; }
+std::span<const CodePart> CodeParts() { return diagnostic_table::kParts; }
 
 }  // namespace mr::wire

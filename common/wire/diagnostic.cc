@@ -84,7 +84,12 @@ void AddDiagnostic(Diagnostic diagnostic, Diagnostics& list) {
 }
 
 bool DiagnosticPolicy::Allows(std::string_view code) const {
-  return std::ranges::find(allowed, code) != allowed.end();
+  const auto names = [this](std::string_view each) {
+    return std::ranges::count(allowed, each) > 0;
+  };
+  return names(code) || std::ranges::any_of(CodeParts(), [&](const CodePart& each) {
+           return each.part == code && names(each.whole);
+         });
 }
 
 bool DiagnosticPolicy::Denies(std::string_view code) const {

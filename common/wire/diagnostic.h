@@ -48,6 +48,16 @@ struct DiagnosticRow {
 };
 
 std::span<const DiagnosticRow> DiagnosticRows();
+
+// A code that has taken over one cause from an older code. Programs that name the older code in
+// --allow or --deny, or deny it with --strict, also get the part.
+struct CodePart {
+  std::string_view whole;
+  std::string_view part;
+  bool is_wider = false;  // it also warns where the older code did not, so only --allow covers it
+};
+std::span<const CodePart> CodeParts();
+
 // Null if there is no such row, as for a code of a later release.
 const DiagnosticRow* FindDiagnosticRow(std::string_view code);
 

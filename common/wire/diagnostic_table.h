@@ -152,20 +152,14 @@ scratch disk, and all of these files are merged at the end.
 - Compile with -O2. With CMake: -DCMAKE_BUILD_TYPE=Release
 - -g can stay: it costs no time, and failures then name source lines.
 )"},
-    {"MR2014", "doubtful-input", kMayBeWrong, kFinding, "0.1",
-     "An input file may not be the text that the job took it for.",
-     R"(The job has read the file as it is, so the result may be wrong or incomplete.
+    {"MR2014", "binary-text", kMayBeWrong, kFinding, "0.1",
+     "An input file has binary data, but the job has read it as text.",
+     R"(Its format or compression is unknown, so the job got its bytes as they are.
 
   the result may be wrong: the input has 2 files with binary data
 
 - mrsubmit logs JOB --all-attempts --grep 'input file' names the files.
-- Binary data: the format or compression is unknown. Convert the file to text, or leave it out.
-- CR as line end: --input-format 'delimited:\r' reads such lines.
-- Not UTF-8: the job got the bytes as they are. Convert the file with iconv.
-- No line that matches: try the pattern of --input-format start:REGEX with grep -P.
-- No record: the file has only a header or blank lines, or --skip-header is too large.
-- Rows of CSV with only empty fields: they were left out, because spreadsheets pad tables so. To
-  read them as rows of nulls, add --keep-null-rows.
+- Convert them to text, or leave them out.
 )"},
     {"MR2015", "broken-rows", kMayBeWrong, kFinding, "0.1",
      "A key or value contains a TAB or a line break.",
@@ -242,6 +236,54 @@ delays all of them.
 - Check the disks and the network of that machine.
 - mrsubmit drain WORKER copies its outputs, and other workers then serve them.
 - With --copy-maps on, that happens without a command.
+)"},
+    {"MR2021", "cr-line-ends", kMayBeWrong, kFinding, "0.5",
+     "The lines of an input file end with CR alone.",
+     R"(The job has read such a file as one line.
+
+  the result may be wrong: the input has 2 files with CR as line end, read as one line
+
+- --input-format 'delimited:\r' reads its lines.
+)"},
+    {"MR2022", "not-utf8", kMayBeWrong, kFinding, "0.5",
+     "A file of CSV or JSON lines is not UTF-8.",
+     R"(The job got the bytes as they are, so its text differs from the same text in other files.
+
+  the result may be wrong: the input has 1 file with text that is not UTF-8
+
+- Convert the file, for instance with iconv -f WINDOWS-1252 -t UTF-8.
+)"},
+    {"MR2023", "unmatched-format", kMayBeWrong, kFinding, "0.5",
+     "Nothing in an input file matches --input-format.",
+     R"(The job has read the whole file as one record.
+
+  the result may be wrong: the input has 1 file with no match for start:REGEX or delimited:SEP
+
+- Try the pattern of start:REGEX with grep -P, or check the delimiter.
+)"},
+    {"MR2024", "no-member-read", kMayBeWrong, kFinding, "0.5",
+     "The job has left out all members of its archives.",
+     R"(None of them has a name or content that the job reads by default.
+
+  no member of the archives was read
+
+- List them with tar tf or unzip -l, and choose some with --members PATTERN.
+)"},
+    {"MR2025", "no-record", kSuspicion, kFinding, "0.5",
+     "An input file is not empty, but has no record.",
+     R"(It has only a header or blank lines.
+
+  the input has 1 file with data but no record
+
+- If it should have records, check --skip-header.
+)"},
+    {"MR2026", "empty-rows", kSuspicion, kFinding, "0.5",
+     "The job has left out rows of CSV whose fields are all empty.",
+     R"(Spreadsheets pad their tables with such rows.
+
+  the job left out 2 rows of CSV whose fields are all empty
+
+- To read them as rows of nulls, add --keep-null-rows.
 )"},
 
     // ---- before a job runs
@@ -447,11 +489,11 @@ delays all of them.
      "header",
      "Name the column in the header."},
     {"MR3057", "sampled-totals-row", kMayBeWrong, kSubmission, "0.4",
-     "{}: the last row begins with '{}'. If it has the totals of the other rows, remove it, or "
-     "let the job leave it out",
+     "{}: the last row begins with '{}', and has the sums of the other rows. Remove it, or let "
+     "the job leave it out",
      "Remove the row, or let the job leave it out and allow this code."},
-    {"MR3058", "column-as-floats", kMayBeWrong, kSubmission, "0.4",
-     "{}. The job gets the column as floats", "Declare the type of the column."},
+    {"MR3058", "column-loses-digits", kMayBeWrong, kSubmission, "0.4",
+     "{}. The job gets the column as floats", "Declare the column as Decimal, or as float."},
     {"MR3059", "column-as-text", kMayBeWrong, kSubmission, "0.4",
      "{}. The job gets the column as text",
      "Declare the type of the column, or name its words for null with --csv-null."},
@@ -533,6 +575,21 @@ delays all of them.
      "inputs overlap, so the job reads {} more than once, such as {}. Give inputs that do not "
      "overlap",
      "Remove the overlap. If the job should read files several times, allow this code."},
+    {"MR3086", "optional-column-misspelt", kMayBeWrong, kSubmission, "0.5",
+     "no checked file has the optional column '{}', so it is null, but {} has '{}'",
+     "Spell the name as the files do. If these are different columns, allow this code."},
+    {"MR3087", "optional-column-renamed", kMayBeWrong, kSubmission, "0.5",
+     "the optional column '{}' is null in {}, which has '{}' instead",
+     "Rename the column in the file, or let the job read both. If these are different columns, "
+     "allow this code."},
+    {"MR3088", "column-merges-spellings", kMayBeWrong, kSubmission, "0.5",
+     "{}. The job gets the column as floats",
+     "Declare the column as str if 3.1 and 3.10 differ, or else as float."},
+    {"MR3089", "column-may-have-thousands", kMayBeWrong, kSubmission, "0.5",
+     "{}. The job gets the column as floats",
+     "Remove the separators of thousands, or declare the column as float."},
+    {"MR3090", "column-may-be-codes", kSuspicion, kSubmission, "0.5",
+     "{}. The job gets the column as floats", "Declare the type of the column."},
 
     // ---- about an output as a whole
     {"MR3201", "mixed-versions", kMayBeWrong, kResult, "0.4",
@@ -574,18 +631,19 @@ delays all of them.
     {"MR3303", "rounded-fraction", kMayBeWrong, kTask, "0.4",
      "tasks in which a fraction of JSON lost digits as a float (declare its column as Decimal)",
      "Declare the column as Decimal."},
-    {"MR3304", "ambiguous-float", kMayBeWrong, kTask, "0.4",
-     "tasks that read a CSV field as a float, although it may be a version such as 3.10, or has "
-     "more digits (declare the column as float, str or Decimal)",
+    {"MR3304", "rounded-field", kMayBeWrong, kTask, "0.4",
+     "tasks that read a CSV field as a float, although it has more digits (declare the column as "
+     "float, str or Decimal)",
      "Declare the type of the column."},
     {"MR3305", "timestamp-partition", kSuspicion, kTask, "0.4",
      "tasks that named a partition after a timestamp, which Spark infers as text (in Spark, give "
      "the reader a schema, or cast the column)",
      "Give Spark's reader a schema."},
-    {"MR3306", "totals-row", kMayBeWrong, kTask, "0.4",
+    {"MR3306", "unread-totals-row", kMayBeWrong, kTask, "0.4",
      "tasks whose CSV file ends with a row that looks like the totals of the others (if it is, "
      "remove it, or let the job read its label and leave it out)",
-     "Remove the row, or let the job leave it out and allow this code."},
+     "See MR3322. Python jobs that do not read the label get this code, so that --strict 0.4 "
+     "denies it."},
     {"MR3307", "backslash-escapes", kMayBeWrong, kTask, "0.4",
      "tasks whose CSV input seems to have backslash escapes, as Spark writes them (if so, its "
      "text is wrong without --csv-escape '\\'; if not, --csv-escape '\"' ends this warning)",
@@ -642,6 +700,26 @@ delays all of them.
      "tasks that succeeded while the kernel killed a process for lack of memory (if a task had "
      "started that process and ignored its end, as a pipe does, its output is incomplete)",
      "Give the workers more memory or fewer slots. In a shell, use set -o pipefail."},
+    {"MR3322", "totals-row", kMayBeWrong, kTask, "0.5",
+     "tasks whose CSV file ends with a row of totals that has the sums of the other rows "
+     "(remove it, or leave it out with --where)",
+     "The tasks' logs name the files. If the job itself leaves the row out, allow this code."},
+    {"MR3323", "totals-label", kSuspicion, kTask, "0.5",
+     "tasks whose CSV file ends with a row that has a label such as 'Total', but is not known to "
+     "have the sums of the other rows (remove it if it is not data)",
+     "The tasks' logs name the files. If the row is data, allow this code."},
+    {"MR3324", "optional-column-replaced", kMayBeWrong, kTask, "0.5",
+     "tasks in which the optional column '{}' is null in a file that has another column instead "
+     "(their logs name the files)",
+     "See MR3087. Tasks check the files that were not sampled at submission."},
+    {"MR3325", "merged-spellings", kMayBeWrong, kTask, "0.5",
+     "tasks that read two CSV fields such as 3.1 and 3.10 as the same float (declare the column "
+     "as float or str)",
+     "Declare the column as str if these differ, or else as float."},
+    {"MR3326", "padded-float", kSuspicion, kTask, "0.5",
+     "tasks that read a CSV field as a float, although it may be a version such as 3.10 (declare "
+     "the column as float or str)",
+     "Declare the type of the column."},
 
     // ---- from the C++ SDK and the bundled plugins
     {"MR3401", "csv-formulas", kSuspicion, kPlugin, "0.4",
@@ -1183,6 +1261,17 @@ delays all of them.
      "Exclude these rows with --where, or let Spark rewrite the table."},
     {"MR3827", "printed-escapes", kMayBeWrong, kCommand, "0.4",
      "the CSV seems to have backslash escapes{}", "Give --csv-escape."},
+    // clang-format on
+};
+
+inline constexpr CodePart kParts[] = {
+    // clang-format off
+    {"MR2014", "MR2021"}, {"MR2014", "MR2022"}, {"MR2014", "MR2023"}, {"MR2014", "MR2024"},
+    {"MR2014", "MR2025"}, {"MR2014", "MR2026"},
+    {"MR3057", "MR3322", true}, {"MR3057", "MR3323", true},
+    {"MR3058", "MR3088"}, {"MR3058", "MR3089"}, {"MR3058", "MR3090"}, {"MR3058", "MR3325", true},
+    {"MR3304", "MR3325"}, {"MR3304", "MR3326"},
+    {"MR3306", "MR3322", true}, {"MR3306", "MR3323", true},
     // clang-format on
 };
 

@@ -361,6 +361,9 @@ struct PlanResults {
   // For each input tag: the types that the columns of ReadingConfig::where have in text files (see
   // common/options/condition_types.h). Decided at submission.
   std::map<std::string, std::string> condition_types;
+  // For each input tag with optional columns and more files than the submitter has checked: the
+  // column names of those that it has (see worker/input/optional_columns.h).
+  std::map<std::string, std::string> sampled_names;
   Keeping keep;  // the coordinator clears it unless the whole cluster knows this field
   // Ascending indexes of the inputs that share no task with earlier ones. So an added file leaves
   // the tasks of an earlier job as they were.
@@ -444,7 +447,7 @@ struct JobConfig {
             faults.warnings.allowed, faults.warnings.denied, plan.diagnostics, plan.zone_offsets,
             plan.collation, plan.submitter_directory, reading.keep_null_rows,
             plan.partitions_per_reduce, plan.forms_reduces, plan.first_reduces, plan.grows_memory,
-            plan.map_memory_bytes, plan.first_run)
+            plan.map_memory_bytes, plan.first_run, plan.sampled_names)
 };
 
 // Identifies the contents of a job's configuration, which change while the job runs.

@@ -47,6 +47,15 @@ bool RunsCommands(const std::string& plugin) {
          wire::IsStreamingJob(named.job);
 }
 
+// Strict mode leaves out the parts that are only suspicions.
+void DenyParts(bool is_strict, std::vector<std::string>& denied) {
+  for (const auto& [whole, part, is_wider] : wire::CodeParts()) {
+    if (!is_wider && std::ranges::count(denied, whole) > 0 &&
+        (!is_strict || wire::FindDiagnosticRow(part)->kind == wire::DiagnosticClass::kMayBeWrong))
+      denied.emplace_back(part);
+  }
+}
+
 void ExpandStrict(const Settings& settings, std::string_view release, RunOptions& options) {
   wire::JobConfig& config = options.config;
   for (const wire::DiagnosticRow& row : wire::DiagnosticRows()) {
@@ -54,6 +63,7 @@ void ExpandStrict(const Settings& settings, std::string_view release, RunOptions
         NumbersOf(row.release) <= NumbersOf(release))
       config.faults.warnings.denied.emplace_back(row.code);
   }
+  DenyParts(/*is_strict=*/true, config.faults.warnings.denied);
   std::map<std::string, std::string> variables = TimeZoneAndLocaleVariables();
   // LC_ALL would override the user's choice for one category.
   const auto sets_locale = [](const auto& each) {
@@ -85,9 +95,10 @@ Status ReadWarningOptions(const Settings& settings, RunOptions& options) {
   options.inherits_environment = settings.Get("inherit-env", "on") == "on";
   MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("round-seeds").option));
   if (settings.Has("round-seeds")) options.own_round_seeds = settings.Get("round-seeds") == "own";
+  wire::DiagnosticPolicy& policy = options.config.faults.warnings;
+  DenyParts(/*is_strict=*/false, policy.denied);
   if (const std::string release = settings.Get("strict", "off"); release != "off")
     ExpandStrict(settings, release, options);
-  wire::DiagnosticPolicy& policy = options.config.faults.warnings;
   std::erase_if(policy.denied, [&](const std::string& code) { return policy.Allows(code); });
   std::ranges::sort(policy.denied);
   policy.denied.erase(std::ranges::unique(policy.denied).begin(), policy.denied.end());

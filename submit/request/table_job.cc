@@ -183,6 +183,7 @@ bool ReadsText(const PluginJob& job) {
 
 Status SetTableInput(const PluginJob& job, wire::JobConfig& config) {
   config.plan.input_schema.clear();  // --like: it was decided for other inputs
+  config.plan.sampled_names.clear();
   const bool has_column = !config.reading.column.empty();
   if (ReadsRows(job) && has_column) {
     return WrongTableOption(StrCat("--columns: job ", job.name, " declares its own columns (",
@@ -393,7 +394,10 @@ Result<TableCheck> CheckTableJob(const RunOptions& options, const PluginJob& job
                          "Run that stage as a job of its own, with --columns NAME"));
   }
   Result<TableCheck> check = CheckInputColumns(job, spec);
-  if (check) check->Add(members, "");
+  if (check) {
+    check->Add(members, "");
+    spec.config.plan.sampled_names = check->sampled_names;
+  }
   if (check || !IsAboutTable(check.error())) return check;
   Error& error = check.error();
   error.help_page = kCodeTable;

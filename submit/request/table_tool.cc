@@ -29,6 +29,7 @@ namespace mr::submit {
 namespace {
 
 constexpr size_t kCheckedFilesMax = 300;
+constexpr size_t kSampledNamesBytesMax = 256u << 10;  // they are part of the job's configuration
 
 // `sink` gets what the tool prints. Returns its report, or null if `sink` has stopped it.
 Result<Json> RunTableTool(
@@ -133,6 +134,21 @@ wire::JobConfig ForCountingRows(wire::JobConfig config) {
   return config;
 }
 
+// The sample is spread over all files, because a column may have been added in later ones. Tasks
+// check the other files. `opened`: the job as it was checked.
+Status CheckOptionalColumns(const wire::JobSpec& spec, wire::JobSpec opened,
+                            const std::string& columns, TableCheck& check) {
+  if (spec.config.reading.limit == 0) opened.inputs = SampledFiles(spec.inputs);
+  MR_ASSIGN_OR_RETURN(const Json report, RunTableTool("optional", opened, columns));
+  const wire::Diagnostics warnings = DiagnosticsFromJson(report.at("warnings"));
+  check.warnings.insert(check.warnings.end(), warnings.begin(), warnings.end());
+  const std::string names = report.at("names").get<std::string>();
+  const bool is_all = opened.inputs.size() == spec.inputs.size() && report.value("is_all", true);
+  if (is_all || !warnings.empty() || names.size() > kSampledNamesBytesMax) return {};
+  for (const wire::InputFile& file : spec.inputs) check.sampled_names.try_emplace(file.tag, names);
+  return {};
+}
+
 }  // namespace
 
 bool IsParquetFile(Env& env, const std::string& path) {
@@ -193,6 +209,11 @@ Result<TableCheck> CheckTables(const wire::JobSpec& spec, const std::string& col
   for (wire::Diagnostic& warning : DiagnosticsFromJson(report["warnings"]))
     check.warnings.push_back(std::move(warning));
   check.parquet_bytes += report["parquet_bytes"].get<uint64_t>();
+  if (report.value("lacks_optional", false) ||
+      (report.value("has_optional", false) && opened.inputs.size() < spec.inputs.size())) {
+    MR_RETURN_IF_ERROR(CheckOptionalColumns(spec, std::move(opened),
+                                            decides ? check.input_schema : columns_json, check));
+  }
   return check;
 }
 

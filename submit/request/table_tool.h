@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,11 +39,13 @@ struct TableCheck {
     parquet_bytes += part.parquet_bytes;
     reads_partitions |= part.reads_partitions;
     has_guesses |= part.has_guesses;
+    sampled_names.insert(part.sampled_names.begin(), part.sampled_names.end());
   }
 
   wire::Diagnostics warnings;
   uint64_t parquet_bytes = 0;     // files that were not opened are judged by their names
   bool reads_partitions = false;  // a declared column is a partition column
+  std::map<std::string, std::string> sampled_names = {};  // see wire::PlanResults
   // For a job that declares no columns.
   std::string input_schema = {};
   bool has_guesses = false;  // a type was inferred from a sample of text

@@ -121,6 +121,7 @@ mr_test_plugin(random_tables random_tables.cc -O0)
 mr_test_plugin(table_stages table_stages.cc)
 # Jobs with rows, for the commands that examine tables.
 mr_test_plugin(table_tools table_tools.cc)
+mr_test_plugin(data_checks data_checks.cc)
 # A job that reads web archives.
 mr_test_plugin(warc_jobs warc_jobs.cc)
 # Jobs as stages of pipelines.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/strings.h"
 #include "common/codec/file_head.h"
 #include "common/output/archive_kind.h"
 #include "common/store/listed_input.h"
@@ -10,6 +11,7 @@
 #include "worker/input/byte_source.h"
 #include "worker/input/file_input.h"
 #include "worker/input/row_reader.h"
+#include "worker/userjob/attempt_context.h"
 
 namespace mr::worker {
 namespace {
@@ -66,6 +68,14 @@ Status InputStream::CheckEnd() const {
   char last = 0;
   MR_RETURN_IF_ERROR(opened->ReadAt(std::max<uint64_t>(file().size_bytes, 1) - 1, {&last, 1}));
   return {};
+}
+
+void InputStream::CheckData(RecordReader& reader, AttemptContext& context) const {
+  for (const RecordReader::Doubt& doubt : reader.CheckData(env_, split_, config_)) {
+    context.counters[wire::CounterNameOf(doubt.warning)] = 1;  // it counts tasks, not files
+    const std::string line = StrCat("input file ", Printable(file().path, 4096), " ", doubt.cause);
+    if (context.log) context.log(MR_LOG_WARNING, line);
+  }
 }
 
 uint64_t InputStream::LineNumberAt(uint64_t offset) const {

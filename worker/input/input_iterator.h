@@ -44,6 +44,8 @@ class InputStream {
   bool IsStreamTable() const;  // such as WARC
   // Reads the last byte, which verifies the checksum of a member.
   Status CheckEnd() const;
+  // Warns of what RecordReader::CheckData() finds. `reader` is from this stream.
+  void CheckData(RecordReader& reader, AttemptContext& context) const;
   // For messages; see record_reader.h.
   uint64_t LineNumberAt(uint64_t offset) const;
   std::string ExcerptAt(uint64_t offset, size_t max_bytes) const;

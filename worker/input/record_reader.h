@@ -122,6 +122,19 @@ class RecordReader {
   // again.
   virtual Status CheckUnchanged(const wire::InputFile& file) const;
 
+  // What CheckData() has found in the file.
+  struct Doubt {
+    wire::Diagnostic warning;
+    std::string cause;        // for the log, where it follows the name of the file
+    std::string column = {};  // that has the label of a row of totals
+  };
+  // Makes the checks that may have to read the file again. Call it after the last Next(), with the
+  // arguments with which the reader was opened.
+  virtual std::vector<Doubt> CheckData(Env& /*env*/, const wire::Split& /*split*/,
+                                       const wire::JobConfig& /*config*/) {
+    return {};
+  }
+
   // What ReadingConfig::where has left out.
   struct Unselected {
     uint64_t rows = 0;        // including those of the row groups

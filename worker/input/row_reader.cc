@@ -13,6 +13,7 @@
 #include "common/base/logging.h"
 #include "common/base/strings.h"
 #include "common/options/input_format.h"
+#include "common/wire/diagnose.h"
 #include "common/wire/output_name.h"
 #include "common/wire/python_jobs.h"
 #include "common/wire/tables.h"
@@ -22,6 +23,7 @@
 #include "worker/table/column_params.h"
 #include "worker/table/input_warnings.h"
 #include "worker/table/job_schemas.h"
+#include "worker/table/text/totals_row.h"
 
 namespace mr::worker {
 namespace {
@@ -46,6 +48,11 @@ bool IsPartOfEngine(const std::string& path) {
   return name.starts_with("part-") && has_index_at(std::strlen("part-")) &&
          std::ranges::count(name, '-') >= kSparkDashesMin;
 }
+
+// Spreadsheets are smaller. For a larger file, a second reading would delay the job too much.
+constexpr uint64_t kSummedBytesMax = 256u << 20;
+// A split that ends this near to the end of its file may have the last row.
+constexpr uint64_t kLastRowBytesMax = 64u << 10;
 
 // Filters the records of another reader, and keeps only those that are rows.
 class RowReader final : public RecordReader {
@@ -85,6 +92,10 @@ class RowReader final : public RecordReader {
       return Fail(ErrorCode::kInvalidArgument, StrCat(path_, ": ", layout_.problem));
     MR_ASSIGN_OR_RETURN(const bool more, reader_->Next(batch));
     if (more && !batch.records->empty()) Filter(batch);
+    if (more && !batch.records->empty() && (layout_.flags & MR_JOB_CSV_ROWS) != 0) {
+      const mr_bytes& last = batch.records->back();
+      last_row_.assign(last.data, last.size <= kLastRowBytesMax ? last.size : 0);
+    }
     row_bounds_ = reader_->row_bounds();
     dropped_ = reader_->dropped();
     dropped_.header_records = header_rows_;
@@ -103,6 +114,9 @@ class RowReader final : public RecordReader {
   Status CheckUnchanged(const wire::InputFile& file) const override {
     return reader_->CheckUnchanged(file);
   }
+
+  std::vector<Doubt> CheckData(Env& env, const wire::Split& split,
+                               const wire::JobConfig& config) override;
 
  private:
   // Fast path: true only if Layout::Judge() would accept this data row unchanged.
@@ -172,6 +186,7 @@ class RowReader final : public RecordReader {
   uint64_t null_rows_ = 0;
   std::array<bool, 256> is_doubtful_{};  // by the first byte of a row
   std::vector<mr_bytes> rows_;
+  std::string last_row_;  // of CSV
 };
 
 // What ReadRowLayout() has seen of a file. Empty if the layout does not depend on its content.
@@ -233,6 +248,33 @@ Result<std::unique_ptr<RowReader>> OpenRowReader(Env& env, const wire::Split& sp
                                             cuts_lines, split.begin == 0);
   if (!beginning.bytes.empty()) reader->CheckEncoding(beginning.bytes);  // the split may be shorter
   return reader;
+}
+
+// Reads the file again only if the split ends with a label such as "Total".
+std::vector<RecordReader::Doubt> RowReader::CheckData(Env& env, const wire::Split& split,
+                                                      const wire::JobConfig& config) {
+  const uint64_t size = split.file.size_bytes;
+  if (last_row_.empty() || split.end + kLastRowBytesMax < size) return {};
+  const table::CsvLayout csv{layout_.head, layout_.separator, layout_.exact_width,
+                             table::CsvSpelling::Of(config.reading)};
+  table::TotalsRow totals(last_row_, csv);
+  if (!totals.label_column()) return {};
+  const auto read_all = [&]() -> Result<bool> {
+    FileBeginning beginning;
+    MR_ASSIGN_OR_RETURN(const auto all, OpenRowReader(env, {split.file, 0, size}, config,
+                                                      layout_.flags, beginning));
+    for (Batch batch; std::max(size, batch.first_offset) <= kSummedBytesMax;) {
+      MR_ASSIGN_OR_RETURN(const bool more, all->Next(batch));
+      if (!more) return true;
+      totals.Add(*batch.records);
+    }
+    return false;
+  };
+  const bool has_all = read_all().value_or(false);
+  if (has_all && !totals.is_last()) return {};
+  const std::string cause = StrCat("ends with the row ", Printable(last_row_, 200));
+  if (!has_all || !totals.HasSums()) return {{wire::Diagnose<"totals-label">(), cause}};
+  return {{wire::Diagnose<"totals-row">(), cause, std::string(*totals.label_column())}};
 }
 
 Result<std::unique_ptr<RecordReader>> OpenRecordsForJob(Env& env, const wire::Split& split,

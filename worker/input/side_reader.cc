@@ -174,6 +174,7 @@ class SideTableReader {
       if (const int answer = callback_.take(callback_.user, &rows); answer != MR_OK) return answer;
     }
     MR_RETURN_IF_ERROR(reader->CheckUnchanged(input.file()));
+    input.CheckData(*reader, context_);
     return MR_OK;
   }
 

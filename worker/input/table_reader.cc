@@ -12,10 +12,12 @@
 #include "common/codec/file_head.h"
 #include "common/options/condition_types.h"
 #include "common/output/lake_inputs.h"
+#include "common/wire/diagnose.h"
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
+#include "worker/input/optional_columns.h"
 #include "worker/table/recorded_types.h"
 #include "worker/table/text/text_columns.h"
 
@@ -115,6 +117,9 @@ Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Spl
     MR_ASSIGN_OR_RETURN(reader->partition_types_,
                         table::PartitionTypesFromText(config.plan.partition_types));
   }
+  constexpr size_t kNamingRows = 32;  // every file pays for these
+  if (split.begin == 0 && config.plan.sampled_names.contains(split.file.tag))
+    reader->NoteNames(kNamingRows);
   reader->job_schema_text_ = table::SchemaTextOfInput(config.plan.input_schema, split.file.tag);
   if (config.plan.input_schema.empty()) {
     MR_ASSIGN_OR_RETURN(reader->request_, table::ColumnRequest::Of(request));
@@ -125,6 +130,25 @@ Result<std::unique_ptr<TableReader>> TableReader::Open(Env& env, const wire::Spl
 Result<std::optional<table::Column>> TableReader::FindNames() {
   MR_ASSIGN_OR_RETURN(table::Column found, FindColumns());
   return found;
+}
+
+std::vector<std::string> TableReader::Names() {
+  const std::optional<table::Column> found = FindNames().value_or(std::nullopt);
+  return table::NamesOfChildren(WithPartitionColumns(found.value_or(json_names_)));
+}
+
+std::vector<RecordReader::Doubt> TableReader::CheckData(Env& env, const wire::Split& split,
+                                                        const wire::JobConfig& config) {
+  const auto sampled = config.plan.sampled_names.find(split.file.tag);
+  if (split.begin > 0 || sampled == config.plan.sampled_names.end()) return {};
+  std::vector<Doubt> doubts;
+  for (const Substitute& each : FindSubstitutes(named_ ? *named_ : columns_, Names(),
+                                                sampled->second, {env, split.file, config})) {
+    doubts.push_back(
+        {wire::Diagnose<"optional-column-replaced">(each.optional),
+         StrCat("has '", Printable(each.other), "' instead of '", each.optional, "'")});
+  }
+  return doubts;
 }
 
 table::Column TableReader::WithPartitionColumns(table::Column found) const {
@@ -243,6 +267,7 @@ Result<table::Column> TableReader::ColumnsOfJob() {
   const table::Column none = table::Column::Of("", "+s", false);
   if (!job_schema_text_.empty()) {
     MR_ASSIGN_OR_RETURN(table::InputSchema schema, table::InputSchema::FromText(job_schema_text_));
+    named_ = NamedColumns(schema);
     if (is_json && schema.reads_json_text) {
       // The job adds partition_json() to each row, a waste unless it reads a partition column.
       const auto is_given = [this](const table::Column& column) {

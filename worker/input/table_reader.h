@@ -107,7 +107,14 @@ class TableReader : public RecordReader {
   // All partition columns as a JSON object; empty if there are none. Valid after Select().
   std::string_view partition_json() const { return partition_json_; }
 
+  // The names of the file's columns and partition columns. For JSON lines, these are the members
+  // of the first `rows` rows that Next() reads after NoteNames().
+  void NoteNames(size_t rows) { naming_rows_ = rows; }
+  std::vector<std::string> Names();
+
   Result<bool> Next(Batch& batch) final;
+  std::vector<Doubt> CheckData(Env& env, const wire::Split& split,
+                               const wire::JobConfig& config) override;
   const table::SourceFile* source_file() const final { return &source_file_; }
 
  protected:
@@ -153,6 +160,8 @@ class TableReader : public RecordReader {
   table::SourceFile source_file_;
   // For Prepare(), if the columns are those of PlanResults::input_schema. Its table is columns().
   std::optional<table::InputSchema> job_schema_;
+  size_t naming_rows_ = 0;  // see NoteNames()
+  table::Column json_names_;
 
  private:
   Result<table::Column> ColumnsOfJob();
@@ -173,6 +182,7 @@ class TableReader : public RecordReader {
   std::string job_schema_text_;
   table::ColumnRequest request_;  // only without job_schema_text_
   table::Column columns_;
+  std::optional<table::Column> named_;  // replaces columns_ in the check of optional columns
   std::optional<table::ColumnProjection> projection_;  // of the batches of ReadRows()
   Status fits_;                                        // a mismatch, reported at the first row
   std::unique_ptr<table::ExportedSchema> schema_;

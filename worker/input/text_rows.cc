@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "common/wire/diagnose.h"
 #include "common/wire/tables.h"
 #include "worker/input/byte_source.h"
 #include "worker/input/formats.h"
 #include "worker/input/input_buffer.h"
 #include "worker/input/row_reader.h"
-#include "worker/table/input_warnings.h"
 #include "worker/table/text/exact_values.h"
 #include "worker/table/text/line_selection.h"
 #include "worker/table/text/text_columns.h"
@@ -84,6 +84,20 @@ class TextRows final : public TableReader {
     return lines_.reader->CheckUnchanged(file);
   }
 
+  std::vector<Doubt> CheckData(Env& env, const wire::Split& split,
+                               const wire::JobConfig& config) override {
+    std::vector<Doubt> doubts = TableReader::CheckData(env, split, config);
+    if (!has_given_last_) return doubts;
+    for (Doubt& doubt : lines_.reader->CheckData(env, split, text_config_)) {
+      // Strict mode 0.4 denies only this case, and must keep accepting the others.
+      if (doubt.warning.code == wire::kDiagnostic<"totals-row">.code && job_schema_ &&
+          split.end >= split.file.size_bytes && job_schema_->table.Find(doubt.column) == nullptr)
+        doubt.warning = wire::Diagnose<"unread-totals-row">();
+      doubts.push_back(std::move(doubt));
+    }
+    return doubts;
+  }
+
  private:
   bool is_csv() const { return format() == table::FileFormat::kCsv; }
   bool IsHead(uint64_t offset) const { return is_csv() && offset == lines_.head_offset; }
@@ -144,8 +158,6 @@ class TextRows final : public TableReader {
       if (is_csv() && dropped_.flaw == TextFlaw::kOnlyCr) dropped_.flaw = TextFlaw::kNone;
     }
     if (next_line_ == line_count_) {
-      if (!more && ends_file_ && has_parsed_last_ && parser_->MayEndWithTotals())
-        table::totals_row.is_found = true;
       rows_.clear();
       batch = {&rows_, read_.first_offset, read_.input_bytes};
       return more;
@@ -156,21 +168,26 @@ class TextRows final : public TableReader {
     if (count > 1 && last.size > table::kBatchBytesMax - kBatchBytes) --count;
     batch = count == line_count_ ? read_ : read_.Slice(next_line_, count, rows_);
     next_line_ += count;
+    if (!is_csv() && naming_rows_ > 0) {
+      const size_t rows = std::min(count, std::exchange(naming_rows_, 0));
+      json_names_ = table::InferColumns(std::span(*batch.records).first(rows), nullptr);
+    }
+    has_given_last_ = true;
     if (line_selection_) {
       if (const std::optional<table::BadRow> doubt =
               line_selection_->Apply(*batch.records, selected_))
         return RefuseRowAt(batch.OffsetOf(doubt->index), doubt->why);
-      has_parsed_last_ = !selected_.empty() && selected_.back() + 1 == count;
+      has_given_last_ = !selected_.empty() && selected_.back() + 1 == count;
       KeepRecords(selected_, batch);
       if (selected_.empty()) return true;
     }
     batch.rows = parser_->Parse(*batch.records, bad);
     if (const std::optional<table::BadRow>& misfit = parser_->misfit())
       return RefuseRowAt(batch.OffsetOf(misfit->index), misfit->why);
+    has_given_last_ &= bad.empty() || bad.back().index + 1 < batch.records->size();
     return true;
   }
 
-  const bool ends_file_ = split_.end >= split_.file.size_bytes;
   const wire::JobConfig text_config_;
   const TableLines lines_;
   std::unique_ptr<table::TextColumns> parser_;
@@ -180,7 +197,7 @@ class TextRows final : public TableReader {
   std::vector<mr_bytes> rows_;
   std::unique_ptr<table::LineSelection> line_selection_;  // null if all rows pass
   std::vector<uint32_t> selected_;
-  bool has_parsed_last_ = true;  // the last row that was read has passed line_selection_
+  bool has_given_last_ = false;  // the last row that was read is neither unselected nor bad
 };
 
 }  // namespace

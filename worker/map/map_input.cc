@@ -248,6 +248,7 @@ Attempted<void> MapInput::MapSplit(const Target& target, InputStream& input) {
   }
   if (Status same = (*reader)->CheckUnchanged(split.file); !same)
     return tl::unexpected(ReadFailure(same.error(), split));
+  if (!limit_.IsReached(split.file.tag)) input.CheckData(**reader, context_);
   const wire::RowBounds& bounds = (*reader)->row_bounds();
   row_bounds_ = {split.begin > 0 ? bounds.first : row_bounds_.first, bounds.next,
                  bounds.next_guess};

@@ -29,6 +29,7 @@ struct ColumnRequest : wire::ReadRequest {
 struct ColumnGuess {
   // For floats in CSV. A fraction has at least this many digits, and no zeros pad it beyond that.
   // So no two fields, such as 3.1 and 3.10, have the same value. 0: any spelling is allowed.
+  // -1: the same, but two spellings of one value draw a warning.
   int decimals = 1;
   // The sample had no values. The column is text, and rejects fields that look like another type.
   bool is_unseen = false;

@@ -15,9 +15,10 @@ struct InputWarning {
 
 inline InputWarning rounded_integer{wire::kDiagnostic<"rounded-integer">};
 inline InputWarning rounded_fraction{wire::kDiagnostic<"rounded-fraction">};
-inline InputWarning ambiguous_float{wire::kDiagnostic<"ambiguous-float">};
+inline InputWarning rounded_field{wire::kDiagnostic<"rounded-field">};
+inline InputWarning merged_spellings{wire::kDiagnostic<"merged-spellings">};
+inline InputWarning padded_float{wire::kDiagnostic<"padded-float">};
 inline InputWarning timestamp_partition{wire::kDiagnostic<"timestamp-partition">};
-inline InputWarning totals_row{wire::kDiagnostic<"totals-row">};
 inline InputWarning backslash_escapes{wire::kDiagnostic<"backslash-escapes">};
 inline InputWarning doubtful_separator{wire::kDiagnostic<"doubtful-separator">};
 inline InputWarning side_escapes{wire::kDiagnostic<"side-escapes">};
@@ -29,8 +30,8 @@ inline InputWarning legacy_value{wire::kDiagnostic<"legacy-times">};
 extern InputWarning csv_formula;  // set by writers, and defined in worker/output/csv_formulas.cc
 
 inline constexpr InputWarning* kInputWarnings[] = {
-    &rounded_integer, &rounded_fraction,  &ambiguous_float,   &timestamp_partition,
-    &totals_row,      &backslash_escapes, &csv_formula,       &legacy_value,
-    &side_escapes,    &stray_quotes,      &doubtful_separator};
+    &rounded_integer,  &rounded_fraction, &rounded_field,     &timestamp_partition,
+    &merged_spellings, &padded_float,     &backslash_escapes, &csv_formula,
+    &legacy_value,     &side_escapes,     &stray_quotes,      &doubtful_separator};
 
 }  // namespace mr::table

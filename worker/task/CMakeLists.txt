@@ -7,7 +7,7 @@ mr_room(mr_worker_tools
   SOURCES tools/brief_reads.cc tools/capsule.cc tools/column_import.cc tools/collect.cc tools/forked_process.cc tools/law_check.cc tools/law_run.cc
     tools/law_sample.cc tools/recorded_columns.cc tools/replay.cc tools/sample.cc tools/sample_visits.cc
     tools/table_conditions.cc tools/table_inspect.cc tools/table_pieces.cc
-    tools/table_members.cc tools/table_print.cc
+    tools/table_members.cc tools/table_optional.cc tools/table_print.cc
   DEPS mr_worker_attempt
   PRIVATE mr_sdk)
 # The throws of plugins reach cxa_throw.cc only if it is exported. The compiler knows this function, so

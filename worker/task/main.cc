@@ -60,6 +60,7 @@
 #include "worker/task/tools/table_conditions.h"
 #include "worker/task/tools/table_inspect.h"
 #include "worker/task/tools/table_members.h"
+#include "worker/task/tools/table_optional.h"
 #include "worker/task/tools/table_pieces.h"
 #include "worker/task/tools/table_print.h"
 #include "worker/userjob/crash_handler.h"
@@ -325,7 +326,8 @@ Result<Json> ReadTables(const Options& options) {
       PosixEnv(), WithUserSecrets({config.stores, config.user.empty() ? UserName() : config.user,
                                    kFindS3Keys, kStorePatienceMs}));
   BriefReadEnv brief(*env);
-  const bool is_sample = options.action == "check" || options.action == "where";
+  const bool is_sample =
+      options.action == "check" || options.action == "where" || options.action == "optional";
   constexpr uint64_t kFewRows = 100'000;
   const bool reads_little = options.action == "describe" || options.limit <= kFewRows;
   const bool is_brief = is_sample || (reads_little && config.reading.where.empty());
@@ -344,6 +346,7 @@ Result<Json> ReadTables(const Options& options) {
     const bool inspects = options.action == "where" &&
                           (!config.reading.files_as_rows || !config.reading.members.empty());
     MR_ASSIGN_OR_RETURN(const TableFiles sample, tables.Sample(inspects));
+    if (options.action == "optional") return CheckOptionalColumns(sample, columns);
     return options.action == "check" ? CheckTableFiles(sample, columns) : CheckConditions(sample);
   }
   if (options.action == "describe") return DescribeWithMembers(tables);
@@ -352,7 +355,8 @@ Result<Json> ReadTables(const Options& options) {
     return Fail(
         ErrorCode::kInvalidArgument,
         StrCat("'", options.action,
-               "' is not one of check, where, rows, first, members, text, describe, cat, compare"));
+               "' is not one of check, optional, where, rows, first, members, text, describe, cat, "
+               "compare"));
   }
   if (config.writing.output_format ==
       wire::OutputFormat::kParquet) {  // `columns` is from a receipt
@@ -372,7 +376,7 @@ Result<Json> ReadTables(const Options& options) {
   MR_RETURN_IF_ERROR(PrintTableFiles(tables, names, options.limit, PrintBytes, warn, null_rows));
   if (null_rows > 0) {
     wire::Finding found;
-    found.code = wire::kDiagnostic<"doubtful-input">.code;
+    found.code = wire::kDiagnostic<"empty-rows">.code;
     found.text = StrCat("left out ", FormatCounted(null_rows, "row"),
                         " of CSV whose fields are all empty; --keep-null-rows prints such rows");
     warnings["null rows"] = ToJson(wire::DiagnosticOf(found));

@@ -496,8 +496,8 @@ constexpr FindingRule kRules[] = {
     {kDiagnostic<"unsplit-file">, Severity::kNote, false, "a large file that cannot be split",
      WholeInput},
     {kDiagnostic<"unoptimized">, Severity::kWarning, true, "unoptimised plugin", Unoptimized},
-    {kDiagnostic<"doubtful-input">, Severity::kWarning, true, "input that is not ordinary text",
-     DoubtfulInputs},
+    {kDiagnostic<"binary-text">, Severity::kWarning, true, "input that is not ordinary text",
+     BinaryInputs},
     {kDiagnostic<"broken-rows">, Severity::kWarning, true, "broken rows in the output", BrokenRows},
     {kDiagnostic<"differing-parts">, Severity::kWarning, true, "parts with different columns",
      DifferingParts},
@@ -507,6 +507,14 @@ constexpr FindingRule kRules[] = {
      DifferingMaps},
     {kDiagnostic<"slow-server">, Severity::kWarning, true, "a worker serves map outputs slowly",
      SlowShuffle},
+    {kDiagnostic<"cr-line-ends">, Severity::kWarning, true, "CR as line end", CrInputs},
+    {kDiagnostic<"not-utf8">, Severity::kWarning, true, "input that is not UTF-8", NonUtf8Inputs},
+    {kDiagnostic<"unmatched-format">, Severity::kWarning, true, "a file that is one record",
+     UnmatchedInputs},
+    {kDiagnostic<"no-member-read">, Severity::kWarning, true, "unread archives", NoMemberRead},
+    {kDiagnostic<"no-record">, Severity::kWarning, true, "a file without records",
+     RecordlessInputs},
+    {kDiagnostic<"empty-rows">, Severity::kWarning, true, "empty rows", EmptyRows},
 };
 
 }  // namespace

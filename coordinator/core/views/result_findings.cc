@@ -1,7 +1,6 @@
 #include "coordinator/core/views/result_findings.h"
 
 #include <string_view>
-#include <utility>
 
 #include "common/base/counter_values.h"
 #include "common/base/strings.h"
@@ -9,38 +8,60 @@
 
 namespace mr::coordinator {
 
-std::optional<wire::Finding> DoubtfulInputs(const JobFacts& facts) {
-  constexpr std::pair<const char*, std::string_view> kFlaws[] = {
-      {"mr.binary_inputs", " with binary data"},
-      {"mr.cr_inputs",
-       " with CR as line end, read as one line (use --input-format 'delimited:\\r')"},
-      {"mr.non_utf8_inputs", " with text that is not UTF-8"},
-      {"mr.unmatched_inputs",
-       " with no match for start:REGEX or delimited:SEP, read as one record"},
-      {"mr.recordless_inputs", " with data but no record"}};
+namespace {
+
+std::optional<wire::Finding> FlawedFiles(const JobFacts& facts, const char* counter,
+                                         std::string_view flaw,
+                                         std::string_view verdict = "the result may be wrong: ") {
+  const uint64_t files = CountIn(facts.counters, counter);
+  if (files == 0) return {};
   wire::Finding found;
-  if (CountIn(facts.counters, "mr.skipped_members") > 0 &&
-      CountIn(facts.counters, "mr.archive_members") == 0) {
-    found.text = "no member of the archives was read";
-    found.fix = "list them with tar tf or unzip -l, and choose some with --members PATTERN";
-    return found;
-  }
-  for (const auto& [counter, flaw] : kFlaws) {
-    const uint64_t files = CountIn(facts.counters, counter);
-    if (files == 0) continue;
-    found.text += StrCat(found.text.empty() ? "the result may be wrong: the input has " : "; ",
-                         FormatCounted(files, "file"), flaw);
-  }
-  if (!found.text.empty()) {
-    found.fix =
-        StrCat("mrsubmit logs ", ToString(facts.job), " --all-attempts --grep 'input file'");
-  }
-  if (const uint64_t rows = CountIn(facts.counters, "mr.null_rows"); rows > 0) {
-    found.text += StrCat(found.text.empty() ? "" : "; ", "the job left out ",
-                         FormatCounted(rows, "row"), " of CSV whose fields are all empty");
-    if (found.fix.empty()) found.fix = "if they are rows of nulls, add --keep-null-rows";
-  }
-  if (found.text.empty()) return {};
+  found.text = StrCat(verdict, "the input has ", FormatCounted(files, "file"), " with ", flaw);
+  found.fix = StrCat("mrsubmit logs ", ToString(facts.job), " --all-attempts --grep 'input file'");
+  return found;
+}
+
+}  // namespace
+
+std::optional<wire::Finding> BinaryInputs(const JobFacts& facts) {
+  return FlawedFiles(facts, "mr.binary_inputs", "binary data");
+}
+
+std::optional<wire::Finding> CrInputs(const JobFacts& facts) {
+  return FlawedFiles(facts, "mr.cr_inputs",
+                     "CR as line end, read as one line (use --input-format 'delimited:\\r')");
+}
+
+std::optional<wire::Finding> NonUtf8Inputs(const JobFacts& facts) {
+  return FlawedFiles(facts, "mr.non_utf8_inputs", "text that is not UTF-8");
+}
+
+std::optional<wire::Finding> UnmatchedInputs(const JobFacts& facts) {
+  return FlawedFiles(facts, "mr.unmatched_inputs",
+                     "no match for start:REGEX or delimited:SEP, read as one record");
+}
+
+std::optional<wire::Finding> RecordlessInputs(const JobFacts& facts) {
+  return FlawedFiles(facts, "mr.recordless_inputs", "data but no record", "");
+}
+
+std::optional<wire::Finding> NoMemberRead(const JobFacts& facts) {
+  if (CountIn(facts.counters, "mr.skipped_members") == 0 ||
+      CountIn(facts.counters, "mr.archive_members") > 0)
+    return {};
+  wire::Finding found;
+  found.text = "no member of the archives was read";
+  found.fix = "list them with tar tf or unzip -l, and choose some with --members PATTERN";
+  return found;
+}
+
+std::optional<wire::Finding> EmptyRows(const JobFacts& facts) {
+  const uint64_t rows = CountIn(facts.counters, "mr.null_rows");
+  if (rows == 0) return {};
+  wire::Finding found;
+  found.text =
+      StrCat("the job left out ", FormatCounted(rows, "row"), " of CSV whose fields are all empty");
+  found.fix = "if they are rows of nulls, add --keep-null-rows";
   return found;
 }
 

@@ -8,7 +8,13 @@
 
 namespace mr::coordinator {
 
-std::optional<wire::Finding> DoubtfulInputs(const JobFacts& facts);
+std::optional<wire::Finding> BinaryInputs(const JobFacts& facts);
+std::optional<wire::Finding> CrInputs(const JobFacts& facts);
+std::optional<wire::Finding> NonUtf8Inputs(const JobFacts& facts);
+std::optional<wire::Finding> UnmatchedInputs(const JobFacts& facts);
+std::optional<wire::Finding> RecordlessInputs(const JobFacts& facts);
+std::optional<wire::Finding> NoMemberRead(const JobFacts& facts);
+std::optional<wire::Finding> EmptyRows(const JobFacts& facts);
 std::optional<wire::Finding> BrokenRows(const JobFacts& facts);
 std::optional<wire::Finding> DifferingParts(const JobFacts& facts);
 std::optional<wire::Finding> DifferingMaps(const JobFacts& facts);

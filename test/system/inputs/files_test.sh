@@ -93,7 +93,9 @@ case_doubtful_text() {
   gzip -k binary mac
   counted 'coffee 2 tea 4' binary binary.gz mac mac.gz mark --split-size 2
   says 'input file /.*/binary begins with binary data'
-  says '2 files with binary data; 2 files with CR as line end.*; 1 file with data but no record.*MR2014'
+  says '2 files with binary data.*MR2014'
+  says '2 files with CR as line end.*MR2021'
+  says '1 file with data but no record.*MR2025'
   expect 0 mr logs last --all-attempts --grep 'input file'
   says '/mac.gz has CR .*delimited' out.txt
   counted 'coffee 1 tea 1' mac --input-format 'delimited:\r'

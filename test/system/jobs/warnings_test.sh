@@ -86,7 +86,7 @@ case_denied_reduce_keeps_its_work_on_a_cluster() {
 case_findings_and_submissions_are_denied() {
   printf 'a\rb\rc\r' >cr
   expect 1 mr run --local=1 wordcount cr -o out --strict 0.4
-  says 'MR2014 is denied'
+  says 'MR2021 is denied'
   expect 1 mr run --local=1 wordcount '{cr,absent}' -o out --deny $of_client
   says "$of_client is denied"
   ! grep submitted err.txt || fail 'the job was started'
@@ -112,7 +112,7 @@ case_configuration_and_pipelines() {
 case_pipelines_and_chains_show_all_warnings() {
   stages '{cr,absent}'
   printf 'a\rb\rc\r' >cr
-  printf '%s\n' MR2014 $of_client >wanted
+  printf '%s\n' MR2021 $of_client >wanted
   for _ in first up-to-date; do
     expect 0 mr make --local=1 p.toml -o out
     same <(codes_in err.txt) wanted
@@ -188,7 +188,7 @@ case_loop_keeps_the_warnings_of_its_rounds() {
   printf '%s\n' '[stage.loop]' 'plugin = "wordcount"' 'input = ["@input"]' \
     'repeat = { replaces = "input", at-most = 3 }' >p.toml
   expect 0 mr make --local=1 p.toml cr -o out
-  says MR2014 out/_SUCCESS
+  says MR2021 out/_SUCCESS
 }
 
 case_strict_chain_formats_only_its_result() {

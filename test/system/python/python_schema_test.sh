@@ -21,6 +21,9 @@ case_misread_input() { python_schema misread_input MisreadInput; }
 case_csv_as_people_save_it() { python_schema csv_variants Variants; }
 case_csv_escapes() { PLUGINS=$plugins python_schema csv_dialects Escapes; }
 case_csv_formulas() { PLUGINS=$plugins python_schema csv_dialects Formulas; }
+case_rows_of_totals() { PLUGINS=$plugins python_schema data_checks Totals; }
+case_optional_columns() { PLUGINS=$plugins python_schema data_checks OptionalColumns; }
+case_codes_with_one_cause() { PLUGINS=$plugins python_schema data_checks DividedCodes; }
 case_tables_that_evolve() { python_schema evolved_tables Evolved; }
 case_nested_columns() {
   more_packages=:$source_dir/build/tools/python-jobs python_schema nested_columns Nested

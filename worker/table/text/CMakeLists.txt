@@ -3,7 +3,7 @@
 mr_room(mr_worker_table_text
   SOURCES csv_columns.cc csv_sample.cc decide_schema.cc exact_values.cc field_kinds.cc
     infer_columns.cc inferred_csv.cc json_columns.cc json_members.cc line_selection.cc partition_columns.cc
-    row_editor.cc text_values.cc
+    row_editor.cc text_values.cc totals_row.cc
   DEPS mr_worker_table
   PRIVATE mr_sdk)
 mr_room(mr_worker_table_result SOURCES result_column.cc result_json.cc result_table.cc

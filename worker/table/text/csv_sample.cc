@@ -6,6 +6,7 @@
 
 #include "common/base/logging.h"
 #include "common/base/strings.h"
+#include "common/wire/diagnose.h"
 #include "worker/table/text/csv_head.h"
 #include "worker/table/text/text_values.h"
 
@@ -76,6 +77,10 @@ void CsvColumnSample::AddNumber(const NumberText& number, std::string_view field
   if (same == by_whole_part_.end() && by_whole_part_.size() < kWholePartsMax)
     same = by_whole_part_.emplace(number.whole, Fractions()).first;
   if (same != by_whole_part_.end()) same->second.Add(field, number.fraction, place);
+  if (const std::string* other = merged_with_.empty() ? spellings_.Add(standard) : nullptr) {
+    merged_ = {std::string(field), place};
+    merged_with_ = *other;
+  }
 }
 
 uint64_t CsvColumnSample::Count(Kinds kinds) const {
@@ -118,7 +123,7 @@ std::string CsvColumnSample::TimestampFormat() const {
 
 CsvVerdict CsvColumnSample::JudgeReals(const Context& context) const {
   using enum FieldKind;
-  CsvVerdict verdict{"g"};
+  CsvVerdict verdict{.format = "g", .warning = &wire::kDiagnostic<"column-may-be-codes">};
   const auto doubt = [&](const Example& example, std::string_view why, std::string_view other) {
     verdict.doubt = CsvVerdict::Doubt::kAmbiguous;
     verdict.why = StrCat(Subject(context, example), why, "; ", HowToDeclare(context.name, "str"),
@@ -131,12 +136,17 @@ CsvVerdict CsvColumnSample::JudgeReals(const Context& context) const {
     verdict.doubt = CsvVerdict::Doubt::kChanging;
     return verdict;
   }
-  if (Count({kTooPrecise}) > 0) return doubt(ExampleOf(kTooPrecise), kLoses, "decimal.Decimal");
+  if (Count({kTooPrecise}) > 0) {
+    verdict.warning = &wire::kDiagnostic<"column-loses-digits">;
+    return doubt(ExampleOf(kTooPrecise), kLoses, "decimal.Decimal");
+  }
   if (Count({kReal}) == 0 && Count({kBareExponent}) > 0)
     return doubt(ExampleOf(kBareExponent), "may be a number or a code", "float");
   if (may_be_thousands_ && context.layout.separator == ';' && Count({kReal}) > 0 &&
-      Count({kNatural}) > 0)
+      Count({kNatural}) > 0) {
+    verdict.warning = &wire::kDiagnostic<"column-may-have-thousands">;
     return doubt(ExampleOf(kReal), "may have a decimal point or a thousands separator", "float");
+  }
 
   // As versions, 3.10 and 3.1 differ, and 3.10 follows 3.9. For 12.50 and 3.1, both readings agree.
   // But tasks can keep unseen fields apart only if the column has one way to spell a fraction.
@@ -144,6 +154,10 @@ CsvVerdict CsvColumnSample::JudgeReals(const Context& context) const {
       by_whole_part_, [](const auto& entry) { return entry.second.has_two_spellings(); });
   const Fractions& shown = disputed != by_whole_part_.end() ? disputed->second : fractions_;
   if (disputed != by_whole_part_.end() || (shown.has_two_spellings() && !context.is_everything)) {
+    if (!merged_with_.empty()) {
+      verdict.warning = &wire::kDiagnostic<"column-merges-spellings">;
+      return doubt(merged_, StrCat("is the same number as '", merged_with_, "'"), "float");
+    }
     return doubt(shown.padded,
                  StrCat("may be a number or a version, because the column also has '",
                         shown.shortest.field, "'"),

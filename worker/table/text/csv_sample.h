@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/wire/diagnostic.h"
 #include "worker/table/text/field_kinds.h"
 #include "worker/table/text/text_columns.h"
 
@@ -35,6 +36,7 @@ struct CsvVerdict {
   ColumnGuess guess = {};
   Doubt doubt = Doubt::kNone;
   std::string why = {};  // with a doubt: the place, the column, the field and the remedy
+  const wire::DiagnosticRow* warning = nullptr;  // with kAmbiguous, for a job that takes floats
 };
 
 class CsvColumnSample {
@@ -91,6 +93,9 @@ class CsvColumnSample {
   Example inexact_;    // an integer that a double would change
   Example nano_time_;  // a time with nanoseconds
   Example far_time_;   // a time outside the range of nanosecond timestamps
+  Example merged_;     // a number that has the value of merged_with_, but another spelling
+  std::string merged_with_;
+  FractionSpellings spellings_;
   Fractions fractions_;
   std::map<std::string, Fractions, std::less<>> by_whole_part_;  // up to kWholePartsMax
   bool may_be_thousands_ = true;                                 // each number is like 12 or 1.200

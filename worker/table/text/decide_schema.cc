@@ -21,6 +21,7 @@
 #include "worker/table/text/csv_head.h"
 #include "worker/table/text/exact_values.h"
 #include "worker/table/text/field_kinds.h"
+#include "worker/table/text/totals_row.h"
 
 namespace mr::table {
 namespace {
@@ -401,7 +402,7 @@ class SchemaDecision {
       fields[paths[i][0]] = seen.fields.get();
     }
     SampleCsvFields(file.lines, file.layout, index, fields);
-    if (file.is_whole && !file.lines.empty()) WarnOfTotals(index, fields);
+    if (file.is_whole && !file.lines.empty()) WarnOfTotals(index, head, fields);
     return {};
   }
 
@@ -421,17 +422,16 @@ class SchemaDecision {
     }
   }
 
-  // Warns of a totals row whose label the job reads. For an unread label, the task warns instead.
-  void WarnOfTotals(size_t index, const std::vector<CsvColumnSample*>& fields) {
+  // Tasks also find such rows. If the job reads the label, --strict 0.4 denies only this warning.
+  void WarnOfTotals(size_t index, const Column& head, const std::vector<CsvColumnSample*>& fields) {
     const SampledFile& file = sample_.files[index];
-    CsvRow row;
-    if (!ReadCsvHead(file.layout, file.path, row) ||
-        !TryParseRow(mr::detail::ToView(file.lines.back()), row))
-      return;
-    const std::optional<size_t> label = FindTotalsLabel(row);
-    if (!label || *label >= fields.size() || fields[*label] == nullptr) return;
+    TotalsRow totals(mr::detail::ToView(file.lines.back()), file.layout);
+    const Column* const label = totals.label_column() ? head.Find(*totals.label_column()) : nullptr;
+    if (label == nullptr || fields[label - head.children.data()] == nullptr) return;
+    totals.Add(file.lines);
+    if (!totals.HasSums()) return;
     result_.warnings.push_back(wire::Diagnose<"sampled-totals-row">(
-        sample_.place({index, file.lines.size() - 1}), Printable(row[*label])));
+        sample_.place({index, file.lines.size() - 1}), Printable(totals.label())));
   }
 
   CsvVerdict JudgeFields(const SeenColumn& seen) const {
@@ -462,8 +462,9 @@ class SchemaDecision {
     if (is_only_printed) {
       if (verdict.doubt != kNone) verdict.format = "u";
     } else if (verdict.doubt == kAmbiguous && request_.takes_mixed_text) {
-      result_.warnings.push_back(wire::Diagnose<"column-as-floats">(verdict.why));
-      verdict.guess.decimals = 0;  // so that tasks do not repeat the warning
+      result_.warnings.push_back(wire::MakeDiagnostic(*verdict.warning, {verdict.why}));
+      // Tasks do not repeat the warning, but may find evidence for a suspicion.
+      verdict.guess.decimals = verdict.warning->kind == wire::DiagnosticClass::kSuspicion ? -1 : 0;
     } else if (verdict.doubt == kChanging || verdict.doubt == kAmbiguous ||
                (verdict.doubt == kStrong && seen.is_named && !request_.takes_mixed_text)) {
       return Fail(ErrorCode::kInvalidArgument, std::move(verdict.why));

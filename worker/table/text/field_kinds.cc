@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
-#include <mr/csv_row.hpp>
 #include <mr/detail/column_names.hpp>
-#include <mr/detail/flat_type.hpp>
 
 #include "common/base/strings.h"
 #include "worker/table/text/text_values.h"
@@ -265,14 +263,14 @@ std::string OptionsFor(FieldKind kind, std::string_view field, const CsvSpelling
                 "Correct the file, or ");
 }
 
-std::optional<size_t> FindTotalsLabel(const CsvRow& row) {
-  size_t index = 0;
-  while (index < row.size() && row[index].empty()) ++index;
-  if (index + 1 >= row.size()) return std::nullopt;
-  const std::string_view label = names::Bare(row[index]);
-  // A list of words may end with "total".
-  if (label.empty() || (label[0] > 'Z' && !label.ends_with(':'))) return std::nullopt;
-  return reading::IsTotalsLabel(label) ? std::optional(index) : std::nullopt;
+const std::string* FractionSpellings::Add(std::string_view standard) {
+  const std::optional<NumberText> number = NumberText::Of(standard);
+  if (!number || !number->is_fraction()) return nullptr;
+  const std::string shortest(standard.substr(0, standard.find_last_not_of('0') + 1));
+  if (const auto same = first_.find(shortest); same != first_.end())
+    return same->second != standard ? &same->second : nullptr;
+  if (!is_full()) first_.emplace(shortest, standard);
+  return nullptr;
 }
 
 }  // namespace mr::table

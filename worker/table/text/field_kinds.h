@@ -5,13 +5,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
 #include "worker/table/input_schema.h"
 #include "worker/table/text/csv_spelling.h"
-
-namespace mr {
-class CsvRow;
-}
 
 namespace mr::table {
 
@@ -80,7 +77,15 @@ std::string_view JsonOfField(Kind kind, std::string_view field, const CsvSpellin
 // Empty if there are none.
 std::string OptionsFor(FieldKind kind, std::string_view field, const CsvSpelling& spelling);
 
-// The index of the field with which a spreadsheet's row of totals begins, if `row` looks like one.
-std::optional<size_t> FindTotalsLabel(const CsvRow& row);
+// Finds numbers that differ only in the zeros at the end of their fractions, such as 3.1 and 3.10.
+class FractionSpellings {
+ public:
+  // Returns the earlier spelling of the number `standard`, if there is another one.
+  const std::string* Add(std::string_view standard);
+  bool is_full() const { return first_.size() >= 4096; }  // later numbers are not remembered
+
+ private:
+  std::unordered_map<std::string, std::string> first_;  // by the text without those zeros
+};
 
 }  // namespace mr::table

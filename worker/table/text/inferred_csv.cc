@@ -1,7 +1,6 @@
 // Reads CSV with a job's InputSchema. Columns with inferred types are read as text first, and a
 // field is converted only if that loses nothing.
 #include <algorithm>
-#include <mr/csv_row.hpp>
 #include <utility>
 
 #include "common/base/logging.h"
@@ -9,7 +8,6 @@
 #include "worker/table/arrays.h"
 #include "worker/table/column_builder.h"
 #include "worker/table/input_warnings.h"
-#include "worker/table/text/csv_head.h"
 #include "worker/table/text/field_kinds.h"
 #include "worker/table/text/text_columns.h"
 #include "worker/table/text/text_values.h"
@@ -24,6 +22,7 @@ struct GuessedColumn {
   ColumnGuess guess;
   ColumnBuilder values;  // unless it is text
   ArrowArray array{};
+  FractionSpellings spellings = {};
 };
 
 class InferredCsv final : public TextColumns {
@@ -40,8 +39,6 @@ class InferredCsv final : public TextColumns {
       column = Column::Of(column.name, "u", true);
     }
     MR_ASSIGN_OR_RETURN(fields_, ForCsv(fields, layout, path));
-    MR_ASSIGN_OR_RETURN(names_, ReadCsvHead(layout, path, last_row_));
-    table_ = std::move(fields);
     spelling_ = number_spelling_ = layout.spelling;
     number_spelling_.date_format.clear();
     return {};
@@ -60,30 +57,34 @@ class InferredCsv final : public TextColumns {
         child = &each.array;
       }
     }
-    if (!lines.empty()) ends_with_totals_ = HasUnreadTotals(mr::detail::ToView(lines.back()));
+    rows_ += lines.size();
     return batch_;
   }
 
-  bool MayEndWithTotals() const override { return ends_with_totals_; }
-
  private:
+  static constexpr uint64_t kNotedRows = 1000;
+
   const ArrowArray& Convert(GuessedColumn& each, const ArrowArray& fields) {
     const Column& column = each.column;
     const ValueAppender append = AppenderOf(column);
     const bool is_time = column.kind == Kind::kDate || column.kind == Kind::kTimestamp;
     const CsvSpelling& spelling = is_time ? spelling_ : number_spelling_;
+    // Noting every field would be slow. With a fixed number of decimals, the first rows show the
+    // usual spellings, and TakesWithWarning() gets the others.
+    const bool notes_spellings =
+        column.kind == Kind::kFloat && each.guess.is_lenient && !each.spellings.is_full() &&
+        (each.guess.decimals < 0 || (each.guess.decimals > 0 && rows_ < kNotedRows));
     each.values.Clear();
     for (int64_t row = 0; row < fields.length; ++row) {
       const std::string_view field = FieldAt(fields, row);
       if (!field.empty()) {
         const std::string_view standard = StandardText(field, spelling, scratch_);
+        if (notes_spellings && each.spellings.Add(standard)) merged_spellings.is_found = true;
         if (!standard.empty() && KeepsField(column, each.guess, standard) &&
             append(column, standard, each.values)) [[likely]]
           continue;
-        if (TakesWithWarning(each, field, standard) && append(column, standard, each.values)) {
-          ambiguous_float.is_found = true;
+        if (TakesWithWarning(each, field, standard) && append(column, standard, each.values))
           continue;
-        }
         Refuse(column, row, field);
       }
       each.values.AppendNull();
@@ -91,11 +92,14 @@ class InferredCsv final : public TextColumns {
     return each.values.View();
   }
 
-  static bool TakesWithWarning(const GuessedColumn& guessed, std::string_view field,
+  static bool TakesWithWarning(GuessedColumn& guessed, std::string_view field,
                                std::string_view standard) {
+    if (!guessed.guess.is_lenient || guessed.column.kind != Kind::kFloat) return false;
     const FieldKind kind = KindOfField(field, standard);
-    return guessed.guess.is_lenient && guessed.column.kind == Kind::kFloat &&
-           (kind == FieldKind::kReal || kind == FieldKind::kTooPrecise);
+    if (kind == FieldKind::kTooPrecise) rounded_field.is_found = true;
+    if (kind == FieldKind::kReal)
+      (guessed.spellings.Add(standard) ? merged_spellings : padded_float).is_found = true;
+    return kind == FieldKind::kReal || kind == FieldKind::kTooPrecise;
   }
 
   void CheckUnseen(const Column& column, const ArrowArray& fields) {
@@ -135,24 +139,14 @@ class InferredCsv final : public TextColumns {
                "; ", OptionsFor(kind, field, spelling_), HowToDeclare(column.name, type))};
   }
 
-  // A job that reads the label can leave the row out itself.
-  bool HasUnreadTotals(std::string_view line) {
-    if (!TryParseRow(line, last_row_)) return false;
-    const std::optional<size_t> label = FindTotalsLabel(last_row_);
-    return label && *label < names_.size() && table_.Find(names_[*label]) == nullptr;
-  }
-
   std::unique_ptr<TextColumns> fields_;
-  Column table_;  // of fields_
   std::vector<GuessedColumn> guessed_;
   CsvSpelling spelling_;
   CsvSpelling number_spelling_;  // has no date format, so that 20260131 stays a number
   std::string scratch_;
   ArrowArray batch_{};
   std::vector<ArrowArray*> children_;
-  std::vector<std::string> names_;  // of the head
-  CsvRow last_row_;
-  bool ends_with_totals_ = false;
+  uint64_t rows_ = 0;  // before the current batch
 };
 
 }  // namespace

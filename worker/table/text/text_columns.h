@@ -53,8 +53,6 @@ class TextColumns {
   // The first row that contradicts an inferred type. It must not be skipped like a bad row, because
   // the inference would then decide the result.
   const std::optional<BadRow>& misfit() const { return misfit_; }
-  // Whether the last parsed row looks like the totals of a spreadsheet.
-  virtual bool MayEndWithTotals() const { return false; }
 
  protected:
   std::optional<BadRow> misfit_;

@@ -254,7 +254,12 @@ Result<Json> CheckDeclaredColumns(const TableFiles& tables, Column declared) {
     warnings.push_back(
         wire::Diagnose<"optional-column-absent">(path, ShellWord(tables.files.front().path)));
   }
+  const auto lacks = [](const CheckedTable& file) {
+    return file.missing && !file.missing->empty();
+  };
   return Json{{"warnings", ToJson(warnings)},
+              {"has_optional", std::ranges::any_of(declared.children, &Column::nullable)},
+              {"lacks_optional", !tables.has_all_members || std::ranges::any_of(all, lacks)},
               {"parquet_bytes", parquet_bytes},
               {"reads_partitions", std::ranges::any_of(all, &CheckedTable::reads_partition)}};
 }

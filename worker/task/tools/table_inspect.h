@@ -33,8 +33,9 @@ struct TableFiles {
 };
 
 // Compares the files with config.reading.column, or else with `declared`: "input_columns" of
-// DescribeJson(). Returns {"warnings": [...], "parquet_bytes", "reads_partitions"}. Errors:
-// kInvalidArgument for the first file that does not fit; those of TableReader.
+// DescribeJson(). Returns {"warnings": [...], "parquet_bytes", "reads_partitions", "has_optional",
+// "lacks_optional": whether a file may lack an optional column}. Errors: kInvalidArgument for the
+// first file that does not fit; those of TableReader.
 //
 // For a job without such columns, `declared` is {"has_all_files": BOOL}: whether these are all of
 // its inputs. It may have "has_all_outputs": the others belong to the same outputs of jobs. The

@@ -56,7 +56,7 @@ class Inferred(SchemaTest):
             with self.subTest(late):
                 self.write_late(early, late)
                 self.assertEqual(self.values("in.csv")[-1], repr(float(late)))
-                self.assertIn("read a CSV field as a float", self.report)
+                self.assertIn("MR3304" if early == "0.5" else "MR3325", self.report)
 
     def test_prices_are_numbers_and_versions_draw_a_warning(self):
         self.write("in.csv", "a,b,c\n3.10,3.1,1\n12.50,12.50,1e-05\n7,7.25,1e5\n")

@@ -21,6 +21,15 @@ TEST(Diagnostic, EveryRowHasItsOwnNameAndARemedy) {
   EXPECT_EQ(FindDiagnosticRow("MR9999"), nullptr);
 }
 
+TEST(Diagnostic, AllowingADividedCodeAllowsItsParts) {
+  for (const CodePart& each : CodeParts()) {
+    ASSERT_NE(FindDiagnosticRow(each.whole), nullptr);
+    ASSERT_NE(FindDiagnosticRow(each.part), nullptr);
+    EXPECT_TRUE((DiagnosticPolicy{{std::string(each.whole)}, {}}.Allows(each.part)));
+    EXPECT_FALSE((DiagnosticPolicy{{std::string(each.part)}, {}}.Allows(each.whole)));
+  }
+}
+
 TEST(Diagnostic, SurvivesACounterAndKeepsItsOldName) {
   const Diagnostic found = Diagnose<"counter-overflow">("a {} b");
   const Counters counters{{CounterNameOf(found), 3}, {"words", 7}};

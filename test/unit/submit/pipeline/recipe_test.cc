@@ -118,6 +118,7 @@ TEST_F(Recipes, EveryFieldOfAJob_HasAnOptionOrAnAnswerHere) {
                                               "mixes_if_reusing",
                                               "watched_files",
                                               "diagnostics",
+                                              "sampled_names",
                                               "zone_offsets",
                                               "collation",
                                               "submitter_directory",
