@@ -48,6 +48,15 @@ bool RunsCommands(const std::string& plugin) {
          wire::IsStreamingJob(named.job);
 }
 
+// Strict mode leaves out the parts that are only suspicions.
+void DenyParts(bool is_strict, std::vector<std::string>& denied) {
+  for (const auto& [whole, part, is_wider] : wire::CodeParts()) {
+    if (!is_wider && std::ranges::count(denied, whole) > 0 &&
+        (!is_strict || wire::FindDiagnosticRow(part)->kind == wire::DiagnosticClass::kMayBeWrong))
+      denied.emplace_back(part);
+  }
+}
+
 // Whether PLUGIN[:JOB] is the bundled wordcount or indexer, and not a user's plugin of that name.
 bool SplitsWords(Env& env, const std::string& plugin) {
   const std::string programs = ProgramDirectory().value_or("/");
@@ -78,6 +87,7 @@ void ExpandStrict(Env& env, const Settings& settings, std::string_view release,
         NumbersOf(row.release) <= NumbersOf(release))
       config.faults.warnings.denied.emplace_back(row.code);
   }
+  DenyParts(/*is_strict=*/true, config.faults.warnings.denied);
   std::map<std::string, std::string> variables = TimeZoneAndLocaleVariables();
   // LC_ALL would override the user's choice for one category.
   const auto sets_locale = [](const auto& each) {
@@ -119,9 +129,10 @@ Status ReadWarningOptions(Env& env, const Settings& settings, RunOptions& option
   options.inherits_environment = settings.Get("inherit-env", "on") == "on";
   MR_RETURN_IF_ERROR(settings.Choice(JobOptionNamed("round-seeds").option));
   if (settings.Has("round-seeds")) options.own_round_seeds = settings.Get("round-seeds") == "own";
+  wire::DiagnosticPolicy& policy = options.config.faults.warnings;
+  DenyParts(/*is_strict=*/false, policy.denied);
   if (const std::string release = settings.Get("strict", "off"); release != "off")
     ExpandStrict(env, settings, release, options);
-  wire::DiagnosticPolicy& policy = options.config.faults.warnings;
   std::erase_if(policy.denied, [&](const std::string& code) { return policy.Allows(code); });
   std::ranges::sort(policy.denied);
   policy.denied.erase(std::ranges::unique(policy.denied).begin(), policy.denied.end());
