@@ -64,15 +64,27 @@ const SampledValue* FindDifference(const Condition& typed, const Condition& unty
   return nullptr;
 }
 
+// The text with each digit replaced by 0.
+std::string LayoutOf(std::string text) {
+  std::ranges::replace_if(
+      text, [](char c) { return c >= '0' && c <= '9'; }, '0');
+  return text;
+}
+
+// As text, 2026-01 precedes all days of that month, and 09:00 all seconds of that minute.
+bool IsPrefixBound(const Condition& condition, const Literal& literal, const std::string& value) {
+  return (condition.comparison == Comparison::kLess ||
+          condition.comparison == Comparison::kGreaterOrEqual) &&
+         LayoutOf(value).starts_with(LayoutOf(literal.text));
+}
+
 // Whether the literal has the layout of the sampled values, so that the comparison of texts is
 // expected to agree with the typed one in the rest of the column too.
 bool IsSpelledAlike(const Condition& condition, const Literal& literal, Reading::Form form,
                     const ValueSample& sample) {
   const auto layout_of = [&](std::string text) {
     if (!condition.orders()) text.erase(0, text.find_first_not_of("-0123456789"));
-    std::ranges::replace_if(
-        text, [](char c) { return c >= '0' && c <= '9'; }, '0');
-    return text;
+    return LayoutOf(std::move(text));
   };
   if (literal.reading.form != form || literal.reading.has_offset) return false;
   const std::string layout = layout_of(literal.text);
@@ -97,7 +109,7 @@ class TypeDecision {
     if (std::ranges::count(condition_.values, std::optional(Reading::kText), &Literal::declared) >
         0)
       return ComparedType();
-    if (condition_.tests_null()) WarnOfWordsForNull();
+    if (condition_.tests_null() && !sample_.has_null_words) WarnOfWordsForNull();
     const std::set<Reading::Form> forms = FormsOf(sample_);
     if (forms.empty()) return WithoutValues();
     const Reading::Form form = *forms.begin();
@@ -198,6 +210,11 @@ class TypeDecision {
       const auto refusal =
           RefuseLiteral(condition_, literal, form, StrCat("the column has ", PluralOf(form)));
       if (!MayMeanText(literal, form)) return refusal;
+      const auto is_bounded = [&](const SampledValue& value) {
+        return value.text.empty() || IsPrefixBound(condition_, literal, value.text);
+      };
+      if (LayoutOf(literal.text) == "0000-00" && std::ranges::all_of(sample_.values, is_bounded))
+        continue;
       warnings_.push_back(wire::Diagnose<"where-falls-back-to-text">(refusal.value().text));
     }
     return ComparedType();
@@ -244,10 +261,15 @@ class TypeDecision {
     for (const Literal& literal : condition_.values) {
       const bool has_time_of_day = is_time_of_day(literal.text);
       const bool has_date = literal.reading.form == Reading::kTime;
+      const std::string layout = LayoutOf(literal.text);
+      if (layout.find('0') == layout.npos) continue;
       for (const auto& [source, text, standard] : sample_.values) {
-        if (has_time_of_day && text.size() != literal.text.size() && is_time_of_day(text))
+        if (has_time_of_day && text.size() != literal.text.size() && is_time_of_day(text) &&
+            !IsPrefixBound(condition_, literal, text))
           return Warn(wire::Diagnose<"where-time-of-day">(Printable(text, 80)));
         if (text.find_first_of("0123456789") == text.npos) continue;
+        // Dates such as 2026/01/31 are in order as text.
+        if (layout.starts_with("0000/00/00") && LayoutOf(text) == layout) continue;
         const bool may_be_date =
             has_date || (condition_.orders() && std::ranges::count_if(text, is_separator) >= 2);
         if (may_be_date && Reading::Of(standard).form != Reading::kTime)

@@ -28,6 +28,7 @@ struct ValueSample {
   bool is_of_directories = false;
   bool may_be_codes = false;  // its numbers may be text, like the versions 3.1 and 3.10
   std::optional<Reading::Form> recorded = {};  // by the job that wrote the table
+  bool has_null_words = false;                 // --csv-null has said which words mean null
 };
 
 // Puts the condition before the text.

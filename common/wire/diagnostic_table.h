@@ -168,11 +168,12 @@ wrote. A TAB in the last field of a row does not count, unless that field is par
 
   a TAB or line break inside a key or value breaks 3 rows of the output
 
+- For a key or value with several fields, use a tuple instead of joining them with a TAB.
 - --output-format jsonl writes each key and value as JSON.
 - using Output = mr::KeyValueFile writes \t and \n instead, and using Input = mr::KeyValueFile
   reads them back.
 )"},
-    {"MR2016", "differing-parts", kMayBeWrong, kFinding, "0.2",
+    {"MR2016", "differing-parts", kSuspicion, kFinding, "0.2",
      "The parts of an output have different columns or formats.",
      R"(A filter writes each row as its input has it, so its parts differ if its input files do. Each
 part is right. But a program that reads them as one table may take the columns of the first part
@@ -452,7 +453,7 @@ delays all of them.
      "Give --date-format, or convert the dates to ISO 8601."},
     {"MR3046", "where-decimal-comma", kMayBeWrong, kSubmission, "0.4",
      "this is a list of two numbers. Put a number with a comma in quotes",
-     "Put the number in quotes."},
+     "Put the number in quotes, or write a list as IN (1, 2)."},
     {"MR3047", "where-literal", kMayBeWrong, kSubmission, "0.4",
      "'{}' is taken literally. {}. If you mean this value, put it in quotes",
      "Follow the advice, or put the value in quotes."},
@@ -475,8 +476,8 @@ delays all of them.
     {"MR3053", "types-differ", kMayBeWrong, kSubmission, "0.4",
      "{}. The job gets each file's own type, so it must convert the values before it groups, "
      "compares or writes them",
-     "Declare one type for the column."},
-    {"MR3054", "json-keys-added", kMayBeWrong, kSubmission, "0.4",
+     "Write the files alike. If the job converts the values, allow this code."},
+    {"MR3054", "json-keys-added", kSuspicion, kSubmission, "0.4",
      "{}: objects in column '{}' become structs, so they get the keys of other rows, as None. If "
      "they are maps, ignore keys with None. If not, declare their members in `columns`",
      "Declare the members in `columns`."},
@@ -496,7 +497,8 @@ delays all of them.
      "{}. The job gets the column as floats", "Declare the column as Decimal, or as float."},
     {"MR3059", "column-as-text", kMayBeWrong, kSubmission, "0.4",
      "{}. The job gets the column as text",
-     "Declare the type of the column, or name its words for null with --csv-null."},
+     "Declare the type of the column, or name its words for null with --csv-null. If the job does "
+     "not use it, list the job's `columns`."},
     {"MR3060", "plain-json", kMayBeWrong, kSubmission, "0.4",
      "the job reads {} as plain JSON, in which dates and bytes are text and decimals are floats, "
      "and not in the types of its receipt: {}",
@@ -515,7 +517,7 @@ delays all of them.
      "column '{}' has Spark's {}, but the job gets the stored {}; only a filter or shuffle keeps "
      "the type",
      "Use a filter or shuffle to keep the type."},
-    {"MR3065", "int96-without-zone", kMayBeWrong, kSubmission, "0.4",
+    {"MR3065", "int96-without-zone", kSuspicion, kSubmission, "0.4",
      "column '{}' has instants (INT96), which the job gets in UTC but without a time zone; to "
      "keep the zone, declare it as mr::Timestamp, or in Python as pyarrow.timestamp('us', 'UTC')",
      "Declare the column with a time zone."},
@@ -590,6 +592,9 @@ delays all of them.
      "Remove the separators of thousands, or declare the column as float."},
     {"MR3090", "column-may-be-codes", kSuspicion, kSubmission, "0.5",
      "{}. The job gets the column as floats", "Declare the type of the column."},
+    {"MR3091", "suffix-absent", kSuspicion, kSubmission, "0.5",
+     "nothing matches {}, so only names with the other suffixes are read",
+     "Check the spelling of the suffix."},
 
     // ---- about an output as a whole
     {"MR3201", "mixed-versions", kMayBeWrong, kResult, "0.4",
@@ -1295,10 +1300,13 @@ inline constexpr CodePart kParts[] = {
     // clang-format off
     {"MR2014", "MR2021"}, {"MR2014", "MR2022"}, {"MR2014", "MR2023"}, {"MR2014", "MR2024"},
     {"MR2014", "MR2025"}, {"MR2014", "MR2026"},
+    {"MR3001", "MR3091"}, {"MR3073", "MR3091"},
     {"MR3057", "MR3322", true}, {"MR3057", "MR3323", true},
     {"MR3058", "MR3088"}, {"MR3058", "MR3089"}, {"MR3058", "MR3090"}, {"MR3058", "MR3325", true},
     {"MR3304", "MR3325"}, {"MR3304", "MR3326"},
     {"MR3306", "MR3322", true}, {"MR3306", "MR3323", true},
+    {"MR3311", "MR3327"}, {"MR3312", "MR3328"}, {"MR3405", "MR3436"}, {"MR3417", "MR3437"},
+    {"MR3502", "MR3579"}, {"MR3568", "MR3580"},
     // clang-format on
 };
 

@@ -270,7 +270,11 @@ Result<TableCheck> CheckMembersMatch(const wire::JobSpec& spec) {
     const Result<Json> found = RunTableTool("members", one, "");
     if (found) continue;
     if (IsTaggedPattern(pattern)) return Fail(found.error());
-    check.warnings.push_back(wire::Diagnose<"no-member-matches">(found.error().text));
+    const auto is_suffix = [](const std::string& each) { return each.starts_with("*."); };
+    check.warnings.push_back(
+        std::ranges::all_of(patterns, is_suffix)
+            ? wire::Diagnose<"suffix-absent">("--members " + Printable(pattern))
+            : wire::Diagnose<"no-member-matches">(found.error().text));
   }
   return check;
 }

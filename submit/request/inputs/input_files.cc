@@ -248,8 +248,16 @@ class Expander {
     const auto is_same = [](const auto& a, const auto& b) { return a.path == b.path; };
     files_.erase(std::unique(begin, files_.end(), is_same), files_.end());
     if (warnings != nullptr && !absent.empty()) {
-      warnings->push_back(wire::Diagnose<"no-match">(Printable(pattern.text, 4096),
-                                                     Printable(Join(absent, ", "), 1000)));
+      // *.{jpg,jpeg,png} lists the suffixes that files may have, and not files that must exist.
+      const std::string_view before =
+          std::string_view(pattern.text).substr(0, pattern.text.find('{'));
+      const std::string_view name = before.substr(before.rfind('/') + 1);
+      const bool lists_suffixes =
+          name.find("*.") != name.npos && pattern.text.find('}') == pattern.text.size() - 1;
+      const std::string list = Printable(Join(absent, ", "), 1000);
+      warnings->push_back(lists_suffixes
+                              ? wire::Diagnose<"suffix-absent">(list)
+                              : wire::Diagnose<"no-match">(Printable(pattern.text, 4096), list));
     }
     return {};
   }

@@ -43,6 +43,7 @@ std::string CheckOneReceipt(Env& env, const std::string& directory,
       return StrCat(file.name, " has ", part->second, " bytes, but was written with ",
                     file.size_bytes);
     }
+    if (file.size_bytes == 0) continue;  // an empty part has no rows to lose
     // The user may have chosen only some parts, and --where only some partitions.
     const std::string path = JoinPath(directory, file.name), parent = ParentPath(path);
     const std::string partition = file.name.substr(0, file.name.rfind('/') + 1);

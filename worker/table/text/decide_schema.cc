@@ -387,7 +387,7 @@ class SchemaDecision {
     if (may_be_title && takes_all_)
       result_.warnings.push_back(wire::Diagnose<"title-row">(file.path, kRemedy));
     if (takes_all_) WarnOfUnnamedData(index, head.children.size());
-    if (index == 0 && takes_all_ && MayLackHeader(file.path, head)) {
+    if (index == 0 && takes_all_ && MayLackHeader(file.path, head) && !IsRepeated(head)) {
       result_.warnings.push_back(wire::Diagnose<"header-is-data">(file.path));
     }
     std::vector<CsvColumnSample*> fields(head.children.size());
@@ -404,6 +404,12 @@ class SchemaDecision {
     SampleCsvFields(file.lines, file.layout, index, fields);
     if (file.is_whole && !file.lines.empty()) WarnOfTotals(index, head, fields);
     return {};
+  }
+
+  // A first row that the second file also begins with is a header, as in a pivot table of years.
+  bool IsRepeated(const Column& head) const {
+    if (sample_.files.size() < 2 || sample_.files[1].format != FileFormat::kCsv) return false;
+    return ColumnsOfCsvHead(sample_.files[1].layout, "").value_or(Column()) == head;
   }
 
   // The columns after the first `named` have no names, and are left out as padding.

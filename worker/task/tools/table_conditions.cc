@@ -156,6 +156,7 @@ class ConditionCheck {
     for (size_t i = 0; i < samples.size(); ++i) {
       const table::Column* const column = Find(recorded, conditions_[i]);
       if (column != nullptr) samples[i].recorded = table::LiteralFormOf(*column);
+      samples[i].has_null_words = !tables_.config.reading.csv_null.empty();
       JudgeFields(conditions_[i], samples[i]);
       // Submission decides the type of a column that only directories have.
       const bool is_given = samples[i].values.empty() && IsInDirectories(conditions_[i]);

@@ -91,7 +91,7 @@ TEST(Diagnostic, StrictModeDeniesTheResultsThatStayedTheSame) {
       "frame-column-coerced records-as-lines operator-ignored member-omitted fraction-dropped "
       "other-thread step-drops-values step-result-ignored parameter-narrows group-split "
       "shipped-file-removed combiner-changed-key exponent-ignored separator-dropped changed-files "
-      "input-unpublished input-lacks-tasks json-keys-added stray-quotes "
+      "input-unpublished input-lacks-tasks stray-quotes "
       "unnamed-column surrogates raw-bytes key-lengths-differ line-break "
       "values-searched series-labels-lost files-added counter-overflow same-draws series-unaligned "
       "pruned-partition-type partition-local-time backslash-escapes where-literal "
