@@ -102,8 +102,7 @@ inline constexpr Code kInputNameInFinish{"MR3434",
     "map tasks that read input_name in finish(), where it names only the last of several "
     "files (read it in map(), and keep it with your totals)"};
 inline constexpr Code kMinOfNull{"MR3435",
-    "tasks in which mr::Min preferred a null to a value (mr::Aggregates<mr::Min> skips "
-    "nulls)"};
+    "tasks in which Min preferred a null to a value (inside of Aggregates, it skips nulls)"};
 inline constexpr Code kOperatorUnchecked{"MR3436",
     "tasks that could not check that operator{} of {} agrees with the listed members, "
     "which Millrace compares instead (make it constexpr, or declare `static constexpr bool "

@@ -10,6 +10,8 @@ ROWS = {
     "input-name-in-finish": ("MR3434",
         "map tasks that read input_name in finish(), where it names only the last of several "
         "files (read it in map(), and keep it with your totals)"),
+    "min-of-null": ("MR3435",
+        "tasks in which Min preferred a null to a value (inside of Aggregates, it skips nulls)"),
     "value-converted": ("MR3501",
         "{}. Set keep_value_types = True in the class, or False to accept this"),
     "class-mistake": ("MR3502",
@@ -223,8 +225,8 @@ ROWS = {
         "tasks in which no item has a value in the column '{}' (check the names in `columns`; "
         "the parts of a tuple are called key, value, value2 and so on)"),
     "mixed-order": ("MR3578",
-        "Min, Max, Top or top() has ordered values by their types, which Python cannot compare: "
-        "any text is greater than any number. Convert the values to one type"),
+        "Min, Max, Top or top() has ordered values by their types, which Python cannot "
+        "compare: any text is greater than any number. Convert the values to one type"),
     "member-unused": ("MR3579",
         "{}.{}"),
     "parameter-spare": ("MR3580",
