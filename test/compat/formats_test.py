@@ -25,6 +25,7 @@ ROWS = {
     "signatures": ["apps kVersion"],
     "[run files]": ["worker kRunVersion"],
     "blocks by column": ["worker kColumnsVersion"],
+    "values of `mr::Aggregates`": ["apps kAggregatesVersion"],
     "values of Python jobs": ["apps kEncodingVersion"],
     "items of Python": ["apps BINARY", "apps BASE64"],
     "[signed pickles]": ["apps _VERSION"],

@@ -41,6 +41,8 @@ case_selection() {
   job 0 wordcount a.tar --members ./d/sub --members '.*.{txt,png}'
   gives three 1 two 1
   tells 'no member .* matches --members ...png'
+  job 0 wordcount a.tar --members '*.txt' --members '*.jpeg' --strict 0.5
+  tells MR3091
   job 0 wordcount a.tar d/a.txt
   tells 'If the archive is a copy'
   echo four >_x.txt && tar -cf b.tar _x.txt d/a.txt

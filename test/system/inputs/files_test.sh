@@ -150,12 +150,23 @@ case_incomplete_output_as_input() {
   says 'has no _SUCCESS'
 }
 
+case_a_missing_empty_part_loses_nothing() {
+  echo word >in.txt
+  expect 0 mr run --local=2 "$plugins/wordcount.so" in.txt -o out -r 3
+  find out -name 'part-*' -empty -delete
+  expect 0 count out -o - --strict 0.5
+  no_warning
+}
+
 case_patterns() {
   mkdir -p logs/day=1 logs/day=2
   local name
   for name in a b c day=1/d day=2/e café cafè '{f,g}'; do echo "x${name: -1}" >"logs/$name"; done
   counted 'xa 1 xb 1 xd 1' 'logs/{a,b,a,day={1,3}/*}'
   says 'no file matches logs/day=3/\*'
+  mkdir photos && echo x >photos/a.jpg
+  expect 0 count 'photos/*.{jpg,jpeg}' -o - --strict 0.5
+  says MR3091
   counted 'x 1' 'logs/{f,g}'
   counted 'x 2 xa 1' 'logs/caf?' logs/a
   counted 'x 1' 'logs/caf[é]'

@@ -18,6 +18,16 @@ stages() {
     '[stage.second]' 'plugin = "wordcount"' 'input = ["@first"]' >p.toml
 }
 
+case_whole_files_are_denied_only_as_wide_text() {
+  local run=(mr run --local=1 "$plugins/jobcount.so" -P max_sleep_ms=0 --job-dir "$PWD" --strict 0.5)
+  printf '\xef\xbb\xbfsome words\n' >marked.txt
+  echo some words | iconv -t UTF-16 >wide.txt
+  expect 0 "${run[@]}" marked.txt -o marked
+  says MR3327
+  expect 1 "${run[@]}" wide.txt -o wide
+  says MR3311
+}
+
 case_every_reader_sees_the_same_warnings() {
   start_coordinator
   start_worker w1

@@ -352,6 +352,20 @@ class Conditions(Case):
         Path("t.csv").write_text("ok\nyes\nTrue\n")
         self.assertIn("'yes' is neither true nor false", warnings_of("t.csv", "ok=true"))
 
+    def test_text_that_compares_correctly_draws_no_warning(self):
+        Path("t.csv").write_text(
+            "at,day,sku,iso\n08:30:00,2026/01/31,AB-100-X,2026-01-31\n"
+            "17:45:10,2025/12/01,CD-200-Y,2025-12-01\n"
+        )
+        for condition in "at>=09:00", "day>=2026/01/01", "sku>='B'", "iso>=2026-01":
+            self.assertEqual(warnings_of("t.csv", condition), "", condition)
+            self.assertEqual(len(cat("t.csv", "--where", condition)), 1, condition)
+        self.assertIn("MR3044", warnings_of("t.csv", "at<=08:30"))
+        self.assertIn("MR3069", warnings_of("t.csv", "iso<=2026-01"))
+        Path("t.csv").write_text("id,pain\n1,none\n2,\n")
+        command = ["mrsubmit", "cat", "t.csv", "--where", "pain is null", "--csv-null", "NULL"]
+        self.assertEqual(subprocess.run(command, capture_output=True, check=True).stderr, b"")
+
     def test_largest_float_equals_its_shortest_spelling(self):
         parquet.write_table(pyarrow.table({"f": pyarrow.array([3.4028235e38], "f4")}), "t.parquet")
         self.assertEqual(len(cat("t.parquet", "--where=f=3.4028235e38")), 1)

@@ -159,6 +159,11 @@ class Tables(unittest.TestCase):
     def test_csv_without_a_header_gets_a_warning(self):
         self.assertIn("header=True", run(COPY, self.directory("csv", b"1,a\n2,b\n"))[1])
 
+    def test_a_first_row_that_all_parts_have_is_a_header(self):
+        path = self.directory("csv", b"id,2025\na,1\n")
+        (path / "part-00001-1f0c-c000.csv").write_bytes(b"id,2025\nb,2\n")
+        self.assertNotIn("header=True", run(COPY, path)[1])
+
     def test_timestamp_partitions_keep_their_names_and_get_a_warning(self):
         path, output = write({"n": [1], "at": [INSTANT]}), new_path()
         done = execute(*COPY, "--local=1", path, "--partition-by", "at", "-o", output)

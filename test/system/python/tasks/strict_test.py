@@ -1,6 +1,7 @@
 """Warnings of Python jobs as values, and what strict mode changes."""
 
 import os
+import re
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -69,6 +70,21 @@ class Warnings(JobTest):
         self.assertEqual(codes(result), [])
         output = b"".join(map(Path.read_bytes, Path().glob("b/part-*")))
         self.assertEqual(output.decode(), "мир\t1\n")
+
+    def test_input_name_outside_map(self):
+        self.write("more", "b\n")
+        for method, inputs, expected in [
+            ("setup", ["in"], ["MR3433"]),
+            ("finish", ["in", "more"], ["MR3434"]),
+            ("finish", ["in"], []),
+        ]:
+            with self.subTest(method=method, inputs=inputs):
+                self.job(
+                    "def map(self, line): yield self.task.input_name\n"
+                    f"def {method}(self): print(self.task.input_name)"
+                )
+                self.submit(*inputs, "--split-size=1M")
+                self.assertEqual(re.findall(r"MR343\d", self.report), expected)
 
     def test_allow_and_deny(self):
         allowed = {"allow": ["MR3568", "MR3533"], "params": {"least": 2}}

@@ -140,7 +140,7 @@ class JobDef : public JobTable {
     if constexpr (kMeans<T>) def_.value_encoding = Keep(Joined({"mean of ", def_.value_type}));
     if constexpr (SendsPartials<T>)
       def_.value_encoding =
-          Keep(Joined({def_.combine_name, " of ", def_.value_type, ", version 2"}));
+          Keep(Joined({def_.combine_name, " of ", def_.value_type, ", ", kAggregatesVersion}));
     if constexpr (kCounts<T>) {
       def_.value_encoding = "count";
       def_.fold = MR_FOLD_SUM;

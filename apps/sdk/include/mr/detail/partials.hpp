@@ -64,6 +64,9 @@ concept SharesValues = requires(A& holder) { A::ResultFrom(holder); };
 template <class A>
 concept HoldsValues = requires(A& holder) { holder.ShareMemoryAmong(1); };
 
+// Of the layout below. The host does not mix the map outputs of different versions.
+inline constexpr char kAggregatesVersion[] = "version 2";
+
 // The value of a record in the shuffle: true and partial results, or false and one emitted value.
 template <class T>
 using Tagged = std::pair<bool, T>;
