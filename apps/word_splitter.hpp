@@ -1,6 +1,7 @@
 // The parameter `words` of the plugins wordcount and indexer.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <mr/mr.hpp>
 #include <mr/utf8.hpp>
@@ -13,6 +14,10 @@ class WordSplitter {
   // Calls visit(mr::View) for each word.
   template <class Visit>
   void ForEach(mr::View text, Visit visit) {
+    if (*letters_ != Letters::kAscii && !has_invalid_bytes_ && BeginsWithInvalidText(text)) {
+      mr::detail::Warn(mr::detail::codes::kWordsNotUtf8);
+      has_invalid_bytes_ = true;
+    }
     if (is_unicode()) {
       for (const mr::View word : mr::utf8_words(text)) visit(word);
       return;
@@ -26,6 +31,20 @@ class WordSplitter {
 
  private:
   enum class Letters : std::uint8_t { kUnicode, kAscii, kAuto };
+
+  // A sample of each block is enough to notice another encoding.
+  static bool BeginsWithInvalidText(mr::View text) {
+    constexpr std::size_t kSampleBytes = 8192;
+    const char* const end = text.data() + text.size();
+    const char* const stop = text.data() + std::min(text.size(), kSampleBytes);
+    for (const char* at = text.data();
+         at < stop && (at = mr::detail::SkipAscii(at, stop)) < stop;) {
+      const std::uint32_t bytes = mr::detail::DecodeUtf8(at, end).bytes;
+      if (bytes == 1) return true;
+      at += bytes;
+    }
+    return false;
+  }
 
   // Whether mr::words and mr::utf8_words differ on the text.
   static bool DropsLetters(mr::View text) {
@@ -49,4 +68,5 @@ class WordSplitter {
       {{"unicode", Letters::kUnicode}, {"ascii", Letters::kAscii}, {"auto", Letters::kAuto}},
       Letters::kAuto};
   bool has_warned_ = false;
+  bool has_invalid_bytes_ = false;
 };

@@ -254,7 +254,8 @@ class Best {
  private:
   struct IsBetter {
     bool operator()(View a, View b) const {
-      if (!rule.is_max && (a[0] == kNone) != (b[0] == kNone) && mr::detail::current_task != nullptr)
+      const auto is_none = [](View value) { return static_cast<Tag>(value[0]) == kNone; };
+      if (!rule.is_max && is_none(a) != is_none(b) && mr::detail::current_task != nullptr)
         mr::detail::current_task->WarnOften(mr::detail::codes::kMinOfNull);
       std::partial_ordering order = CompareValues(a, b);
       if (std::is_eq(order) && rule.is_strict) order = a <=> b;

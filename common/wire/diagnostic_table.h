@@ -595,6 +595,10 @@ delays all of them.
     {"MR3091", "suffix-absent", kSuspicion, kSubmission, "0.5",
      "nothing matches {}, so only names with the other suffixes are read",
      "Check the spelling of the suffix."},
+    {"MR3092", "optional-member-moved", kSuspicion, kSubmission, "0.5",
+     "the optional column '{}' is null in {}, whose objects have '{}' in its position",
+     "If the member was renamed, let the job read both names. If the files hold different kinds "
+     "of records, allow this code."},
 
     // ---- about an output as a whole
     {"MR3201", "mixed-versions", kMayBeWrong, kResult, "0.4",
@@ -859,6 +863,10 @@ delays all of them.
     {"MR3437", "only-number-unread", kSuspicion, kPlugin, "0.5",
      "mappers that did not read their only number (if the command needs it, use xargs)",
      "If the command needs only its task's seed or index, allow this code."},
+    {"MR3438", "words-not-utf8", kSuspicion, kPlugin, "0.5",
+     "tasks whose text has bytes that are not UTF-8, which end a word (if it has another encoding, "
+     "convert it with iconv)",
+     "Convert the files, for instance with iconv -f WINDOWS-1252 -t UTF-8."},
 
     // ---- from the Python package
     {"MR3501", "value-converted", kMayBeWrong, kPython, "0.4",

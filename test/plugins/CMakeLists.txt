@@ -132,6 +132,7 @@ mr_test_plugin(real_sums real_sums.cc)
 mr_test_plugin(joins joins.cc)
 mr_test_plugin(keyed_join keyed_join.cc)
 mr_test_plugin(target_attribute target_attribute.cpp)
+mr_test_plugin(all_aggregates all_aggregates.cpp)
 mr_test_plugin(static_join static_join.cc)
 # Jobs that fold and sort rows, for test/equivalence.
 mr_test_plugin(table_folds table_folds.cc)

@@ -39,9 +39,9 @@ bool HasInSamePlace(const NameList& other, std::string_view name, const NameList
 }
 
 // Whether the file's first rows have values of the optional column's type in `other`, and none in
-// the optional column itself.
+// the optional column itself. Sets Substitute::is_guess.
 bool HasValuesInstead(const FileToProbe& probe, const table::Column& optional,
-                      const std::string& other, bool has_similar_name) {
+                      const std::string& other, bool has_similar_name, bool& is_guess) {
   constexpr uint64_t kRowsMax = 10'000;
   table::Column both = table::Column::Of("", "+s", false, {optional, optional});
   both.children[1].name = other;
@@ -62,8 +62,8 @@ bool HasValuesInstead(const FileToProbe& probe, const table::Column& optional,
     }
   }
   // A member that most rows of JSON lack has no position to judge by.
-  const bool needs_most = !has_similar_name && (*reader)->format() == table::FileFormat::kJsonLines;
-  return values > (needs_most ? rows / 2 : 0);
+  is_guess = !has_similar_name && (*reader)->format() == table::FileFormat::kJsonLines;
+  return values > (is_guess ? rows / 2 : 0);
 }
 
 }  // namespace
@@ -96,9 +96,11 @@ std::vector<Substitute> FindSubstitutes(const table::Column& read,
       const auto has_here = [&](const NameList& list) {
         return HasInSamePlace(list, name, own, i);
       };
+      bool is_guess = false;
       if ((is_similar || std::ranges::any_of(complete, has_here)) &&
-          HasValuesInstead(probe, column, names[i], is_similar))
-        found.push_back({std::string(table::SoughtName(column.name)), names[i], complete.empty()});
+          HasValuesInstead(probe, column, names[i], is_similar, is_guess))
+        found.push_back(
+            {std::string(table::SoughtName(column.name)), names[i], complete.empty(), is_guess});
     }
   }
   return found;

@@ -16,6 +16,7 @@ struct Substitute {
   std::string optional;
   std::string other;
   bool is_misspelt = false;  // no sampled file has the optional column
+  bool is_guess = false;     // only its position in JSON objects speaks for it
 };
 
 struct FileToProbe {

@@ -47,6 +47,19 @@ TEST(WordCount, WithoutWords_WarnsOnlyOfDroppedLetters) {
   }
 }
 
+TEST(WordCount, OfAnotherEncoding_Warns) {
+  const auto warns = [](const std::string& text, const std::string& words) {
+    const auto result = RunPlugin("wordcount", {{"/a", text, ""}}, {{"words", words}});
+    return std::ranges::any_of(result.counters, [](const auto& counter) {
+      return counter.first.starts_with("warning.tasks whose text has bytes that are not UTF-8");
+    });
+  };
+  EXPECT_TRUE(warns("M\xfcller", "unicode"));
+  EXPECT_TRUE(warns("M\xfcller", "auto"));
+  EXPECT_FALSE(warns("M\xfcller", "ascii"));
+  EXPECT_FALSE(warns(std::string(8191, ' ') + "üü", "unicode"));
+}
+
 TEST(WordCount, ObeysTheLaws) {
   const std::vector<Input> corpus{{"/a", "a b a\nb c\na a\nc\nb\n\nd d d", ""},
                                   {"/b", "a\nz\n", ""}};

@@ -50,13 +50,13 @@ Result<Json> CheckOptionalColumns(const TableFiles& tables, std::string_view col
   std::set<std::string> reported;
   for (size_t i = 0; i < names.size(); ++i) {
     const wire::InputFile& file = tables.files[i];
-    for (const auto& [optional, other, is_misspelt] :
+    for (const auto& [optional, other, is_misspelt, is_guess] :
          FindSubstitutes(read, names[i], sampled, {tables.env, file, tables.config})) {
       if (!reported.insert(optional).second) continue;
-      warnings.push_back(
-          is_misspelt
-              ? wire::Diagnose<"optional-column-misspelt">(optional, file.path, Printable(other))
-              : wire::Diagnose<"optional-column-renamed">(optional, file.path, Printable(other)));
+      const wire::DiagnosticRow& row = is_misspelt ? wire::kDiagnostic<"optional-column-misspelt">
+                                       : is_guess  ? wire::kDiagnostic<"optional-member-moved">
+                                                   : wire::kDiagnostic<"optional-column-renamed">;
+      warnings.push_back(wire::MakeDiagnostic(row, {optional, file.path, Printable(other)}));
     }
   }
   return Json{

@@ -132,6 +132,9 @@ class OptionalColumns(CheckTest):
         for job, suffix in self.each_job_and_format():
             self.table(f"t/a.{suffix}", city=["a"], amount=[2.5], note=["x"])
             self.table(f"t/b.{suffix}", city=["a"], revenue=[2.5], note=["x"])
+            if suffix == "jsonl":  # the files may have different kinds of events
+                self.check("ok MR3092", job, "t", *STRICT)
+                continue
             self.check("denied MR3087", job, "t", *STRICT)
             self.assertIn(f"b.{suffix}, which has 'revenue' instead", self.report)
 

@@ -109,6 +109,9 @@ inline constexpr Code kOperatorUnchecked{"MR3436",
     "kCheckOperators = true`)"};
 inline constexpr Code kOnlyNumberUnread{"MR3437",
     "mappers that did not read their only number (if the command needs it, use xargs)"};
+inline constexpr Code kWordsNotUtf8{"MR3438",
+    "tasks whose text has bytes that are not UTF-8, which end a word (if it has another "
+    "encoding, convert it with iconv)"};
 
 inline constexpr const Code* kAll[] = {
     &kCsvFormulas,
@@ -148,6 +151,7 @@ inline constexpr const Code* kAll[] = {
     &kMinOfNull,
     &kOperatorUnchecked,
     &kOnlyNumberUnread,
+    &kWordsNotUtf8,
 };
 // clang-format on
 
