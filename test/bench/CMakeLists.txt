@@ -50,6 +50,9 @@ foreach(NAME bursts group_q1 group_q3 group_q5 group_q6 group_q8 group_q10 join_
 endforeach()
 add_library(limits_job MODULE EXCLUDE_FROM_ALL limits/limits.cpp)
 target_link_libraries(limits_job PRIVATE mr_sdk)
+add_library(aggregate_jobs MODULE EXCLUDE_FROM_ALL aggregates/jobs.cpp)
+target_compile_definitions(aggregate_jobs PRIVATE VALUE=Real REDUCE=Spread LOOP=kSpread)
+target_link_libraries(aggregate_jobs PRIVATE mr_sdk)
 add_executable(words_bench EXCLUDE_FROM_ALL words_bench.cc)  # test/bench/words compiles it itself
 target_link_libraries(words_bench PRIVATE mr_sdk)
 

@@ -80,9 +80,9 @@ def main() -> None:
         for name in options.pairs:
             plugin = compile_pair(name, options.build, work)
             for keys in options.keys:
+                jobs = f"{plugin}:Named", f"{plugin}:Written"
                 runs = [
-                    [measure(f"{plugin}:{job}", keys, options, work) for job in ("Named", "Written")]
-                    for _ in range(options.runs)
+                    [measure(job, keys, options, work) for job in jobs] for _ in range(options.runs)
                 ]
                 (seconds, size), (hand_seconds, hand_size) = map(min, zip(*runs))
                 print(

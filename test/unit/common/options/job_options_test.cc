@@ -57,7 +57,7 @@ class TheTable : public testing::Test {
         {"columns", "text"},        {"csv-null", "NA"},        {"date-format", "%d.%m.%Y"},
         {"copy-dir", tree_.root()}, {"partition-by", "lang"},  {"where", "n=5"},
         {"csv-separator", ":"},     {"csv-escape", "\\"},      {"members", "a.csv"},
-        {"allow", "MR3001"},        {"deny", "MR3001"}};
+        {"allow", "MR3001"},        {"deny", "MR3002"}};
     if (const auto text = texts.find(row.option.name); text != texts.end()) return text->second;
     if (row.job.field == nullptr) return "";
     if (!NumberOf(row, {})) {

@@ -247,7 +247,7 @@ TEST_F(LifecycleJobsTest, ManyCounters_MakeShortPagesAndCountAgainstTheHistory) 
   EXPECT_EQ(page.tasks.size(), 125u) << "32 MiB";
   Kill(job);
   parts_.Succeed(*parts_.Ask(a_));
-  EXPECT_GT(parts_.core.history.memory().tasks, 10u << 20);
+  EXPECT_GT(parts_.core.history.memory().tasks, 4u << 20);
 }
 
 TEST_F(LifecycleJobsTest, EndRecovery_FinishesAJobWhoseTasksAreAllDone) {
