@@ -1057,7 +1057,7 @@ delays all of them.
      "the job has yielded or returned a Series, whose labels are not written. Yield its "
      "to_dict() for one row, reset_index() for several, or tolist() for only the values",
      "Convert the Series before you yield it."},
-    {"MR3553", "dict-keys-added", kSuspicion, kPython, "0.4",
+    {"MR3553", "dict-keys-added", kMayBeWrong, kPython, "0.4",
      "dicts in the column {} get the keys of other rows, as null. To keep them, yield "
      "json.dumps(row) with output_format=\"tsv\"; to accept this, set `schema`",
      "Give the job a schema."},
