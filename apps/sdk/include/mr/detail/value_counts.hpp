@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -53,10 +53,11 @@ class ValueCounts {
  private:
   // Encoded entries sort by their values, and no encoded value is a prefix of another one.
   using Entry = std::pair<V, std::uint64_t>;
+  using Spilled = SortedValues<std::string, InOrder<std::string>, /*kDropsRepeats=*/false>;
   static constexpr std::size_t kNodeBytes = 64, kHeapBytesPerEncoded = 2;
 
   [[gnu::noinline]] void Spill() {
-    if (!spilled_) spilled_.emplace();
+    if (!spilled_) spilled_ = std::make_unique<Spilled>();
     for (const auto& entry : std::exchange(counts_, {})) spilled_->Add(EncodeAs<Entry>(entry));
     bytes_ = 0;
   }
@@ -64,7 +65,7 @@ class ValueCounts {
   std::map<Owned<V>, std::uint64_t, InOrder<V>> counts_;
   std::size_t bytes_ = 0;
   const std::size_t limit_bytes_ = GroupMemoryBytes();
-  std::optional<SortedValues<std::string, InOrder<std::string>, /*kDropsRepeats=*/false>> spilled_;
+  std::unique_ptr<Spilled> spilled_;
 };
 
 }  // namespace mr::detail
