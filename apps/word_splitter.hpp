@@ -34,7 +34,7 @@ class WordSplitter {
 
   // A sample of each block is enough to notice another encoding.
   static bool BeginsWithInvalidText(mr::View text) {
-    constexpr std::size_t kSampleBytes = 8192;
+    constexpr std::size_t kSampleBytes = 2048;
     const char* const end = text.data() + text.size();
     const char* const stop = text.data() + std::min(text.size(), kSampleBytes);
     for (const char* at = text.data();

@@ -181,6 +181,26 @@ TEST(Aggregates, Variance_IsExactFarFromZero_WhateverCombinesIt) {
   }
 }
 
+// The offset decides how many digits cancel, and so whether the estimate or the exact sum is used.
+TEST(Aggregates, Variance_IsRoundedCorrectly_AtEveryOffset) {
+  using Variance = mr::detail::Aggregator<mr::detail::Dispersion<false, false>, double>;
+  std::mt19937_64 random(mr::test::MixedSeeds(1, 2).back());
+  for (int group = 0; group < 50'000; ++group) {
+    const int64_t count = 1 + static_cast<int64_t>(random() % 12);
+    const int64_t offset = static_cast<int64_t>(random()) >> 12, bits = 1 + group % 52;
+    Variance variance;
+    __int128_t sum = 0, squares = 0;
+    for (int64_t i = 0; i < count; ++i) {
+      const int64_t value = offset + (static_cast<int64_t>(random()) >> (64 - bits));
+      sum += value;
+      squares += __int128_t{value} * value;
+      variance.add(Variance::Of(static_cast<double>(value)));
+    }
+    const auto scaled = static_cast<double>(count * squares - sum * sum);
+    ASSERT_EQ(variance.result(0), scaled / static_cast<double>(count * count)) << group;
+  }
+}
+
 // The sizes of the values that a map sends for one key.
 std::vector<size_t> SentSizes(const mr_job_def& def, const std::string& input) {
   static std::vector<size_t> sizes;

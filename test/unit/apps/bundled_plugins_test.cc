@@ -57,7 +57,7 @@ TEST(WordCount, OfAnotherEncoding_Warns) {
   EXPECT_TRUE(warns("M\xfcller", "unicode"));
   EXPECT_TRUE(warns("M\xfcller", "auto"));
   EXPECT_FALSE(warns("M\xfcller", "ascii"));
-  EXPECT_FALSE(warns(std::string(8191, ' ') + "üü", "unicode"));
+  EXPECT_FALSE(warns(std::string(2047, ' ') + "üü", "unicode"));
 }
 
 TEST(WordCount, ObeysTheLaws) {

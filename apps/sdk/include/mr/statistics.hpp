@@ -109,8 +109,24 @@ class Aggregator<Dispersion<kTakesRoot, kIsOfSample>, T> {
  private:
   static constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
 
-  // The number of values, times the sum of their squared deviations.
+  // The number of values, times the sum of their squared deviations. Two doubles of each sum
+  // determine its rounding, unless most digits cancel or the result is almost a tie.
   double ScaledSquares() {
+    const auto [squares, squares_rest] = sums_[1].Leading();
+    if (!IsFinite(squares) || squares < 1e-250 || squares > 1e250) return ExactScaledSquares();
+    const auto [sum, sum_rest] = sums_[0].Leading();
+    const auto count = static_cast<double>(count_);
+    const auto [scaled, scaled_lost] = ExactProduct(squares, count);
+    const auto [square, square_lost] = ExactProduct(sum, sum);
+    const double head = Opaque(scaled - square);
+    const double tail = Opaque(LostInSum(scaled, -square) + scaled_lost - square_lost +
+                               count * (squares_rest + sums_[2].value()) - 2 * sum * sum_rest);
+    // The terms of `tail` total at most 7 * 2^-53 of `scaled`, and it has seven roundings.
+    const double error = scaled * 0x1p-99;
+    const double least = Opaque(head + Opaque(tail - error));
+    return least == Opaque(head + Opaque(tail + error)) ? least : ExactScaledSquares();
+  }
+  [[gnu::noinline]] double ExactScaledSquares() {
     RealSum<double> total;
     const auto add_product = [&total](double a, double b) {
       const auto [product, lost] = ExactProduct(a, b);

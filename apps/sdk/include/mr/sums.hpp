@@ -11,6 +11,7 @@
 #include <bit>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 #include <mr/codec.hpp>
 
@@ -89,6 +90,15 @@ class RealSum {
     return rounds_ ? Round() : static_cast<T>(Opaque(plain_ + lost_));
   }
   double real() { return value(); }
+  // The rounded sum and, if that is finite, the rounded rest.
+  std::pair<double, double> Leading() {
+    const double first = value();
+    if (!rounds_ || !IsFinite(first)) return {first, LostInSum(plain_, lost_)};
+    add(-first);
+    const double second = value();
+    add(first);
+    return {first, second};
+  }
   // Whether two doubles have not been enough, so that pass() may need many values.
   bool is_wide() const { return rounds_; }
   // The same as for integers, but it consumes a finite sum.
