@@ -132,8 +132,8 @@ class ScopeGuard {
 template <class T>
 struct Instance {
   explicit Instance(const mr_task* abi)
-      : input_name((kHasSetup<T> || kHasFinish<T>)&&abi->phase == MR_PHASE_MAP),
-        task(abi, &input_name.name()),
+      : input_name(abi->phase == MR_PHASE_MAP),
+        task(abi, input_name.place()),
         running(task),
         scope{&task},
         guard(&scope),
@@ -141,8 +141,8 @@ struct Instance {
     current_scope = nullptr;
     job.BindTask(&task);
   }
-  WatchedName input_name;
-  std::optional<std::uint64_t> first_input;  // the hash of its name
+  std::conditional_t<kHasSetup<T> || kHasFinish<T>, WatchedName, UnwatchedName> input_name;
+  std::uint64_t first_input = 0;  // the hash of its name
   bool has_several_inputs = false;
   Task task;
   RunningTask running;
@@ -398,7 +398,7 @@ struct Adapter {
     task.input_tag = ToView(in.input_tag);
     if constexpr (kHasFinish<T>) {
       const std::uint64_t input = Hash(task.input_name);
-      if (!self.first_input) self.first_input = input;
+      if (self.first_input == 0) self.first_input = input;
       self.has_several_inputs |= input != self.first_input;
     }
     if constexpr (kFilter<T>) {

@@ -541,16 +541,24 @@ void FoldReduce(const typename J::Group& group, typename J::Values& values, Out&
 template <class J, class R>
 void FoldCombine(typename J::Values& values, typename J::Emit& emit) {
   using V = typename J::Value;
-  if constexpr (ExactFold<R, V>) {
+  if constexpr (ExactFold<R, V> && Real<V>) {
     const auto add = [&](auto& sum) { sum.add(values.value()); };
     CombineInTotal<J, typename R::template Exact<V>>(values, emit, add, [&](View key, auto& sum) {
       sum.pass([&](const V& part) { emit.with_encoded_key(key, part); });
     });
   } else {
     FoldEachKey<J>(values, [&](View key, auto next) {
-      auto sum = Own(values.value());
-      while (next()) R::step(sum, values.value());
-      emit.with_encoded_key(key, sum);
+      if constexpr (ExactFold<R, V>) {
+        typename R::template Exact<V> sum;
+        do {
+          sum.add(values.value());
+        } while (next());
+        sum.pass([&](const V& part) { emit.with_encoded_key(key, part); });
+      } else {
+        auto sum = Own(values.value());
+        while (next()) R::step(sum, values.value());
+        emit.with_encoded_key(key, sum);
+      }
     });
   }
 }

@@ -38,7 +38,7 @@ class WatchedName {
   WatchedName(const WatchedName&) = delete;
   WatchedName& operator=(const WatchedName&) = delete;
 
-  View& name() { return *name_; }
+  View* place() { return name_; }
 
   // Runs `call`, and returns whether it has used the name.
   bool IsReadBy(auto call) {
@@ -67,6 +67,12 @@ class WatchedName {
 
   View unwatched_;
   View* name_ = &unwatched_;
+};
+
+// For a job without setup() and finish().
+struct UnwatchedName {
+  explicit UnwatchedName(bool) {}
+  static View* place() { return nullptr; }
 };
 
 }  // namespace mr::detail
