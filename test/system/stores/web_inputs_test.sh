@@ -187,8 +187,8 @@ case_long_range() {
 case_file_named_like_a_range() {
   echo number | tee x{1..3} >/dev/null
   counts 'number 3' 'x{1..3}'
-  echo dots | tee x1..3 t=1..9999999 >1..3a
-  counts 'dots 4' 'x{1..3}' '?{1..3}' '1..3{a,b}' -I 't={1..9999999}'
+  echo dots | tee x1..3 yz1..3 t=1..9999999 >1..3a
+  counts 'dots 4' 'x{1..3}' '?z{1..3}' '1..3{a,b}' -I 't={1..9999999}'
 }
 
 case_secrets_are_stored_nowhere() {
