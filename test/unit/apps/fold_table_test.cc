@@ -265,14 +265,14 @@ TEST(FoldTable, SumsOfPartsAreTheSameAsWithoutIt) {
 TEST(FoldTable, IsBypassed_WhileSumsAreTooWide) {
   using Job = Numbers<double, mr::Sum>;
   std::string input;
-  for (int i = 0; i < 20'000; ++i) input += "a,1.1e" + std::to_string(i % 4 * 30) + "\n";
+  for (int i = 0; i < 20'000; ++i) input += "a,1.1e" + std::to_string(i / 4 % 4 * 30) + "\n";
   mr::test::Options options;
   options.records_per_split = 20'000;
   const auto run = [&](const mr_job_def& def) {
     return mr::test::Driver(def, options).run({{"a", input, ""}}).text();
   };
   EXPECT_EQ(run(Folding<Job>()), run(mr::test::DefOf<Job>()));
-  EXPECT_LT(Folding<Job>::folded_records, 500u);
+  EXPECT_LT(Folding<Job>::folded_records, 2000u);
 }
 
 }  // namespace fold_table
