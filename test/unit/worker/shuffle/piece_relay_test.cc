@@ -12,6 +12,7 @@
 #include "test/support/memory_env.h"
 #include "test/unit/worker/shuffle/raw_peer.h"
 #include "test/unit/worker/shuffle/shuffle_testing.h"
+#include "worker/shuffle/protocol.h"
 
 namespace mr::worker {
 namespace {
