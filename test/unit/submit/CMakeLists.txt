@@ -6,7 +6,7 @@ mr_test(unit_submit
           request/streaming/hadoop_definitions_test.cc request/inputs/input_content_test.cc request/inputs/input_files_test.cc request/inputs/input_objects_test.cc request/inputs/input_pages_test.cc request/job_request_test.cc
           request/inputs/many_objects_test.cc request/even_cuts_test.cc request/sample_plan_test.cc views/planning_progress_test.cc
           request/leftovers_test.cc request/sizing_test.cc request/table_job_test.cc request/plugin/plugin_copy_test.cc request/plugin/plugin_info_test.cc request/plugin/ship_test.cc request/streaming/sort_fields_test.cc
-          request/streaming/stream_request_test.cc views/json_views_test.cc
+          request/job_variables_test.cc request/streaming/stream_request_test.cc views/json_views_test.cc
           replay/capsule_test.cc replay/export_test.cc replay/range_test.cc replay/verdict_test.cc
           verify/output_check_test.cc verify/rerun_check_test.cc views/export_file_test.cc views/law_report_test.cc views/line_diff_test.cc views/log_filter_test.cc views/output_reader_test.cc views/pipeline_view_test.cc views/progress_test.cc views/redaction_test.cc views/report_test.cc views/saved_job_test.cc views/top_screen_test.cc views/top_workers_test.cc views/trace_test.cc
           watch/events_test.cc watch/interrupt_rules_test.cc watch/outage_test.cc watch/task_echo_test.cc

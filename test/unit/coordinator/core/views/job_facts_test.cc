@@ -46,6 +46,18 @@ TEST_F(JobFactsTest, CombinersShareOfTheMapsTime) {
   EXPECT_EQ(FactsOf(job).combine_percent, 15u);
 }
 
+TEST_F(JobFactsTest, MedianTime_LeavesOutEmptyMaps) {
+  const JobId job = parts_.Submit(test::MakeSpec(3, 1));
+  const WorkerId worker = parts_.Register("a");
+  for (const int records : {0, 0, 9}) {
+    wire::AttemptOutcome outcome = test::MakeSuccess(parts_.Ask(worker).value(), 1);
+    outcome.counters["mr.map_input_records"] = records;
+    parts_.Advance(seconds(1 + records));
+    parts_.lifecycle.OnOutcome(parts_.worker(worker), outcome);
+  }
+  EXPECT_EQ(FactsOf(job).map.median_ms, 10'000);
+}
+
 TEST_F(JobFactsTest, RunningTask_HasItsTimeSoFarAndItsBackup) {
   const JobId job = parts_.Submit(test::MakeSpec(1, 1));
   const AttemptId attempt = parts_.Ask(parts_.Register("a")).value();
