@@ -3,6 +3,7 @@ set_tests_properties(system_python_make_random_programs PROPERTIES TIMEOUT 3000)
 mr_system_test(python_api 180)
 mr_system_test(python_steps 300)
 mr_system_test(python_temporary 300)
+set_tests_properties(system_python_temporary_random_connections PROPERTIES TIMEOUT 3000)  # with MR_FULL, 300 programs
 mr_system_test(secrets 180)
 mr_system_test(python_frames 300)
 set_tests_properties(system_python_frames_columns_of_results PROPERTIES TIMEOUT 1200)  # with MR_FULL, 400 jobs

@@ -302,7 +302,8 @@ class RandomNumbers(ProgramTest):
         top += "c = {1: numpy.random.RandomState()}\nd = random.Random(5)"
         draws = "a.random()", "b.random()", "c[1].rand()", "d.random()"
         self.assertEqual(self.different(top, *draws), [3, 3, 3, 1])
-        self.assertRegex("\n".join(WARNINGS), r"^warning: the variable 'd'.*self.task.random +\S+$")
+        expected = r"^warning: the variable 'd'.*self.task.random.*\[MR3512\]$"
+        self.assertRegex("\n".join(WARNINGS), expected)
         self.assertRegex(run()[0], "^True ")
 
     def test_a_seed_at_the_top_draws_a_warning(self):
