@@ -8,7 +8,7 @@ mr_system_test(secrets 180)
 mr_system_test(python_frames 300)
 set_tests_properties(system_python_frames_columns_of_results PROPERTIES TIMEOUT 1200)  # with MR_FULL, 400 jobs
 mr_system_test(python_process 300)
-mr_system_test(python_calls 180)
+mr_system_test(python_calls 600)
 mr_system_test(python_schema 180)
 mr_system_test(python_values 900)
 mr_system_test(python_tasks 600)

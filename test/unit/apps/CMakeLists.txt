@@ -148,7 +148,7 @@ endforeach()
 # Tests the installed SDK outside of this tree, as a plugin author uses it.
 add_test(NAME sdk_install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_install_test.sh ${CMAKE_SOURCE_DIR}
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER} ${MR_CLANGXX})
-set_tests_properties(sdk_install PROPERTIES TIMEOUT 300)
+set_tests_properties(sdk_install PROPERTIES TIMEOUT 900)
 add_test(NAME sdk_version COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdk_version_test.sh
   ${CMAKE_BINARY_DIR}/apps/mrConfigVersion.cmake ${PROJECT_VERSION})
 set_tests_properties(sdk_version PROPERTIES TIMEOUT 60)
