@@ -7,12 +7,14 @@ whether a later build has read the release's files, or has silently repeated the
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import signal
 import struct
 import sys
 from pathlib import Path
+from unittest import mock
 
 import python_jobs
 import saved_calls
@@ -53,15 +55,41 @@ def python_job(case: str) -> list[str]:
     return [sys.executable, "plugins/python-stored/values.py", case]
 
 
+def count_copied_maps(output: Path) -> int:
+    """A copy's note has a result for each map, after a line with the result's length."""
+    count = 0
+    for folder, _, names in os.walk(output):  # it ignores folders that vanish
+        for note in (Path(folder, name) for name in names if name.endswith(".maps")):
+            rest = note.read_bytes()
+            while rest:
+                length, _, rest = rest.partition(b"\n")
+                count += len(rest) >= int(length)
+                rest = rest[int(length) :]
+    return count
+
+
+def fail_with_copies(sh: Shell, case: str) -> None:
+    """Copies are written in the background, so the job must not fail before they exist."""
+    client = sh.start(python_job(case), case)
+    until(
+        f"the copies of {case}",
+        lambda: client.require_alive() and count_copied_maps(VALUES / case) == FINISHED,
+    )
+    send_signal(case, "fail")
+    until(f"the end of {case}", lambda: client.process.poll() is not None)
+    if client.stop() != 1:
+        raise Refused(f"{case} should have failed: {client.said()}")
+
+
 def store_python_work(sh: Shell) -> None:
     send_signal("finished", "pass")
     sh.must(python_job("finished"))
-    send_signal("unfinished", "fail")
-    sh.must(python_job("unfinished"), 1)
+    fail_with_copies(sh, "unfinished")
     # Only these two keep their plugin in the history, because each plugin adds 0.5 MB to a corpus.
-    for case in ("copied", "items"):
-        send_signal(case, "fail")
-        sh.must(python_job(case), 1, env=saved_calls.HISTORY)
+    with mock.patch.dict(sh.env, saved_calls.HISTORY):
+        fail_with_copies(sh, "copied")
+        send_signal("items", "fail")
+        sh.must(python_job("items"), 1)
 
 
 def store(sh: Shell) -> None:
