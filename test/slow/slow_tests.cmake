@@ -32,5 +32,6 @@ slow(mutants_raft_core
 # because together they would make other tests miss their deadlines.
 if(NOT "$ENV{MR_FULL}" STREQUAL "")
   set_tests_properties(system_aarch64 system_deb_build system_mixed_release system_portable
-    system_readme_commands system_wheel check_tidy lint PROPERTIES RESOURCE_LOCK compiler PROCESSORS 2)
+    system_readme_commands system_wheel check_tidy lint compat_paid_upgrade_from_0_3_0
+    compat_paid_upgrade_from_0_4_0 PROPERTIES RESOURCE_LOCK compiler PROCESSORS 2)
 endif()
