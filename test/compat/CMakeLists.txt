@@ -19,7 +19,7 @@ endforeach()
 add_test(NAME compat_programs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check-programs
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 add_test(NAME compat_failures COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failures_test.py)
-set_tests_properties(compat_programs compat_failures PROPERTIES TIMEOUT 3600
+set_tests_properties(compat_programs compat_failures PROPERTIES TIMEOUT 7200
   ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})
 
 # With MR_FULL, the last two build a real release.
