@@ -19,8 +19,9 @@ endforeach()
 add_test(NAME compat_programs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check-programs
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 add_test(NAME compat_failures COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failures_test.py)
-set_tests_properties(compat_programs compat_failures PROPERTIES TIMEOUT 7200
+set_tests_properties(compat_programs compat_failures PROPERTIES TIMEOUT 3600
   ENVIRONMENT MR_BUILD=${CMAKE_BINARY_DIR})
+set_tests_properties(compat_programs PROPERTIES TIMEOUT 7200)  # with MR_FULL, over 300 programs
 
 # With MR_FULL, the last two build a real release.
 foreach(CASE from_this_build from_0_3_0 from_0_4_0)
