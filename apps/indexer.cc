@@ -9,6 +9,7 @@
 // needed in memory.
 struct Indexer : mr::Job<std::tuple<mr::View, mr::View>, mr::None, mr::First<1>> {
   static constexpr const char* kHelp = "lists the files in which each word occurs";
+  static constexpr bool kAnyPlan = true;  // of its task, it reads only the name of the input
   using Input = mr::Blocks;
   mr::Param<bool> full_path{"full_path", "show the full paths of files", false};
   WordSplitter splitter;

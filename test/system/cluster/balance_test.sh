@@ -77,11 +77,16 @@ case_plan_stays_where_it_is_given_or_seen() {
   same given/part-r-00001 other/part-r-00001
   expect 0 mr run "$plugins/uneven.so" "$text" -o no-backups --backup off -P reduce_us=600
   (($(count_parts no-backups) == 1)) || fail 'a running task was divided'
-  expect 0 mr describe "$plugins/uneven.so" --json
-  says '"any_plan": ?true' out.txt
-  expect 0 mr describe "$plugins/crash.so" --json
-  says '"any_plan": ?false' out.txt
   stop_cluster
+}
+
+case_only_a_job_with_a_task_must_allow_any_plan() {
+  expect 0 mr describe "$plugins/uneven.so" --json # has no Task
+  says '"any_plan": ?true' out.txt
+  expect 0 mr describe "$plugins/indexer.so" --json # calls task(), and declares kAnyPlan
+  says '"any_plan": ?true' out.txt
+  expect 0 mr describe "$plugins/partial_sums.so" --json # calls task()
+  says '"any_plan": ?false' out.txt
 }
 
 case_dry_run_says_whether_the_plan_is_fixed() {

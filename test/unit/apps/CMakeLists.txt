@@ -32,6 +32,8 @@ add_dependencies(unit_apps plugin_wordcount plugin_indexer plugin_grep plugin_te
 mr_test(unit_apps_rows SOURCES aggregates_test.cc column_types_test.cc fold_table_test.cc reading_test.cc rows_test.cc
   standard_library_test.cc
   DEPS mr::sdk)
+# A program of its own, because none of its jobs may call task().
+mr_test(unit_apps_any_plan SOURCES any_plan_test.cc DEPS mr::sdk)
 mr_test(unit_apps_joins SOURCES join_test.cc DEPS mr::sdk)
 mr_test(unit_apps_shared_lookup SOURCES shared_lookup_test.cc DEPS mr::sdk)
 

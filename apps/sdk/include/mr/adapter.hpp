@@ -194,7 +194,6 @@ struct Adapter {
   [[gnu::noinline]] static void Destroy(void* instance) {
     Self* const self = static_cast<Self*>(instance);
     if (self != nullptr) current_task = &self->task;
-    if (self != nullptr) ShowPlan(*self->task.abi());
     if (marks_missing_fields) marks_missing_fields = false;  // other runs only read it
     delete self;
   }
@@ -203,7 +202,6 @@ struct Adapter {
   static int Guarded(void* instance, F call) {
     Self& self = *static_cast<Self*>(instance);
     current_task = &self.task;
-    ShowPlan(*self.task.abi());
     try {
       call(self);
       self.task.AddDeferredCounts();
@@ -220,7 +218,7 @@ struct Adapter {
     using K = typename T::Key;
     using V = typename T::Value;
     // There is only one call of `body`, so that the job's loop is compiled once.
-    const bool is_text = self.task.abi()->partition_count == 0;
+    const bool is_text = self.task.partition_count == 0;
     TextSink<K, V, kRawOutput<T>, kForm<T>> text(sink, self.rows());
     const View input = in != nullptr ? BytesOf(*in) : View();
     mr::Emit<K, V> emit(is_text ? text.Open() : sink, input, kCounts<T> && !is_text);

@@ -156,11 +156,11 @@ struct Aggregates {
   using TopGroups = detail::AggregatesTop<Aggregates, N, kRank>;
 
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     WriteRow<J>(group, ResultsOf<J>(group, values), out);
   }
   template <detail::SendsPartials J>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     using P = Partials<typename J::Value>;
     Emit<typename J::Key, detail::Tagged<P>> partials(emit.sink());
     const auto add = [&](auto& total) { total.AddEncoded(values.encoded_value()); };

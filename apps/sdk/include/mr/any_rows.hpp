@@ -128,7 +128,7 @@ class AnyRow {
 
  private:
   static void CheckWritable(const Task& task, bool has_columns) {
-    if (task.abi()->partition_count == 0)
+    if (task.partition_count == 0)
       throw Fatal("only a reduce can write mr::AnyRows: run the job with -r 1 or more");
     if (has_columns != detail::PassesJsonLines(task)) return;
     throw Fatal(detail::Joined(

@@ -204,7 +204,7 @@ struct Count {
     return detail::GetBits<std::uint64_t>(from, from + encoded.size());
   }
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     std::uint64_t n = 0;
     for (; !values.done(); values.advance())
       n += detail::kCounts<J> ? Number(values.encoded_value()) : 1;
@@ -212,7 +212,7 @@ struct Count {
   }
   template <class J>
     requires detail::kCounts<J>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     detail::FoldEachKey<J>(values, [&](View key, auto next) {
       std::uint64_t n = 0;
       do {
@@ -234,7 +234,7 @@ struct Mean {
   using Part = std::pair<typename detail::MeanTermOf<V>::type, std::uint64_t>;
 
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     static_assert(kTakes<typename J::Value>,
                   "mr::Mean needs a number as the job's Value; for an optional, write "
                   "mr::Aggregates<mr::Mean>");
@@ -245,7 +245,7 @@ struct Mean {
   }
   template <class J>
     requires detail::kMeans<J> && kTakes<typename J::Value>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     const auto add = [&](Total<J>& total) { total.add(values); };
     detail::CombineInTotal<J, Total<J>>(values, emit, add, [&](View key, Total<J>& total) {
       total.sum.pass([&](auto part) {
@@ -281,24 +281,24 @@ struct Mean {
 // order, so put whatever decides the order into the key, after the parts of GroupBy = First<N>.
 struct FirstValue {
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     detail::Write<J>(out, group, values.value());
   }
   template <class J>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     emit.encoded(values.encoded_key(), values.encoded_value());
   }
 };
 // The value of the group's last record.
 struct LastValue {
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     auto last = detail::Own(values.value());
     for (values.advance(); !values.done(); values.advance()) last = detail::Own(values.value());
     detail::Write<J>(out, group, last);
   }
   template <class J>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     std::string key, value;
     for (; !values.done(); values.advance()) {
       key.assign(values.encoded_key());
@@ -315,7 +315,7 @@ using Last = LastValue;
 // value TAB count. Counts that exceed a share of --task-memory are sorted in the scratch directory.
 struct Histogram {
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     using V = typename J::Value;
     detail::ValueCounts<V> counts;
     for (; !values.done(); values.advance())
@@ -329,7 +329,7 @@ struct Histogram {
 template <char Separator = ','>
 struct Concat {
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     detail::CheckFillsRow<J, typename J::Group, View>();
     if (!out.plain()) {
       std::string all;
@@ -355,7 +355,7 @@ struct Concat {
 // Every record, in key order: sorts the input.
 struct Identity {
   template <class J>
-  static void reduce(const auto&, auto& values, Out& out, Task&) {
+  static void reduce(const auto&, auto& values, Out& out, detail::TaskParams) {
     for (; !values.done(); values.advance()) detail::Write<J>(out, values.key(), values.value());
   }
 };
@@ -365,13 +365,13 @@ struct Identity {
 struct Unique {
   static constexpr std::uint32_t kFold = MR_FOLD_DEDUP;
   template <class J>
-  static void reduce(const auto&, auto& values, Out& out, Task&) {
+  static void reduce(const auto&, auto& values, Out& out, detail::TaskParams) {
     detail::EachKey(values, [&](bool first) {
       if (first) detail::Write<J>(out, values.key(), None{});
     });
   }
   template <class J>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     if constexpr (detail::kNeedsDistinctValues<J>) {
       detail::SeenValues<J> seen;
       detail::EachKey(values, [&](bool first) {
@@ -390,19 +390,19 @@ using Dedup = Unique;
 // The first k records of each group, in key order; k is the parameter "k" (10).
 struct Head {
   static constexpr bool kNeedsK = true;
-  static std::uint64_t Limit(const Task& task) {
+  static std::uint64_t Limit(detail::TaskParams task) {
     return detail::ParamValue(
         "k", [&task] { return to<std::uint64_t>(task.param("k").value_or("10")); });
   }
   template <class J>
-  static void reduce(const auto&, auto& values, Out& out, Task& task) {
+  static void reduce(const auto&, auto& values, Out& out, detail::TaskParams task) {
     std::uint64_t left = Limit(task);
     for (; left > 0 && !values.done(); values.advance(), --left) {
       detail::Write<J>(out, values.key(), values.value());
     }
   }
   template <class J>
-  static void combine(auto& values, auto& emit, Task& task) {
+  static void combine(auto& values, auto& emit, detail::TaskParams task) {
     std::uint64_t left = Limit(task);
     for (; left > 0 && !values.done(); values.advance(), --left) {
       emit.encoded(values.encoded_key(), values.encoded_value());
@@ -431,7 +431,7 @@ struct Top {
     std::push_heap(heap.begin(), heap.end(), more);
   }
   template <class J>
-  static void reduce(const auto& group, auto& values, Out& out, Task&) {
+  static void reduce(const auto& group, auto& values, Out& out, detail::TaskParams) {
     using V = typename J::Value;
     std::vector<detail::Owned<V>> heap;
     for (; !values.done(); values.advance()) Offer<V>(heap, values.value());
@@ -439,7 +439,7 @@ struct Top {
     for (const auto& v : heap) detail::Write<J>(out, group, v);
   }
   template <class J>
-  static void combine(auto& values, auto& emit, Task&) {
+  static void combine(auto& values, auto& emit, detail::TaskParams) {
     using V = typename J::Value;
     std::vector<detail::Owned<V>> heap;
     detail::FoldEachKey<J>(values, [&](View key, auto next) {

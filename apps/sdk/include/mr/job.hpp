@@ -28,7 +28,14 @@ struct Record {
 
 namespace detail {
 
-class JobBase {
+// Whether any job of the plugin calls task(). It is set in the same way as needs_shuffle.
+[[gnu::visibility("hidden")]] inline constinit bool calls_task = false;
+template <class>
+[[gnu::visibility("hidden")]] inline const bool kCallsTask = (calls_task = true);
+
+// This is a template so that only a use of task() instantiates it.
+template <class Used>
+class BasicJob {
  public:
   using Task = mr::Task;
   using Out = mr::Out;
@@ -36,18 +43,20 @@ class JobBase {
 
   // The current attempt. Not available in the constructor: use setup().
   Task& task() {
+    (void)&kCallsTask<Used>;
     if (task_ == nullptr)
       throw std::logic_error("task() is not available in the constructor: use setup(Task&)");
     return *task_;
   }
-  void BindTask(Task* task) {
-    task_ = task;
-    detail::ShowPlan(*task->abi());
-  }
+
+  // For the SDK.
+  void BindTask(Task* task) { task_ = task; }
+  const Task& mr_bound_task() const { return *task_; }
 
  private:
   Task* task_ = nullptr;
 };
+using JobBase = BasicJob<void>;
 
 }  // namespace detail
 

@@ -172,6 +172,7 @@ class JoinJob : public J {
   static constexpr bool kMayBroadcast = MayBroadcast<J, false>() || MayBroadcast<J, true>();
 
  public:
+  static constexpr bool kAuthorHasSetup = kHasSetup<J>;
   using Input = std::tuple<TaggedRows<"left", LeftRow>, TaggedRows<"right", RightRow>>;
   using Group = std::conditional_t<kSendsNulls, std::optional<Plain>, Plain>;
   using Key = std::tuple<Group, std::uint32_t>;
@@ -210,8 +211,7 @@ class JoinJob : public J {
       throw Fatal(
           "the job was planned as a broadcast, which this plugin does not allow: submit it again");
     }
-    if (the_task.abi()->partition_count == 0)
-      throw Fatal("a join needs reduce tasks: leave out -r 0");
+    if (the_task.partition_count == 0) throw Fatal("a join needs reduce tasks: leave out -r 0");
     if (!kTakesHotKeys && !hot_->empty())
       throw Fatal(std::string("-P hot is not possible: ") + kWhyNoHotKeys);
     if (the_task.is_map) LoadHotKeys();
@@ -291,7 +291,7 @@ class JoinJob : public J {
 
   // A random number that depends only on the task and the row, so that all attempts agree.
   std::uint32_t DrawBelow(std::uint32_t count) const {
-    return Scale(Rng(task_->abi()->seed + task_->record_no)(), count);
+    return Scale(Rng(task_->seed + task_->record_no)(), count);
   }
 
   // The bytes of a record's key without its route. Valid until the next call.
@@ -308,11 +308,11 @@ class JoinJob : public J {
     if constexpr (kTakesHotKeys) {
       keys.reserve(hot_->size());
       for (const auto& key : *hot_)
-        keys.push_back({std::string(EncodedGroup(Plain(key))), 0, task_->abi()->partition_count});
+        keys.push_back({std::string(EncodedGroup(Plain(key))), 0, task_->partition_count});
     }
     if (!ParseHotKeys(*found_, keys))
       throw Fatal("the parameter mr_hot_keys is damaged: leave it out, because mrsubmit sets it");
-    hot_keys_.Set(std::move(keys), task_->abi()->partition_count);
+    hot_keys_.Set(std::move(keys), task_->partition_count);
   }
 
   template <bool kIsRight, class Row>
@@ -326,14 +326,14 @@ class JoinJob : public J {
     mr::Emit<Key, Row> emit(sink);
     if (std::conditional_t<kIsRight, RightKey, LeftKey>::HasNull(row)) {
       if constexpr (kIsRight ? kSendsRightNulls : kSendsLeftNulls)
-        emit(Key(std::nullopt, kSide | (DrawBelow(task_->abi()->partition_count) + 1)), row);
+        emit(Key(std::nullopt, kSide | (DrawBelow(task_->partition_count) + 1)), row);
       return;
     }
     const Plain key = Common::template Of<kIsRight>(row);
     // The row goes to these partitions, counted from the key's home.
     std::uint32_t home = 0, first = 0, last = 0;
     if (HotKey* const hot = hot_keys_.empty() ? nullptr : hot_keys_.Find(EncodedGroup(key))) {
-      home = Scale(hot->hash, task_->abi()->partition_count);
+      home = Scale(hot->hash, task_->partition_count);
       if constexpr (kIsRight) {
         const bool goes_home = kHasLeftOnly<J> && !std::exchange(hot->has_right_row, true);
         first = last = goes_home ? 0 : DrawBelow(hot->width);

@@ -85,11 +85,11 @@ struct Filter : Filter<T> {
   // Sets a column of the current row to a copy of `value`. Adds the column if the file lacks it.
   template <class Value>
   void set(Value Set::*member, const std::type_identity_t<Value>& value) {
-    if (sink_ == nullptr || this->task().abi()->where->phase != MR_PHASE_MAP)
+    if (sink_ == nullptr || this->mr_bound_task().abi()->where->phase != MR_PHASE_MAP)
       throw Fatal("set() changes the current row, so only keep() can call it");
     if (sink_->size <= offsetof(mr_sink, set) || sink_->set == nullptr) RefuseOldHost();
     const Set example{};
-    const auto row = static_cast<std::uint32_t>(this->task().record_no - first_no_);
+    const auto row = static_cast<std::uint32_t>(this->mr_bound_task().record_no - first_no_);
     if (sink_->set(sink_, row, detail::IndexOfMember(example.mr_columns(), &(example.*member)),
                    detail::BytesToSet(value)) != 0)
       throw detail::Stop{};

@@ -12,7 +12,6 @@
 #include <optional>
 
 #include <mr/detail/diagnostic_codes.hpp>
-#include <mr/detail/test_mode.hpp>
 #include <mr/value_text.hpp>
 
 namespace mr {
@@ -80,32 +79,6 @@ namespace detail {
 template <class>
 [[gnu::visibility("hidden")]] inline const bool kNeedsShuffle = (needs_shuffle = true);
 
-struct PlanNumbers {
-  std::uint32_t task_index = 0, partition_count = 0;
-  std::uint64_t seed = 0;
-};
-[[gnu::visibility("hidden")]] inline constinit PlanNumbers plan_numbers;  // of the running task
-
-// These members of Task are static, because only those are instantiated by their use.
-template <class>
-struct PlanMembers {
-  [[gnu::visibility("hidden")]] static const std::uint32_t& task_index;
-  [[gnu::visibility("hidden")]] static const std::uint32_t& partition_count;  // 0: map only
-  [[gnu::visibility("hidden")]] static const std::uint64_t& seed;  // the same in every attempt
-};
-template <class T>
-const std::uint32_t& PlanMembers<T>::task_index = (reads_plan = true, plan_numbers.task_index);
-template <class T>
-const std::uint32_t& PlanMembers<T>::partition_count =
-    (reads_plan = true, plan_numbers.partition_count);
-template <class T>
-const std::uint64_t& PlanMembers<T>::seed = (reads_plan = true, plan_numbers.seed);
-
-// Call it whenever user code of this task is about to run.
-inline void ShowPlan(const mr_task& task) {
-  if (reads_plan) plan_numbers = {task.task_index, task.partition_count, task.seed};
-}
-
 // Guards what a task shares with other threads. <mutex> would slow down every compilation.
 [[gnu::visibility("hidden")]] inline pthread_mutex_t task_mutex = PTHREAD_MUTEX_INITIALIZER;
 class TaskLock {
@@ -134,7 +107,7 @@ inline void AddToCounter(std::int64_t& total, std::int64_t by, const auto& name)
 }  // namespace detail
 
 // Other threads may call count() and log().
-class Task : public detail::PlanMembers<void> {
+class Task {
  public:
   explicit Task(const mr_task* abi)
       : job_id(detail::ToView(abi->job_id)),
@@ -142,12 +115,13 @@ class Task : public detail::PlanMembers<void> {
         worker_name(detail::ToView(abi->worker_name)),
         job_dir(detail::ToView(abi->job_dir)),
         scratch_dir(detail::ToView(abi->scratch_dir)),
+        task_index(abi->task_index),
         attempt(abi->attempt),
+        partition_count(abi->partition_count),
+        seed(abi->seed),
         is_map(abi->phase == MR_PHASE_MAP),
         abi_(abi),
-        rng_(abi->seed) {
-    detail::ShowPlan(*abi);
-  }
+        rng_(abi->seed) {}
   Task(const Task&) = delete;
   Task& operator=(const Task&) = delete;
 
@@ -164,7 +138,9 @@ class Task : public detail::PlanMembers<void> {
   const View job_id, job_name, worker_name;
   const View job_dir;      // directory shared by all tasks of the job; empty if none was given
   const View scratch_dir;  // private to this attempt, removed after it
-  const std::uint32_t attempt;
+  const std::uint32_t task_index, attempt;
+  const std::uint32_t partition_count;  // 0: map only
+  const std::uint64_t seed;             // from job and task; the same in every attempt
   const bool is_map;
 
   // Adds to a counter. Only the counters of successful attempts count.
@@ -303,6 +279,17 @@ class Task : public detail::PlanMembers<void> {
 };
 
 namespace detail {
+// All that the SDK's reducers get of a task. It does not show how the job is divided.
+class TaskParams {
+ public:
+  TaskParams() = default;
+  TaskParams(const Task& task) : task_(&task) {}
+  std::optional<View> param(View name) const { return task_->param(name); }
+
+ private:
+  const Task* task_ = nullptr;
+};
+
 // Makes a task available to all threads, from before its job's constructor to after the destructor.
 class RunningTask {
  public:

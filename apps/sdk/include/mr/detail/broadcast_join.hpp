@@ -67,9 +67,7 @@ class Broadcast {
         holds_right_(plan.find(":right") != View::npos),
         task_(task),
         reduce_abi_(AsReduce(*task.abi())),
-        reduce_task_(&reduce_abi_) {
-    ShowPlan(*task.abi());
-  }
+        reduce_task_(&reduce_abi_) {}
 
   bool holds_right() const { return holds_right_; }
 

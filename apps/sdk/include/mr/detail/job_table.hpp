@@ -76,6 +76,35 @@ class JobTable {
   Arena arena_;
 };
 
+// Whether R is a reducer of the job's author that takes a Task. Only TaskParams can be made of {}.
+template <class R, class T>
+concept ReducerTakesTask =
+    (GeneralReduce<R, T> && !requires(const typename T::Group& g, typename T::Values& v, Out& o) {
+      R::template reduce<T>(g, v, o, {});
+    }) || (Combines<R, T> && !requires(typename T::Values& v, typename T::Emit& e) {
+      R::template combine<T>(v, e, {});
+    });
+
+// Whether the author's code gets a Task as an argument.
+template <class T>
+consteval bool TakesTask() {
+  if constexpr (kJoin<T>) {
+    return T::kAuthorHasSetup;
+  } else {
+    return kHasSetup<T> || requires { requires ReducerTakesTask<typename T::Reduce, T>; } ||
+           requires { requires ReducerTakesTask<typename T::Combine, T>; };
+  }
+}
+
+// Whether the result of the job T may depend on how it is divided into tasks. The SDK cannot tell
+// which members of a Task the job reads, so a job that has one must say so itself.
+template <class T>
+bool MaySeePlan() {
+  if (needs_shuffle) return true;
+  if constexpr (requires { bool{T::kAnyPlan}; }) return !T::kAnyPlan;
+  return calls_task || TakesTask<T>();
+}
+
 // Fills the table of the job T.
 template <class T>
 class JobDef : public JobTable {
@@ -85,7 +114,7 @@ class JobDef : public JobTable {
     def_.flags = (kMapOnly<T> ? MR_JOB_MAP_ONLY : 0) | (kHasHead<T> ? MR_JOB_HEAD_ROW : 0) |
                  (kSplitsFiles<T> ? MR_JOB_SPLITS_FILES : 0) | kRowFlag<T>;
     if constexpr (requires { requires T::kExactOffsets; }) def_.flags |= MR_JOB_EXACT_OFFSETS;
-    if (!kMapOnly<T> && !needs_shuffle && !reads_plan) def_.flags |= MR_JOB_ANY_PLAN;
+    if (!kMapOnly<T> && !MaySeePlan<T>()) def_.flags |= MR_JOB_ANY_PLAN;
     def_.flags |= MR_JOB_DECLARES_NEEDS;
     if constexpr (requires { T::mr_needs(); }) def_.flags |= T::mr_needs();
     if constexpr (requires { View(T::kHelp); }) def_.help = T::kHelp;

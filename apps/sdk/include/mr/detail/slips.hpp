@@ -90,7 +90,7 @@ struct OptionalMembers {
   using Output = std::true_type;
   using Combine = std::true_type;
   using Partition = std::true_type;
-  static constexpr bool kAnyOrder = true, kExactOffsets = true, kHelp = true;
+  static constexpr bool kAnyOrder = true, kAnyPlan = true, kExactOffsets = true, kHelp = true;
 };
 template <class T>
 struct OptionalMemberProbe : T, OptionalMembers {};
@@ -268,6 +268,7 @@ constexpr bool WarnOfIgnoredMembers() {
   MR_DETAIL_PUBLIC_TYPE(Combine);
   MR_DETAIL_PUBLIC_TYPE(Partition);
   MR_DETAIL_PUBLIC_CONSTANT(kAnyOrder);
+  MR_DETAIL_PUBLIC_CONSTANT(kAnyPlan);
   MR_DETAIL_PUBLIC_CONSTANT(kExactOffsets);
   MR_DETAIL_PUBLIC_CONSTANT(kHelp);
 

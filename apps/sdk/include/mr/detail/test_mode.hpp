@@ -13,8 +13,4 @@ inline constexpr char kReferenceRunParam[] = "mr::test reference run";
 inline constexpr char kMissingField[] = "<mr::fields: no such field>";
 inline constexpr char kNoInputName[] = "<input_name in setup()>";
 
-// Whether the plugin reads a number that shows how its job is divided into tasks. The division is
-// then fixed at submission. The members of PlanMembers set this flag when the plugin is loaded.
-[[gnu::visibility("hidden")]] inline constinit bool reads_plan = false;
-
 }  // namespace mr::detail

@@ -13,7 +13,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <random>
 #include <utility>
@@ -55,9 +54,6 @@ struct Options {
 };
 
 namespace detail {
-
-// All tasks of a process share the numbers of PlanMembers, so tests in several threads take turns.
-inline std::recursive_mutex plan_mutex;
 
 // One attempt: the job's instance, and the functions that it can call.
 class Attempt {
@@ -107,8 +103,6 @@ class Attempt {
   // Calls user code, which returns MR_OK or another result. False ends the attempt.
   template <class F>
   bool Call(std::uint32_t phase, F call) {
-    std::optional<std::lock_guard<decltype(plan_mutex)>> turn;
-    if (::mr::detail::reads_plan) turn.emplace(plan_mutex);
     where_.phase = phase;
     const int answer = call();
     if (answer != MR_OK && !failure)
