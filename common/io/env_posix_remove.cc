@@ -54,7 +54,7 @@ Status RemoveContents(int directory, const std::string& path, bool& has_open_fil
     const std::string_view name = entry->d_name;
     if (name == "." || name == "..") continue;
     has_open_files = has_open_files || IsRemovedFileName(name);
-    if (::unlinkat(::dirfd(stream), entry->d_name, 0) == 0 || IsGone(errno)) continue;
+    if (::unlinkat(directory, entry->d_name, 0) == 0 || IsGone(errno)) continue;
     if (errno == EBUSY && IsRemovedFileName(name)) continue;
     const std::string child = JoinPath(path, name);
     if (errno != EISDIR && errno != EPERM) {
@@ -62,7 +62,7 @@ Status RemoveContents(int directory, const std::string& path, bool& has_open_fil
       break;
     }
     const int inner =
-        ::openat(::dirfd(stream), entry->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        ::openat(directory, entry->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (inner < 0) {
       if (IsGone(errno)) continue;
       status = FailErrno(errno, StrCat("cannot remove ", child));
@@ -70,7 +70,7 @@ Status RemoveContents(int directory, const std::string& path, bool& has_open_fil
     }
     status = RemoveContents(inner, child, has_open_files);
     if (!status) break;
-    if (::unlinkat(::dirfd(stream), entry->d_name, AT_REMOVEDIR) != 0 && !IsGone(errno) &&
+    if (::unlinkat(directory, entry->d_name, AT_REMOVEDIR) != 0 && !IsGone(errno) &&
         errno != ENOTEMPTY) {
       status = FailErrno(errno, StrCat("cannot remove the directory ", child));
       break;
