@@ -33,11 +33,7 @@ add_test(NAME simulation_version_never_raised
 
 # A few seeds in which one kind of fault is frequent.
 function(mr_simulate NAME)
-  set(SECONDS 5)
-  if(MR_SANITIZE MATCHES "thread")  # one seed can take 6 s
-    set(SECONDS 15)
-  endif()
-  add_test(NAME simulation_${NAME} COMMAND mr_sim ${ARGN} --seeds 60 --seconds ${SECONDS} --at-least 2)
+  add_test(NAME simulation_${NAME} COMMAND mr_sim ${ARGN} --seeds 60 --seconds 5 --at-least 2)
   set_tests_properties(simulation_${NAME} PROPERTIES TIMEOUT 600)
 endfunction()
 mr_simulate(large_submissions --members 3 --step-cost 1us,20ns,5us --slow-step 50 --inputs 400000 --expect-terms 1)

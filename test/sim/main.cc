@@ -128,7 +128,8 @@ int RunSeeds(const Arguments& arguments) {
   const uint64_t count = std::max<uint64_t>(arguments.seeds, for_pairs.size());
   uint64_t failed = 0, ran = 0, ran_fixed = 0;
   for (; ran < count && failed < arguments.failures; ++ran) {
-    if (arguments.seconds > 0 && CpuSeconds() >= arguments.seconds) break;
+    const bool is_late = arguments.seconds > 0 && CpuSeconds() >= arguments.seconds;
+    if (is_late && ran >= arguments.at_least) break;
     uint64_t seed = arguments.first + ran;
     if (is_mixed)
       seed = arguments.pairs ? for_pairs[ran] : test::AlternatingSeed(arguments.first, ran);
@@ -180,10 +181,7 @@ int RunSeeds(const Arguments& arguments) {
     std::printf("FAILED: no run had %s\n", Join(totals.pairs.Missing(), ", ").c_str());
     return 1;
   }
-  if (ran >= arguments.at_least) return 0;
-  std::printf("FAILED: fewer than %lu seeds ran within %.0f s\n", arguments.at_least,
-              arguments.seconds);
-  return 1;
+  return 0;
 }
 
 }  // namespace
@@ -198,7 +196,7 @@ int main(int argc, char** argv) {
   app.add_option("--first", arguments.first,
                  "the first one (1); without it, MR_TEST_SEED adds new seeds");
   app.add_option("--seconds", arguments.seconds, "stop after this many seconds of CPU time");
-  app.add_option("--at-least", arguments.at_least, "fail if fewer ran by then");
+  app.add_option("--at-least", arguments.at_least, "but not before so many seeds have run");
   app.add_option("--failures", arguments.failures, "stop after this many (10)");
   app.add_option_function<uint64_t>(
       "--seed",
